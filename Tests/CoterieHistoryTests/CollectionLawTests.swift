@@ -120,6 +120,46 @@ import Testing
         }
     }
 
+    /// Both members are fallbacks: whether their copies count is the promise's to say.
+    @Test(arguments: [(true, 0, false), (false, 0, true), (true, 2, true)])
+    func whatFallbacksAcknowledgedIsThereInTheEnd(countsFallbacks: Bool, lostDisks: Int, mayBeLost: Bool) {
+        for (action, lost, kept) in [
+            (Action.add(1), Reply(elements: []), Reply(elements: [1])),
+            (.increment(5), Reply(count: 0), Reply(count: 5)),
+        ] {
+            var run = Run()
+            let now = Instant(nanoseconds: 0)
+            let id = run.history.call(action, key: run.key, by: ProcessNumber(1), at: now)
+            var receipt = Situation.receipt(a, [4, 5], isWrite: true)
+            receipt.metPrimary = 0
+            for index in receipt.responders.indices { receipt.responders[index].role = .fallback }
+            receipt.asked.durable = 0
+            run.history.complete(id, .ok, receipt: receipt, at: now)
+            // Before the hints are delivered owners need not have it.
+            run.did(.get, reply: lost)
+            var promise = Promise()
+            promise.countsFallbacks = countsFallbacks
+            promise.lostDisks = lostDisks
+            let judge = Judge(promise: promise, checkers: [.sets, .counters])
+            for (reply, isFine) in [(lost, mayBeLost), (kept, true)] {
+                var final = FinalState()
+                final.set(run.key, reply)
+                let found = judge.judge(run.history, final: final)
+                #expect(found.isEmpty == isFine, "\(action): \(found)")
+            }
+        }
+    }
+
+    @Test func sumsBeyondAllNumbersAreJudged() {
+        var run = Run()
+        run.did(.increment(.max))
+        run.did(.increment(.max))
+        run.did(.get, reply: Reply(count: .max))
+        #expect(run.found.isEmpty, "\(run.found)")
+        run.did(.get, reply: Reply(count: 0))
+        #expect(run.found.count == 1)
+    }
+
     @Test func aReadOfOneReplicaMayBeBehind() {
         var run = Run()
         run.did(.increment(10))

@@ -93,6 +93,22 @@ import Testing
         }
     }
 
+    /// A history that is read can be gone on with, so it must have a next number of each kind.
+    @Test(arguments: [
+        ("\"value\":18446744073709551615", "the value of a put must be below 18446744073709551615"),
+        ("\"value\":1,\"id\":18446744073709551615", "\"id\" must be below 18446744073709551615"),
+        (
+            "\"value\":1,\"call_order\":1,\"return_order\":9223372036854775807",
+            "\"call_order\" and \"return_order\" must be below 9223372036854775807"
+        ),
+    ])
+    func theLastNumberOfAKindIsRefused(fields: String, error: String) {
+        let rest = "\"key\":\"a/b/c\",\"process\":1,\"kind\":\"put\",\"call\":1,\"return\":2,\"outcome\":\"ok\""
+        #expect(throws: HistoryFormatError(line: 1, error)) {
+            try History(jsonLines: ByteBuffer(string: "{\(rest),\(fields)}"))
+        }
+    }
+
     @Test(arguments: 0 ..< 10 as Range<UInt64>, [EDNStyle.register, .siblings])
     func ednComesBack(seed: UInt64, style: EDNStyle) throws {
         let history = Self.model(seed)

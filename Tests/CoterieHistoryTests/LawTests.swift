@@ -205,6 +205,69 @@ extension QuorumLawTests {
     }
 }
 
+/// Where nothing was deleted, something is there in the end.
+@Suite struct NothingLeftTests {
+    private func situation(_ kind: TypeKind = .siblings) -> Situation {
+        var s = Situation(kind)
+        s.promise.reclaimsMarkers = true
+        s.final = shows([], VersionVector())
+        return s
+    }
+
+    @Test(arguments: [TypeKind.siblings, .lww])
+    func aPutThatNobodyReadDoesNotExcuseItsOwnLoss(kind: TypeKind) {
+        var s = situation(kind)
+        let put = s.put(1, a1)
+        s.expect(.lostWrites, [put])
+        s.promise.lostDisks = 2
+        s.expectNothing()
+    }
+
+    @Test func anUnknownPutMayHaveReplacedAValueButNotLeftNothing() {
+        var s = situation()
+        let put = s.put(1, a1)
+        s.get(shows([(a1, 1)], vector(a1)))
+        s.put(2, b1, over: vector(a1), outcome: .unknown)
+        s.expect(.lostWrites, [put])
+        s.final = shows([(a1, 1)], vector(a1))
+        s.expectNothing()
+        s.final = shows([(b1, 2)], vector(a1, b1))
+        s.expectNothing()
+    }
+
+    @Test(arguments: [Outcome.ok, .unknown])
+    func aDeleteThatMayHaveHappenedExplainsIt(outcome: Outcome) {
+        var s = situation()
+        s.put(1, a1)
+        s.put(nil, b1, over: vector(a1), outcome: outcome)
+        s.expectNothing()
+    }
+
+    @Test func aPutThatMayNotHaveHappenedOwesNothing() {
+        var s = situation()
+        s.put(1, a1, outcome: .unknown)
+        s.put(2, a1, outcome: .notApplied)
+        s.expectNothing()
+    }
+
+    @Test func theRuleLwwKeepsTheLatestThatWasSeen() {
+        func reply(_ dot: Dot, _ value: UInt64, _ time: Int64, _ context: VersionVector) -> Reply {
+            let written = HybridTime(milliseconds: time)
+            return Reply(context: context, siblings: [SeenValue(dot: dot, value: ValueID(value), written: written)])
+        }
+        for (time, isFine) in [(200 as Int64, true), (50, false)] {
+            var s = situation(.lww)
+            let put = s.put(1, a1)
+            s.get(reply(a1, 1, 100, vector(a1)), by: [1])
+            // Nobody reads it.
+            s.put(2, b1, acknowledgedBy: [2, 3])
+            s.put(3, c1, acknowledgedBy: [2, 3])
+            s.final = reply(c1, 3, time, vector(a1, b1, c1))
+            #expect(s.judged(.lostWrites).map(\.records) == (isFine ? [] : [[put]]), "\(time)")
+        }
+    }
+}
+
 @Suite struct OtherLawTests {
     @Test func oneWriteIsOneDot() {
         var s = Situation()
@@ -231,6 +294,30 @@ extension QuorumLawTests {
         s.expect(.sessions, [read])
         s.promise.sessions = .nothing
         #expect(s.judged(.sessions).isEmpty)
+    }
+
+    @Test func onlyADeleteThatCanHaveMintedItExcusesAMissedFloor() {
+        var late = Situation()
+        late.promise.reclaimsMarkers = true
+        late.put(1, a1)
+        let early = late.get(shows([], VersionVector()), by: [3], floor: vector(a2))
+        late.put(nil, a2, over: vector(b1), outcome: .unknown)
+        late.expect(.sessions, [early])
+        var other = Situation()
+        other.promise.reclaimsMarkers = true
+        other.put(1, a1)
+        other.put(nil, c1, over: vector(b1), outcome: .unknown)
+        let read = other.get(shows([], VersionVector()), by: [3], floor: vector(a1))
+        other.expect(.sessions, [read])
+    }
+
+    @Test func aFloorMayHaveGoneWithAnUnknownDelete() {
+        var s = Situation()
+        s.promise.reclaimsMarkers = true
+        s.put(1, a1)
+        s.put(nil, a2, over: vector(a1), outcome: .unknown)
+        s.get(shows([], VersionVector()), by: [3], floor: vector(a2))
+        s.expectNothing()
     }
 
     @Test func aSessionNeverSeesLessThanItHasSeen() {

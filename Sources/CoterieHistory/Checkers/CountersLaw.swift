@@ -17,7 +17,7 @@ struct CountersLaw {
         init(_ amounts: [(order: Int, amount: Int64)]) {
             var sum: Int64 = 0
             for (order, amount) in amounts.sorted(by: { $0.order < $1.order }) {
-                sum += amount
+                sum = sum.adding(amount)
                 orders.append(order)
                 sums.append(sum)
             }
@@ -53,7 +53,8 @@ struct CountersLaw {
         for read in reads {
             let called = read.record?.called.order ?? .max
             let returned = read.record?.returnOrder ?? .max
-            let allowed = bounds.allowed(called: called, returned: returned, strength: read.strength)
+            let allowed = bounds.allowed(
+                called: called, returned: returned, strength: read.record == nil ? nil : read.strength)
             let name = read.record.map { "\($0.id)" } ?? "the final state"
             if history.rule.kind == .bcounter, read.value < 0 {
                 found.add((read.record.map { [$0.id] } ?? []), "\(name) counts \(read.value), which is below zero")
@@ -72,7 +73,7 @@ struct CountersLaw {
         /// What may have been applied, by its call.
         private let possibleGain: Sums
         private let possibleLoss: Sums
-        /// What was acknowledged by at least so many owners, by its return.
+        /// What was acknowledged by at least so many owners, by its return; first, what is kept to the end.
         private let sureGain: [Sums]
         private let sureLoss: [Sums]
 
@@ -80,25 +81,33 @@ struct CountersLaw {
             n = history.rule.n
             possibleGain = Sums(increments.filter { $0.amount > 0 }.map { ($0.record.called.order, $0.amount) })
             possibleLoss = Sums(increments.filter { $0.amount < 0 }.map { ($0.record.called.order, $0.amount) })
-            let acknowledged = increments.map {
-                (order: $0.record.returnOrder, $0.amount, strength: $0.record.strength(history.promise, history.rule))
+            let (promise, rule) = (history.promise, history.rule)
+            let sure = (0 ... n).map { least in
+                increments.filter {
+                    least == 0 ? $0.record.isKept(promise, rule) : $0.record.strength(promise, rule) >= least
+                }
             }
-            let strengths = 0 ... n
-            sureGain = strengths.map { least in
-                Sums(acknowledged.filter { $0.1 > 0 && $0.strength >= max(1, least) }.map { ($0.order, $0.1) })
-            }
-            sureLoss = strengths.map { least in
-                Sums(acknowledged.filter { $0.1 < 0 && $0.strength >= max(1, least) }.map { ($0.order, $0.1) })
-            }
+            sureGain = sure.map { Sums($0.filter { $0.amount > 0 }.map { ($0.record.returnOrder, $0.amount) }) }
+            sureLoss = sure.map { Sums($0.filter { $0.amount < 0 }.map { ($0.record.returnOrder, $0.amount) }) }
         }
 
-        func allowed(called: Int, returned: Int, strength: Int) -> ClosedRange<Int64> {
-            let least = n - strength + 1
+        /// - Parameter strength: how many owners the read stands on; nil for the end of the run.
+        func allowed(called: Int, returned: Int, strength: Int?) -> ClosedRange<Int64> {
+            let least = strength.map { n - $0 + 1 } ?? 0
             let gain = least <= n ? sureGain[least].sum(before: called) : 0
             let loss = least <= n ? sureLoss[least].sum(before: called) : 0
-            let lower = gain + possibleLoss.sum(before: returned)
-            let upper = loss + possibleGain.sum(before: returned)
+            let lower = gain.adding(possibleLoss.sum(before: returned))
+            let upper = loss.adding(possibleGain.sum(before: returned))
             return lower ... max(lower, upper)
         }
+    }
+}
+
+extension Int64 {
+    /// The sum, or the end of the range that it lies beyond: a file may say anything.
+    fileprivate func adding(_ other: Int64) -> Int64 {
+        let (sum, overflows) = addingReportingOverflow(other)
+        guard overflows else { return sum }
+        return other < 0 ? .min : .max
     }
 }

@@ -1,7 +1,8 @@
 // No acknowledged write is lost: in the end each one is there, or was replaced by a write that had seen it.
 //
 // What the promise takes away (fsyncs that were not waited for, disks that were wiped) was not promised. A value that
-// the rule `lww` discards for a concurrent later one is not lost. O(writes × log) per key.
+// the rule `lww` discards for a concurrent later one is not lost. Where nothing was deleted, something is there.
+// O(writes × log) per key.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -14,12 +15,15 @@ struct LostWritesLaw {
     /// What may be missing in the end; nil for everything.
     private let mayBeReplaced: VersionVector?
     private let discards: Discards
+    private let mayHaveDeletes: Bool
+    /// The latest value that any answer showed, by hybrid time.
+    private let latestShown: LastWriterOrder?
     private var found: Findings
 
     static func check(_ history: KeyHistory) -> [Violation] {
         guard history.hasEnd, let end = history.answers.last else { return [] }
         var law = LostWritesLaw(history, end)
-        for write in history.writes where write.record.copies(history.promise, history.rule) >= 1 { law.judge(write) }
+        for write in history.writes where write.record.isKept(history.promise, history.rule) { law.judge(write) }
         return law.found.violations
     }
 
@@ -28,6 +32,8 @@ struct LostWritesLaw {
         self.end = end
         shown = Set((end.siblings ?? []).map(\.dot))
         discards = Discards(history.writes, history.lanes)
+        mayHaveDeletes = history.writes.contains { $0.value == nil }
+        latestShown = history.lanes.times.keys.map { history.lanes.order(of: $0) }.max()
         found = Findings(.lostWrites, history)
         let all = Dotless(history.writes, all: true).mayBeReplaced(before: .max)
         if history.promise.reclaimsMarkers {
@@ -42,6 +48,11 @@ struct LostWritesLaw {
     }
 
     private mutating func judge(_ write: WriteEvent) {
+        // Each copy of a value that was replaced has the value that replaced it.
+        if shown.isEmpty, !mayHaveDeletes {
+            add(write, "nothing is there in the end, and nobody deleted anything")
+            return
+        }
         guard let dot = write.dot else {
             judgeWithoutDot(write)
             return
@@ -68,6 +79,8 @@ struct LostWritesLaw {
 
     private func isDiscarded(_ dot: Dot) -> Bool {
         guard history.rule.kind == .lww else { return false }
+        // What a value was discarded for, or what replaced that, is still there, and was shown at least in the end.
+        if !mayHaveDeletes { return latestShown.map { history.lanes.order(of: dot) < $0 } ?? true }
         return discards.mayDiscard(history.lanes.order(of: dot), before: .max)
     }
 

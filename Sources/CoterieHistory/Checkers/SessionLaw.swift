@@ -6,6 +6,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRing
 import CoterieWire
 
 enum SessionLaw {
@@ -41,11 +42,20 @@ enum SessionLaw {
         // value up to there is missing.
         return floor.lastDots.first { entry in
             !answer.context.covers(entry) && !forgotten.covers(entry)
-                && !history.writes.contains { $0.value == nil && ($0.dot == nil || $0.dot == entry) }
+                && !mayBeDelete(entry, before: answer, history)
                 && history.writes.contains { write in
                     guard write.value != nil, let dot = write.dot, dot.replica == entry.replica else { return false }
                     return dot.counter <= entry.counter && !answer.context.covers(dot) && !forgotten.covers(dot)
                 }
+        }
+    }
+
+    /// Whether a delete that the answer may have seen can have minted this dot.
+    private static func mayBeDelete(_ dot: Dot, before answer: Answer, _ history: KeyHistory) -> Bool {
+        // With the rule `lww` a put's value may have gone with the delete of a later one.
+        let isPut = history.rule.kind != .lww && history.writes.contains { $0.value != nil && $0.dot == dot }
+        return history.writes.contains {
+            $0.value == nil && $0.record.called.order < answer.returned && ($0.dot == dot || ($0.dot == nil && !isPut))
         }
     }
 

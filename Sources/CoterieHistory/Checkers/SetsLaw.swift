@@ -34,6 +34,8 @@ struct SetsLaw {
         let value: UInt64
         let add: SharedRecord
         let strength: Int
+        /// Whether it must be there in the end.
+        let isKept: Bool
         /// Somebody may have removed it.
         var isRemoved = false
         /// Acknowledged, or returned by a read: the order of that.
@@ -86,6 +88,7 @@ struct SetsLaw {
                 add(
                     Element(
                         value: value, add: shared, strength: record.strength(history.promise, history.rule),
+                        isKept: record.isKept(history.promise, history.rule),
                         known: record.outcome == .ok ? record.returned?.order : nil))
             } else if case .remove(let element) = record.action {
                 if record.outcome.mayHaveApplied { removes[element, default: []].append(record) }
@@ -175,17 +178,18 @@ struct SetsLaw {
     }
 
     private func isOwed(_ element: Element, _ read: Read) -> Bool {
-        element.strength > 0 && element.strength + read.strength > history.rule.n
-            && !element.isRemoved
-            && read.called > element.add.value.returnOrder
+        guard !element.isRemoved, read.called > element.add.value.returnOrder else { return false }
+        if read.record == nil { return element.isKept }
+        return element.strength > 0 && element.strength + read.strength > history.rule.n
     }
 
     private mutating func judgeElements() -> SetSummary {
         var summary = SetSummary()
         let calls = reads.map(\.called).sorted()
         let byStrength = (0 ... history.rule.n).map { least in
-            reads.filter { $0.strength >= least }.map(\.called).sorted()
+            reads.filter { $0.record != nil && $0.strength >= least }.map(\.called).sorted()
         }
+        let ends = reads.count { $0.record == nil }
         for element in elements.sorted(by: { $0.add.value.id < $1.add.value.id }) {
             guard let known = element.known else {
                 summary.neverRead += 1
@@ -202,11 +206,12 @@ struct SetsLaw {
             } else {
                 summary.stale += 1
             }
-            let least = history.rule.n - element.strength + 1
-            guard element.strength > 0, least <= history.rule.n, !element.isRemoved,
-                element.presentOwed < Self.count(in: byStrength[least], after: element.add.value.returnOrder)
-            else { continue }
-            judgeAbsence(element)
+            var owed = element.isKept ? ends : 0
+            if element.strength > 0 {
+                let least = history.rule.n - element.strength + 1
+                owed += Self.count(in: byStrength[least], after: element.add.value.returnOrder)
+            }
+            if !element.isRemoved, element.presentOwed < owed { judgeAbsence(element) }
         }
         return summary
     }

@@ -46,6 +46,7 @@ struct RecordDraft {
     /// The drafts as records in the order of their calls: by their own orders where all have one, else by time, and
     /// calls before returns at the same time, so that operations overlap rather than follow each other.
     static func ordered(_ drafts: [RecordDraft]) throws(HistoryFormatError) -> [Record] {
+        for draft in drafts { try draft.checkNumbers() }
         let haveOrders = drafts.allSatisfy { $0.call.order != nil && ($0.end == nil || $0.end?.order != nil) }
         var moments: [(first: Int64, second: Int, draft: Int, isCall: Bool)] = []
         for (index, draft) in drafts.enumerated() {
@@ -78,6 +79,17 @@ struct RecordDraft {
                     called: Moment(order: calls[index], nanoseconds: draft.call.time), returned: returned))
         }
         return records
+    }
+
+    /// A history counts on from its largest numbers, so none may be the last of its kind.
+    private func checkNumbers() throws(HistoryFormatError) {
+        if id == UInt64.max { throw HistoryFormatError(line: line, "\"id\" must be below \(UInt64.max)") }
+        if record.action == .put(ValueID(UInt64.max)) {
+            throw HistoryFormatError(line: line, "the value of a put must be below \(UInt64.max)")
+        }
+        if call.order == Int.max || end?.order == Int.max {
+            throw HistoryFormatError(line: line, "\"call_order\" and \"return_order\" must be below \(Int.max)")
+        }
     }
 }
 

@@ -39,6 +39,9 @@ extension Record {
         return copies - promise.lostDisks
     }
 
+    /// Whether what an acknowledged write did must be there in the end.
+    func isKept(_ promise: Promise, _ rule: BucketRule) -> Bool { copies(promise, rule) >= 1 }
+
     private func askedOwners(_ promise: Promise, _ rule: BucketRule) -> Int {
         let resolved = receipt?.asked
         if action.isWrite {

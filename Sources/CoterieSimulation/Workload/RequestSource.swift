@@ -55,12 +55,18 @@ public struct RequestSource: Sendable {
             case 0, 3: get(key, memory, &draws)
             case 1: put(key, context: nil, from: &draws, fresh: fresh)
             case 2: put(key, context: context, from: &draws, fresh: fresh)
-            case 4: write(key, .delete(context: nil, condition: nil), &draws)
-            case 5: write(key, .delete(context: context, condition: nil), &draws)
+            case 4 ... 6 where context == nil && looksFirst(at: key): get(key, memory, &draws)
+            case 4 where !looksFirst(at: key): write(key, .delete(context: nil, condition: nil), &draws)
+            case 4, 5: write(key, .delete(context: context, condition: nil), &draws)
             default: conditional(key, context, &draws, wall, fresh)
             }
         return Drawn(request: request, key: key, isUpdate: kind == 3)
     }
+
+    /// Whether a session deletes the key, or changes it under a condition, only after it has read it. Without a context
+    /// the store chooses what is replaced: where the outcome is unknown that may be everything, and most laws can say
+    /// nothing more of the key. So only every other key sees such requests.
+    private func looksFirst(at key: Int) -> Bool { key.isMultiple(of: 2) }
 
     private func typed(
         _ key: Int, _ kind: Int, _ memory: SessionMemory, _ draws: inout SeededGenerator, _ fresh: Fresh
