@@ -58,6 +58,7 @@ public struct CoterieCommand: AsyncParsableCommand {
             } else {
                 try command.run()
             }
+            try Output.checkStandard()
             Foundation.exit(ExitStatus.ok.rawValue)
         } catch let failure as CommandFailure {
             if !failure.message.isEmpty {

@@ -12,6 +12,12 @@ import Testing
 
 @testable import CoterieCommandLine
 
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Darwin)
+    import Darwin
+#endif
+
 @Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
 struct FaultAndCheckTests {
     /// A cluster of three that is gone when the test ends, however it ends.
@@ -114,6 +120,47 @@ struct FaultAndCheckTests {
             let converted = try await Binary.run(["history", "convert", "run.jsonl"], in: scratch)
             #expect(converted.output == scratch.read("run.edn"))
         }
+    }
+
+    @Test func whatWasSeenUntilCtrlCIsJudgedAndWritten() async throws {
+        try await withCluster { scratch, cluster in
+            let check = try Binary.start(
+                ["check", "--seconds", "600", "--keys", "6", "--history", "run.jsonl"], in: scratch)
+            var requests = 0
+            while requests < 100, check.process.isRunning {
+                let status = try? await AdminClient.status(at: cluster.members[0].http, timeout: .seconds(2))
+                requests = status?.latencies.values.map(\.count).reduce(0, +) ?? 0
+                await pause(.milliseconds(20))
+            }
+            kill(check.process.processIdentifier, SIGINT)
+            let ran = await check.end()
+            #expect(ran.status == 130 && ran.output.contains("All laws hold"), "\(ran)")
+            #expect(try History(file: scratch.path + "/run.jsonl", .json).records.count > 50)
+        }
+    }
+
+    @Test func afterADeleteNothingNeedBeKnownOfTheKey() async throws {
+        let scratch = try Scratch()
+        var history = History(rules: ["default": BucketRule()])
+        let key = ObjectKey(type: "default", bucket: "b", key: "k")
+        let dot = Dot(ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 7)), 1)
+        let value = history.freshValue()
+        let seen = VersionVector([dot])
+        let nothing = Reply(context: VersionVector(), siblings: [])
+        let operations: [(Action, VersionVector?, Reply?)] = [
+            (.put(value), nil, Reply(context: seen)),
+            (.get, nil, Reply(context: seen, siblings: [SeenValue(dot: dot, value: value)])),
+            (.delete, seen, Reply(context: seen)), (.get, nil, nothing),
+        ]
+        for (action, context, reply) in operations {
+            let id = history.call(
+                action, key: key, by: ProcessNumber(1), context: context, asked: Asked(quorum: .all),
+                at: Instant(nanoseconds: 1))
+            history.complete(id, .ok, reply: reply, at: Instant(nanoseconds: 1))
+        }
+        try history.export(to: scratch.path + "/deleted.jsonl", .json)
+        let judged = try await Binary.run(["history", "judge", "deleted.jsonl"], in: scratch)
+        #expect(judged.status == 0 && judged.output.contains("All laws hold."), "\(judged.output)")
     }
 
     @Test func aHistoryThatLostAWriteIsRejected() async throws {

@@ -256,6 +256,7 @@ struct LocalClusterTests {
         (["local", "up", "--nodes", "0"], 64, "--nodes 0: allowed are 1 to 999"),
         (["local", "up", "--data", "/dev/null/x"], 73, "Not a directory"),
         (["get", "b", "k"], 69, "no cluster to talk to"), (["nonsense"], 64, "nonsense"),
+        (["check", "--history", "no/run.jsonl"], 73, "cannot write no/run.jsonl: No such file or directory"),
     ])
     func aWrongCommandSaysWhatIsWrongAndExitsSo(_ arguments: [String], _ status: Int32, _ text: String) async throws {
         let ran = try await Binary.run(arguments, in: Scratch())

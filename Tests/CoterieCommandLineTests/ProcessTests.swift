@@ -44,6 +44,13 @@ import Testing
         #expect(!before.signal(0))
     }
 
+    @Test(.enabled(if: geteuid() != 0, "root may signal every process"))
+    func theFirstProcessBelongsToAnotherUser() throws {
+        #expect(!ProcessIdentity(pid: 1, start: "").isOurs)
+        let own = try #require(ProcessIdentity(pid: getpid()))
+        #expect(own.isOurs)
+    }
+
     #if os(Linux)
         @Test func aProcessIsGoneWithItsLastThreadNotWithItsFirst() throws {
             let own = try #require(FileManager.default.contents(atPath: "/proc/self/stat"))
@@ -163,5 +170,17 @@ import Testing
         }
         let result = try await watch.interrupting { 7 }
         #expect(result == 7)
+    }
+
+    @Test func whoWasStartedByNohupDoesNotHearThatTheTerminalIsGone() async throws {
+        let before = signal(SIGHUP, SIG_IGN)
+        defer { signal(SIGHUP, before) }
+        let watch = SignalWatch([SIGHUP, SIGWINCH])
+        kill(getpid(), SIGHUP)
+        kill(getpid(), SIGWINCH)
+        var signals = watch.listen().makeAsyncIterator()
+        let first = await signals.next()
+        #expect(first == SIGWINCH)
+        withExtendedLifetime(watch) {}
     }
 }

@@ -103,6 +103,14 @@ struct ScenarioStageTests {
         #expect(try leftovers(scratch) == [])
     }
 
+    @Test func everyPlayHasADirectoryOfItsOwn() throws {
+        let scenario = try ScenarioFile.read(text: Self.kinds, path: "story.yaml")
+        let stage = ProcessStage(basePort: 20_000)
+        let directories = [try stage.cluster(for: scenario).directory, try stage.cluster(for: scenario).directory]
+        for directory in directories { try FileManager.default.removeItem(atPath: directory.path) }
+        #expect(directories[0] != directories[1])
+    }
+
     @Test func aPlayThatIsInterruptedLeavesNothingBehind() async throws {
         let scratch = try Scratch()
         try scratch.write(

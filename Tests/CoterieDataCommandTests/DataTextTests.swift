@@ -60,6 +60,19 @@ import Testing
         #expect(try PutCommand.parse(["b", "k", "v"]).flags.options == RequestOptions())
     }
 
+    @Test func theNodeDecidesHowLargeAValueMayBe() async throws {
+        let session = try DataSession(KnownCluster(list: "127.0.0.1:1"))
+        let limits = session.client.configuration.limits
+        await session.client.close(grace: .zero)
+        #expect(limits.problem == nil && limits.maxValueBytes > 128 << 20)
+        // Nodes hold the same relations between limits: no larger frame, no larger value.
+        guard case .size(let allowed)? = SettingsTable.named("limits.maxFrameBytes")?.kind else {
+            Issue.record("it is no size")
+            return
+        }
+        #expect(limits.maxFrameBytes == allowed.upperBound)
+    }
+
     @Test func wrongFlagsAreRefused() {
         for arguments in [
             ["--w", "most"], ["--w", "-1"], ["--timeout", "soon"], ["--timeout", "0"], ["--n", "0"], ["--n", "99"],

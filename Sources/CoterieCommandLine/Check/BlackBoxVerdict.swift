@@ -23,6 +23,7 @@ struct BlackBoxVerdict: Sendable {
         var promise = Promise()
         promise.copies = .stored
         promise.lostDisks = lostDisks
+        promise.reclaimsMarkers = true
         promise.maximumSiblings = maximumSiblings
         let cluster = CoterieHistory.KnownCluster(epochs: [layout.epoch], owners: { key, _ in layout.owners(of: key) })
         violations = Judge(promise: promise, cluster: cluster)

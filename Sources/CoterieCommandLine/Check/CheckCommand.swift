@@ -16,9 +16,10 @@ struct CheckCommand: AsyncParsableCommand {
             Many sessions read, write and delete few keys in a fresh bucket; every request and answer is recorded. Then \
             every key is read at r=all until its owners agree, and the history is judged: no acknowledged write lost, \
             nothing resurrected, every read explained, receipts true. Kill, pause and part nodes meanwhile; all must \
-            run again at the end.
+            run again at the end. Ctrl-C ends the load early, and what was seen is judged; a second one breaks off.
 
-            Exit codes: 0 all laws hold, 20 a law is broken, 21 the cluster does not come to rest, 69 not reachable.
+            Exit codes: 0 all laws hold, 20 a law is broken, 21 the cluster does not come to rest, 69 not reachable, \
+            130 interrupted.
 
             Examples:
               coterie check
@@ -67,23 +68,29 @@ struct CheckCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        for path in [history, edn].compactMap({ $0 }) { try LocalFiles.checkWritable(path) }
         let known = try cluster.find()
         let seeds = known.nodes.compactMap(\.peerToTry)
         let run = CheckRun(
             plan: plan, seed: seed, seconds: seconds, retention: Retention(maximumRecords: keep),
             patience: .nanoseconds(patience.span.nanoseconds),
             output: Output.error.isTerminal && !json ? .error : nil)
-        let signals = SignalWatch()
-        let report = try await signals.interrupting { try await run.perform(seeds: seeds) }
-        if let path = history { try report.verdict.history.export(to: path, .json) }
-        if let path = edn { try report.verdict.history.export(to: path, .edn) }
+        let report = try await run.perform(seeds: seeds, until: SignalWatch())
         if json {
             Output.standard.line(try JSONText.of(report.summary))
         } else {
             for line in report.lines(on: .standard) { Output.standard.line(line) }
         }
+        do {
+            if let path = history { try report.verdict.history.export(to: path, .json) }
+            if let path = edn { try report.verdict.history.export(to: path, .edn) }
+        } catch let failure as CommandFailure where !report.verdict.isOK {
+            // The verdict is the graver news, and decides the exit code.
+            Output.error.line(failure.message)
+        }
         if !report.verdict.violations.isEmpty { throw CommandFailure(.promiseBroken, "") }
         if !report.verdict.pending.isEmpty { throw CommandFailure(.notAtRest, "") }
+        if report.isInterrupted { throw CommandFailure(.interrupted, "") }
     }
 
     /// What is drawn from.

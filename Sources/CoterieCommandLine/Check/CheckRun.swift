@@ -24,23 +24,18 @@ struct CheckRun: Sendable {
         let seed: UInt64
         let keys: Int
         let elapsed: Duration
+        /// Whether a signal ended the load early.
+        let isInterrupted: Bool
     }
 
-    func perform(seeds: [Endpoint]) async throws -> Report {
-        let learning = try BlackBoxClients(count: 1, seeds: seeds, doors: [])
-        let layout: Layout
-        do {
-            layout = try await learning.layout()
-        } catch {
-            await learning.close()
-            throw error
-        }
-        await learning.close()
+    /// A signal ends the load, and what was seen until then is judged; another one, or one at another time, ends all of it.
+    func perform(seeds: [Endpoint], until signals: SignalWatch) async throws -> Report {
+        let layout = try await signals.interrupting { try await Self.layout(seeds) }
         let clients = try BlackBoxClients(
             count: plan.clients, seeds: layout.members.map(\.peer), doors: layout.members.map(\.peer),
             clusterName: layout.clusterName)
         do {
-            let report = try await perform(layout, clients)
+            let report = try await perform(layout, clients, signals)
             await clients.close()
             return report
         } catch {
@@ -49,7 +44,21 @@ struct CheckRun: Sendable {
         }
     }
 
-    private func perform(_ layout: Layout, _ clients: BlackBoxClients) async throws -> Report {
+    private static func layout(_ seeds: [Endpoint]) async throws -> Layout {
+        let learning = try BlackBoxClients(count: 1, seeds: seeds, doors: [])
+        do {
+            let layout = try await learning.layout()
+            await learning.close()
+            return layout
+        } catch {
+            await learning.close()
+            throw error
+        }
+    }
+
+    private func perform(
+        _ layout: Layout, _ clients: BlackBoxClients, _ signals: SignalWatch
+    ) async throws -> Report {
         for type in plan.bucketTypes where layout.bucketType(named: type) == nil {
             let known = layout.bucketTypes.map(\.name)
             throw CommandFailure(
@@ -64,26 +73,41 @@ struct CheckRun: Sendable {
         let load = BlackBoxLoad(source: source, recorder: recorder, clients: clients)
         let begin = ContinuousClock().now
         let progress = CheckProgress(output: output, recorder: recorder)
-        try await progress.during("load", seconds: seconds) {
+        let isInterrupted = try await progress.during("load", seconds: seconds) {
             async let running: Void = load.run()
-            try await Task.sleep(for: .seconds(seconds))
+            let isCut = try await isCutShort(by: signals)
             load.stop()
             await running
+            return isCut
         }
+        if isInterrupted { Output.error.line("interrupted; what was seen is judged (again to break off) …") }
         let elapsed = ContinuousClock().now - begin
         let reading = FinalReading(
             keys: source.keys, layout: layout, recorder: recorder, clients: clients, patience: patience)
-        let final = try await progress.during("the owners of every key are compared", seconds: nil) {
-            await reading.read()
-        }
-        try Task.checkCancellation()
-        let history = recorder.history
-        let verdict = try await progress.during("the history is judged", seconds: nil) {
-            BlackBoxVerdict(
-                history, layout: layout, final: final,
-                maximumSiblings: Limits().maxSiblings * layout.replicas)
+        let verdict = try await signals.interrupting {
+            let final = try await progress.during("the owners of every key are compared", seconds: nil) {
+                await reading.read()
+            }
+            try Task.checkCancellation()
+            let history = recorder.history
+            return try await progress.during("the history is judged", seconds: nil) {
+                BlackBoxVerdict(
+                    history, layout: layout, final: final,
+                    maximumSiblings: Limits().maxSiblings * layout.replicas)
+            }
         }
         return Report(
-            verdict: verdict, tally: recorder.tally, seed: seed, keys: source.keys.count, elapsed: elapsed)
+            verdict: verdict, tally: recorder.tally, seed: seed, keys: source.keys.count, elapsed: elapsed,
+            isInterrupted: isInterrupted)
+    }
+
+    /// Returns when the time of the load is over; true where a signal came first.
+    private func isCutShort(by signals: SignalWatch) async throws -> Bool {
+        do {
+            try await signals.interrupting { try await Task.sleep(for: .seconds(seconds)) }
+            return false
+        } catch is Interrupted {
+            return true
+        }
     }
 }

@@ -50,6 +50,7 @@ struct HistoryJudgeCommand: ParsableCommand {
         var promise = Promise()
         promise.copies = .stored
         promise.lostDisks = lostDisks
+        promise.reclaimsMarkers = true
         promise.maximumSiblings = siblings
         let violations = Judge(promise: promise).judge(history, final: history.finalReads)
         let output = Output.standard

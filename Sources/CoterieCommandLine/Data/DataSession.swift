@@ -20,6 +20,7 @@ struct DataSession {
         configuration.settings.routing = cluster.isChosen ? .seeds : .owners
         // A person waits: whoever cannot be reached at once is named at once.
         configuration.settings.reachPatience = .zero
+        configuration.limits = .widest
         client = try CoterieClient(configuration: configuration)
     }
 
@@ -72,6 +73,18 @@ struct DataSession {
         }
         return CommandFailure(error.exitStatus, message)
     }
+}
+
+extension Limits {
+    /// For the largest values that a node can be set up for. Which it takes is the node's to say.
+    static let widest: Limits = {
+        let room = 64 << 10
+        var limits = Limits()
+        limits.maxFrameBytes = 512 << 20
+        limits.maxObjectBytes = (limits.maxFrameBytes - room) / 3
+        limits.maxValueBytes = limits.maxObjectBytes - room
+        return limits
+    }()
 }
 
 extension CoterieError {

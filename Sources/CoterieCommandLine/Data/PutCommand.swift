@@ -80,7 +80,7 @@ struct PutCommand: AsyncParsableCommand {
         guard value == "-" else {
             return Content(ByteBuffer(string: value), contentType: contentType ?? String.contentType)
         }
-        let limit = Limits().maxValueBytes
+        let limit = Limits.widest.maxValueBytes
         var bytes = ByteBuffer()
         while let chunk = try FileHandle.standardInput.read(upToCount: 1 << 20), !chunk.isEmpty {
             bytes.writeBytes(chunk)

@@ -23,7 +23,7 @@ final class Addition: Sendable {
     init(of count: Int, to directory: LocalDirectory, zone: String, weight: Int) throws {
         self.directory = directory
         before = try directory.read()
-        known = KnownCluster(file: before, path: directory.clusterFile)
+        known = try LocalCluster(directory: directory, file: before).running()
         var file = before
         for _ in 0 ..< count { file.joined.append(try Self.next(in: file, zone: zone, weight: weight)) }
         members = Array(file.joined.suffix(count))

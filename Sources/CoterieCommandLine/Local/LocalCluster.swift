@@ -48,15 +48,50 @@ struct LocalCluster: Sendable {
         return process
     }
 
+    /// Those of its nodes that run, to be asked. On the ports of the others another cluster may answer.
+    func running() throws(CommandFailure) -> KnownCluster {
+        var known = KnownCluster(file: file, path: directory.clusterFile)
+        let names = members.filter { process(of: $0) != nil }.map(\.name)
+        known.nodes.removeAll { node in !names.contains { $0 == node.name } }
+        guard !known.nodes.isEmpty else {
+            let names = members.map(\.name).joined(separator: ", ")
+            throw CommandFailure(
+                .unreachable,
+                "the cluster in \(directory.path) does not run: none of \(names) does "
+                    + "(coterie local up\(directory.flag) starts it)")
+        }
+        return known
+    }
+
+    /// Fails where a node runs.
+    func checkStopped(_ member: Member) throws(CommandFailure) {
+        guard let process = process(of: member) else { return }
+        throw CommandFailure(
+            .failed,
+            "\(member.name) runs already (pid \(process.pid)"
+                + (process.state == .stopped ? ", paused: coterie local resume \(member.name)" : "") + ")")
+    }
+
+    /// Fails where a node's process is another user's: no signal would reach it.
+    func checkOwner(of members: [Member]) throws(CommandFailure) {
+        for member in members {
+            guard let process = process(of: member), !process.isOurs else { continue }
+            throw CommandFailure(.failed, "\(member.name) (pid \(process.pid)) belongs to another user")
+        }
+    }
+
     /// Whether the last process of a node ended without having been asked to.
     func diedUnasked(_ member: Member) -> Bool {
         guard let process = directory.pidFile(member.name).read() else { return false }
         return process.state == .gone
     }
 
-    /// Starts a node's process; it is not yet ready. Fails where one of its ports is taken.
+    /// Starts a node's process; it is not yet ready. Fails where it runs already, or one of its ports is taken.
     func start(_ member: Member) throws -> ProcessIdentity {
         try directory.makeDirectories(file)
+        let lock = try directory.lockStart(of: member.name)
+        defer { withExtendedLifetime(lock) {} }
+        try checkStopped(member)
         try checkPorts(of: member)
         let spawn = Spawn(
             executable: executable,
@@ -109,14 +144,13 @@ struct LocalCluster: Sendable {
     }
 
     /// Stops processes gracefully: SIGTERM to all at once, and SIGKILL after `patience` to those that are still there.
-    /// Paused ones are resumed first, as only then can they end. Returns the names of those that had to be killed.
+    /// Paused ones are resumed first, as only then can they end. Those of another user are left alone. Returns the names of
+    /// those that had to be killed.
     @discardableResult
     func stop(_ members: [Member], patience: TimeSpan = .seconds(15)) async -> [String] {
         var waiting = members.compactMap { member in process(of: member).map { (member, $0) } }
-        for (_, process) in waiting {
-            process.signal(SIGTERM)
-            process.signal(SIGCONT)
-        }
+            .filter { $0.1.signal(SIGTERM) }
+        for (_, process) in waiting { process.signal(SIGCONT) }
         let clock = ContinuousClock()
         let deadline = clock.now + .nanoseconds(patience.nanoseconds)
         while !waiting.isEmpty, clock.now < deadline {
@@ -127,14 +161,13 @@ struct LocalCluster: Sendable {
             process.signal(SIGKILL)
             while !ended(process, member) { await pause(.milliseconds(5)) }
         }
-        for member in members { directory.pidFile(member.name).remove() }
+        for member in members where process(of: member) == nil { directory.pidFile(member.name).remove() }
         return waiting.map(\.0.name)
     }
 
     /// Kills processes at once; their pid files stay as the sign that nobody asked them to end.
     func kill(_ members: [Member]) async {
-        let processes = members.compactMap { process(of: $0) }
-        for process in processes { process.signal(SIGKILL) }
+        let processes = members.compactMap { process(of: $0) }.filter { $0.signal(SIGKILL) }
         for process in processes {
             while process.state != .gone { await pause(.milliseconds(5)) }
             _ = Self.reap(process.pid)

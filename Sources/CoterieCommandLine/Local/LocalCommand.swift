@@ -51,9 +51,14 @@ struct LocalNodesOptions: ParsableArguments {
         completion: .custom { words, _, _ in KnownCluster.nodeNames(completing: words) })
     var nodes: [String]
 
-    /// The cluster, and the nodes that are named.
+    /// The cluster, and the nodes that are named, each once. Fails where one's process is another user's.
     func find() throws -> (LocalCluster, [Member]) {
         let cluster = try LocalCluster(in: local.directory)
-        return (cluster, try nodes.map { try cluster.member(named: $0) })
+        var found: [Member] = []
+        for name in nodes where !found.contains(where: { $0.name == name }) {
+            found.append(try cluster.member(named: name))
+        }
+        try cluster.checkOwner(of: found)
+        return (cluster, found)
     }
 }

@@ -76,6 +76,11 @@ struct LocalDirectory: Hashable, Sendable {
         return try DirectoryLock.take(path + "/members.lock", directory: path, by: "`add-node` or `remove-node`")
     }
 
+    /// Takes the right to start a node: until its process is written down, another start would not know of it.
+    func lockStart(of name: String) throws(CommandFailure) -> DirectoryLock {
+        try DirectoryLock.take(node(name) + "/start.lock", directory: node(name), by: "`coterie local start`")
+    }
+
     /// The last lines of a node's log.
     func lastLines(of name: String, _ count: Int) -> [String] {
         guard let handle = FileHandle(forReadingAtPath: log(name)) else { return [] }

@@ -47,6 +47,18 @@ enum LocalFiles {
         }
     }
 
+    /// Fails where no file can be written there; nothing is changed.
+    static func checkWritable(_ path: String) throws(CommandFailure) {
+        if access(path, F_OK) == 0 {
+            guard access(path, W_OK) == 0 else { throw failure("write", path) }
+            return
+        }
+        let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o644)
+        guard descriptor >= 0 else { throw failure("write", path) }
+        close(descriptor)
+        unlink(path)
+    }
+
     static func isDirectory(_ path: String) -> Bool {
         var isDirectory: ObjCBool = false
         return FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) && isDirectory.boolValue

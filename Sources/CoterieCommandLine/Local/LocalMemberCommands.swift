@@ -40,6 +40,8 @@ struct LocalRemoveNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove-node", abstract: "Have nodes hand their slots over and leave; then their data is deleted.",
         discussion: """
+            After Ctrl-C a handover that has begun goes on; the same command then deletes the data.
+
             Examples:
               coterie local remove-node n6
               coterie local remove-node n6 n7
@@ -53,7 +55,9 @@ struct LocalRemoveNodeCommand: AsyncParsableCommand {
     var nodes: [String]
 
     func run() async throws {
-        try await LocalGrowth(directory: local.directory, output: .standard).remove(nodes)
+        let growth = LocalGrowth(directory: local.directory, output: .standard)
+        let nodes = nodes
+        try await SignalWatch().interrupting { try await growth.remove(nodes) }
         Output.standard.line("\(nodes.joined(separator: ", ")) \(nodes.count == 1 ? "has" : "have") left")
     }
 }

@@ -104,14 +104,11 @@ struct LocalStartCommand: AsyncParsableCommand {
     func run() async throws {
         let (cluster, members) = try options.find()
         for member in members {
-            if let process = cluster.process(of: member) {
-                throw CommandFailure(
-                    .failed,
-                    "\(member.name) runs already (pid \(process.pid)"
-                        + (process.state == .stopped ? ", paused: coterie local resume \(member.name)" : "") + ")")
-            }
-            if wipe { try cluster.wipe(member) }
+            try cluster.checkStopped(member)
+            try cluster.checkPorts(of: member)
         }
+        // Only now that nothing speaks against the start of any of them.
+        if wipe { for member in members { try cluster.wipe(member) } }
         let signals = SignalWatch()
         do {
             try await signals.interrupting {

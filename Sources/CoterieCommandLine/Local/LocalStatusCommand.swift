@@ -49,6 +49,7 @@ struct LocalDownCommand: AsyncParsableCommand {
 
     func run() async throws {
         let cluster = try LocalCluster(in: local.directory)
+        try cluster.checkOwner(of: cluster.members)
         let running = cluster.members.filter { cluster.process(of: $0) != nil }
         let killed = await cluster.stop(cluster.members)
         if running.isEmpty {

@@ -43,7 +43,10 @@ struct ProcessIdentity: Hashable, Sendable {
         return facts.state
     }
 
-    /// Sends a signal; false where the process is gone.
+    /// Whether this user may send it signals.
+    var isOurs: Bool { kill(pid, 0) == 0 || errno != EPERM }
+
+    /// Sends a signal; false where the process is gone, or another user's.
     @discardableResult func signal(_ number: Int32) -> Bool {
         guard state != .gone else { return false }
         return kill(pid, number) == 0

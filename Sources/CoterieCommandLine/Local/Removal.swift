@@ -15,7 +15,7 @@ final class Removal: Sendable {
     private let cluster: LocalCluster
     /// The cluster's file without them.
     private let rest: ClusterFile
-    /// Those that leave are not asked how it goes.
+    /// Those that stay: who leaves is not asked how it goes.
     private let known: KnownCluster
 
     init(of names: [String], from directory: LocalDirectory) throws {
@@ -27,7 +27,7 @@ final class Removal: Sendable {
         guard !rest.nodes.isEmpty else {
             throw CommandFailure(.failed, "the last node cannot leave: coterie local down\(directory.flag) stops it")
         }
-        known = KnownCluster(file: rest, path: directory.clusterFile)
+        known = try LocalCluster(directory: directory, file: rest).running()
     }
 
     /// Returns why it did not come about.

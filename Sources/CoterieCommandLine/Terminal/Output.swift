@@ -1,6 +1,7 @@
 // Where commands write: standard output for results, standard error for what is said about them. Colours only on a
 // terminal, and not where NO_COLOR is set (no-color.org) or TERM is dumb.
 
+import CoterieServer
 import Foundation
 import Synchronization
 
@@ -11,6 +12,9 @@ import Synchronization
 #elseif canImport(Darwin)
     import Darwin
 #endif
+
+/// Why something could not be written to standard output, the first time; nil where all was.
+private let lossReason = Mutex<Int32?>(nil)
 
 /// One of the process's two streams of text.
 public struct Output: Sendable {
@@ -44,11 +48,21 @@ public struct Output: Sendable {
         var rest = bytes[...]
         while !rest.isEmpty {
             let written = rest.withUnsafeBytes { systemWrite(descriptor, $0.baseAddress, $0.count) }
-            if written < 0, errno == EINTR || errno == EAGAIN { continue }
-            // A closed pipe: nobody reads on, and there is nobody to tell.
-            guard written > 0 else { return }
+            let reason = errno
+            if written < 0, reason == EINTR || reason == EAGAIN { continue }
+            guard written > 0 else {
+                // A closed pipe: nobody reads on, and there is nobody to tell.
+                if descriptor == STDOUT_FILENO, reason != EPIPE { lossReason.withLock { $0 = $0 ?? reason } }
+                return
+            }
             rest = rest.dropFirst(written)
         }
+    }
+
+    /// Fails where something that was written to standard output is lost, on a full disk for one.
+    static func checkStandard() throws(CommandFailure) {
+        guard let reason = lossReason.withLock({ $0 }) else { return }
+        throw CommandFailure(.ioError, "cannot write to standard output: \(String(cString: strerror(reason)))")
     }
 
     /// `text` in a style, where colours may be written.

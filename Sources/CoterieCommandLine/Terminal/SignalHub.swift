@@ -31,6 +31,8 @@ final class SignalHub: Sendable {
     private struct State {
         var listeners: [Int: (numbers: [Int32], heard: @Sendable (Int32) -> Void)] = [:]
         var next = 0
+        /// Signals that the process ignored before anybody listened to them.
+        var ignored: Set<Int32> = []
     }
 
     private let state = Mutex(State())
@@ -54,25 +56,34 @@ final class SignalHub: Sendable {
         source.activate()
     }
 
-    /// From now on these signals go to `heard` and not their own way. Returns what `remove` takes.
+    /// From now on these signals go to `heard` and not their own way; but whom `nohup` has started goes on ignoring SIGHUP.
+    /// Returns what `remove` takes.
     func add(_ numbers: [Int32], _ heard: @escaping @Sendable (Int32) -> Void) -> Int {
         state.withLock { state in
             state.next += 1
             state.listeners[state.next] = (numbers, heard)
-            for number in numbers { signal(number, signalArrived) }
+            for number in numbers {
+                guard Self.isIgnoring(signal(number, signalArrived)) else { continue }
+                state.ignored.insert(number)
+                if number == SIGHUP { signal(number, SIG_IGN) }
+            }
             return state.next
         }
     }
 
-    /// Signals that nobody listens to any more do what they do by default.
+    /// Signals that nobody listens to any more do what they did before.
     func remove(_ listener: Int) {
         state.withLock { state in
             guard let removed = state.listeners.removeValue(forKey: listener) else { return }
             for number in removed.numbers where !state.listeners.values.contains(where: { $0.numbers.contains(number) })
             {
-                signal(number, SIG_DFL)
+                if state.ignored.remove(number) == nil { signal(number, SIG_DFL) } else { signal(number, SIG_IGN) }
             }
         }
+    }
+
+    private static func isIgnoring(_ handler: (@convention(c) (Int32) -> Void)?) -> Bool {
+        unsafeBitCast(handler, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self)
     }
 
     private func heard(_ number: Int32) {

@@ -53,6 +53,8 @@ public struct Survival: Hashable, Sendable {
         switch loss {
         case .nothing: return [[]]
         case .node: return numbers.map { [$0] }
+        // Of fewer than two, all that there are.
+        case .twoNodes where numbers.count < 2: return [numbers]
         case .twoNodes:
             return numbers.indices.flatMap { one in numbers[..<one].map { [$0, numbers[one]] } }
         case .zone:

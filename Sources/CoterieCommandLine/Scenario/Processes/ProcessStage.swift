@@ -47,14 +47,14 @@ struct ProcessStage: Sendable {
         }
     }
 
-    /// The cluster's definition and directory; nothing runs yet.
-    private func cluster(for scenario: Scenario) throws -> LocalCluster {
+    /// The cluster's definition and directory, which is new each time; nothing runs yet.
+    func cluster(for scenario: Scenario) throws -> LocalCluster {
         guard let base = basePort == 0 ? PortCheck.freeBasePort(nodes: scenario.cluster.nodes) : basePort else {
             throw CommandFailure(
                 .unreachable, "found no \(2 * scenario.cluster.nodes) free ports in a row for the nodes")
         }
         let path = URL(fileURLWithPath: NSTemporaryDirectory())
-            .appendingPathComponent("coterie-scenario-\(getpid())-\(base)").path
+            .appendingPathComponent("coterie-scenario-\(getpid())-\(UUID().uuidString)").path
         let directory = LocalDirectory(path)
         let file = try ClusterFile(scenario, basePort: base)
         try directory.write(file)
