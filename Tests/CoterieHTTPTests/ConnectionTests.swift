@@ -166,6 +166,19 @@ import Testing
         #expect(node.requests.isEmpty)
     }
 
+    @Test(arguments: ["GET /ping", "DELETE /buckets/b/keys/k", "GET /buckets/b/keys?keys=stream", "GET /unknown"])
+    func aBodyThatNobodyReadsDoesNotKeepTheConnection(line: String) async throws {
+        try await withDoor(FakeNode()) { port in
+            try await RawConnection.with(port: port) { connection in
+                _ = try await connection.exchange(line, ["Content-Length: 0"])
+                try await connection.request(line, ["Content-Length: 10"])
+                let answer = try await connection.answer()
+                #expect(answer["Connection"] == "close")
+                #expect(try await connection.isAtEnd())
+            }
+        }
+    }
+
     @Test func aHeadThatDoesNotComeInTimeEndsTheConnection() async throws {
         var settings = HTTPDoor.Settings()
         settings.idleTimeout = .milliseconds(200)

@@ -49,12 +49,15 @@ struct DoorResponder: HTTPResponder {
         {
             answer.closesConnection = true
         }
+        if reader.isLeftUnread { answer.closesConnection = true }
         if answer.closesConnection || registry.isStopping { answer.headers[.connection] = "close" }
         if let more = answer.more, request.method != .head {
+            let closes = answer.closesConnection
             let body = ResponseBody { writer in
                 nonisolated(unsafe) var pieces = writer
                 try await more { piece in try await pieces.write(piece) }
                 try await pieces.finish(nil)
+                if closes { end(context.channel) }
             }
             return Response(status: answer.status, headers: answer.headers, body: body)
         }
@@ -71,12 +74,16 @@ struct DoorResponder: HTTPResponder {
     /// comes; a while later altogether, for as long as what the client still sends must be taken and thrown away, so
     /// that it gets to read the answer.
     private func ending(_ channel: any Channel, behind body: ByteBuffer?) -> ResponseBody {
-        let linger = TimeAmount.nanoseconds(settings.lingerTimeout.nanoseconds)
-        return ResponseBody(contentLength: body?.readableBytes) { writer in
+        ResponseBody(contentLength: body?.readableBytes) { writer in
             if let body { try await writer.write(body) }
             try await writer.finish(nil)
-            channel.close(mode: .output, promise: nil)
-            _ = channel.eventLoop.scheduleTask(in: linger) { channel.close(promise: nil) }
+            end(channel)
         }
+    }
+
+    private func end(_ channel: any Channel) {
+        let linger = TimeAmount.nanoseconds(settings.lingerTimeout.nanoseconds)
+        channel.close(mode: .output, promise: nil)
+        _ = channel.eventLoop.scheduleTask(in: linger) { channel.close(promise: nil) }
     }
 }

@@ -18,6 +18,7 @@ final class RequestBodyReader: Sendable {
     private let timeout: TimeSpan
     private let budget: ByteBudget
     private let taken = Mutex(0)
+    private let isAsked = Mutex(false)
 
     /// Memory taken ahead of the bytes by what a header claims.
     private static let trustedBytes = 1 << 20
@@ -32,7 +33,14 @@ final class RequestBodyReader: Sendable {
 
     deinit { budget.give(taken.withLock { $0 }) }
 
+    /// Whether the client sends a body that nobody has asked for, and which may therefore last as long as it likes.
+    var isLeftUnread: Bool {
+        let isAnnounced = headers[.transferEncoding] != nil || headers[.contentLength].map { $0 != "0" } ?? false
+        return isAnnounced && !isAsked.withLock { $0 }
+    }
+
     func collect(_ limit: Call.BodyLimit) async throws -> ByteBuffer {
+        isAsked.withLock { $0 = true }
         let declared = headers[.contentLength].flatMap { Int($0) }
         if let declared, declared > limit.bytes { throw limit.exceeded }
         if headers[.expect]?.lowercased() == "100-continue" { InterimAnswerHandler.writeContinue(on: channel) }

@@ -34,7 +34,7 @@ extension RESPClient {
             throw .bad("wrong number of arguments for '\(arguments.text(0).lowercased())' command")
         }
         let pairs = stride(from: 2, to: arguments.count, by: 2).map { RedisPair(arguments[$0], arguments[$0 + 1]) }
-        return try add(pairs.lastOfEach(\.name), to: arguments[1]) { part, _ in .fields(part) }
+        return try add(pairs.lastOfEach(\.name)[...], to: arguments[1]) { part, _ in .fields(part) }
     }
 
     func hmset(_ arguments: Arguments) throws(RESPError) -> Step { Self.okay(try hset(arguments)) }

@@ -23,18 +23,18 @@ extension RESPClient {
 
     func sadd(_ arguments: Arguments) throws(RESPError) -> Step {
         let members = ElementList(Array(arguments.dropFirst(2))).elements
-        return try add(members, to: arguments[1]) { part, _ in .addMembers(ElementList(part)) }
+        return try add(members[...], to: arguments[1]) { part, _ in .addMembers(ElementList(part)) }
     }
 
     /// Makes as many updates of it as there have to be; answers how much was new.
     func add<Part: Sendable>(
-        _ parts: [Part], to name: ByteBuffer, newBefore: Int = 0, isFirst: Bool = true,
+        _ parts: ArraySlice<Part>, to name: ByteBuffer, newBefore: Int = 0, isFirst: Bool = true,
         _ operation: @escaping @Sendable ([Part], _ isFirst: Bool) -> RedisOperation
     ) throws(RESPError) -> Step {
         // Half of what one may write: notes of what it takes away need room, too.
         let most = max(1, node.limits.maxUpdateEntries / 2)
         let now = Array(parts.prefix(most))
-        let rest = Array(parts.dropFirst(most))
+        let rest = parts.dropFirst(most)
         let request = writing(name, operation(now, isFirst), returnsObject: true)
         let then: @Sendable (ClientReply) throws(RESPError) -> Step = { (reply) throws(RESPError) in
             let written = try self.written(reply)
@@ -184,7 +184,7 @@ extension RESPClient {
                 guard found[0].isThere else { return .answer(.count(0)) }
                 return self.write(arguments[1], .remove, seen: found[0].context) { _ in .count(0) }
             }
-            return try self.add(members, to: arguments[1]) { part, isFirst in
+            return try self.add(members[...], to: arguments[1]) { part, isFirst in
                 .addMembers(ElementList(part), replacing: isFirst)
             }
         }

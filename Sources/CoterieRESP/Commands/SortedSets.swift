@@ -28,7 +28,7 @@ extension RESPClient {
         let options = try ScoreOptions(arguments)
         if options.increments { return try increment(arguments, options) }
         if options.isPlain {
-            return try add(options.scores.lastOfEach(\.member), to: arguments[1]) { part, _ in .scores(part) }
+            return try add(options.scores.lastOfEach(\.member)[...], to: arguments[1]) { part, _ in .scores(part) }
         }
         return read(arguments[1]) { (found) throws(RESPError) in
             let before = try Self.scores(found.content)

@@ -163,6 +163,10 @@ extension RESPClient {
         let offset = try arguments.whole(2)
         guard offset >= 0 else { throw .bad("offset is out of range") }
         if arguments[3].readableBytes == 0 { return try strlen(arguments) }
+        // Before any owner fills what lies between with zeros.
+        guard offset <= node.limits.maxValueBytes - arguments[3].readableBytes else {
+            throw RESPError(RedisUnion.Refusal.tooLong)
+        }
         return write(
             arguments[1], .overwrite(at: Int(offset), arguments[3]), returnsObject: true, Self.length)
     }

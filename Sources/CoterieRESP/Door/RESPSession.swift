@@ -365,9 +365,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
             isEnding || isInputClosed && context.channel.isWritable
         else { return }
         isClosing = true
-        let last = context.eventLoop.makePromise(of: Void.self)
-        last.futureResult.assumeIsolated().whenComplete { _ in self.context?.close(promise: nil) }
-        context.writeAndFlush(wrapOutboundOut(ByteBuffer()), promise: last)
+        context.closeBehindWrites()
     }
 
     // MARK: Patience

@@ -256,11 +256,9 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
             frames.waiting == 0 || context.channel.isWritable
         else { return }
         isClosing = true
-        let last = context.eventLoop.makePromise(of: Void.self)
-        last.futureResult.assumeIsolated().whenComplete { _ in self.context?.close(promise: nil) }
         let patience = TimeAmount.nanoseconds(conversation.node.limits.answerTimeout.nanoseconds)
         closing = context.eventLoop.assumeIsolated().scheduleTask(in: patience) { self.context?.close(promise: nil) }
-        context.writeAndFlush(wrapOutboundOut(ByteBuffer()), promise: last)
+        context.closeBehindWrites()
     }
 
     /// Ends the connection when what is under way is answered.

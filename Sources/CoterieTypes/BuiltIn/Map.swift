@@ -80,6 +80,7 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
             guard let change = try type(of: path, nested: false).fold(part, occasion) else { continue }
             whole.drops += change.drops
             whole.payloads += change.payloads.map { MapLeaf.payload($0, at: path) }
+            if whole.payloads.count >= FoldOccasion.entriesAtOnce { break }
         }
         return whole.drops.isEmpty && whole.payloads.isEmpty ? nil : whole
     }

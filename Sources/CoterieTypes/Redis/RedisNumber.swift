@@ -26,8 +26,9 @@ public struct RedisNumber: Canonical, Hashable, Sendable {
     }
 
     /// As clients write it: digits, perhaps with a sign, a point, an exponent. Places beyond the seventeenth are cut off. Nil
-    /// where it is no such number, or does not fit.
+    /// where it is no such number, does not fit, or is longer than 1,024 bytes: a read of the key looks at it each time.
     public init?(_ text: ByteBuffer) {
+        guard text.readableBytes <= 1_024 else { return nil }
         var scanner = NumberScanner(text)
         guard let (digits, exponent) = scanner.number(), let units = Self.scaled(digits, by: exponent + Self.places)
         else { return nil }

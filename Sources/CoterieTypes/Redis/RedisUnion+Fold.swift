@@ -27,12 +27,13 @@ extension RedisUnion {
 
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
         let state = try RedisState(object)
+        let notes = RedisNotes(state.live)
         var change = TypeChange()
         for each in state.live {
             switch each.entry {
             case .taken(let parts):
                 guard let replica = parts.first?.origin.replica, occasion.mayFold(replica) else { continue }
-                let needed = parts.filter { state.needs($0, under: each.dot) }
+                let needed = parts.filter { notes.needs($0, under: each.dot) }
                 guard needed.count < parts.count else { continue }
                 change.drops.append(each.dot)
                 if !needed.isEmpty { change.payloads.append(RedisEntry.taken(needed).encoded()) }
@@ -44,19 +45,29 @@ extension RedisUnion {
     }
 }
 
-extension RedisState {
-    /// Whether the tally is live, and no other note tells more of it.
-    fileprivate func needs(_ part: RedisTaken, under dot: Dot) -> Bool {
-        let isLive = live.contains { each in
-            guard case .tally(_, _, let origin) = each.entry else { return false }
-            return part.origin == Dot(each.dot.replica, origin ?? each.dot.counter)
-        }
-        return isLive
-            && !live.contains { each in
-                guard case .taken(let others) = each.entry else { return false }
-                return others.contains {
-                    $0.origin == part.origin && ($0.last > part.last || $0.last == part.last && each.dot < dot)
+/// What a fold looks up for each note, gathered once: an object may have tens of thousands of them.
+private struct RedisNotes {
+    private var liveOrigins: Set<Dot> = []
+    /// Of each tally the note that tells most of it, of equal ones the first.
+    private var fullest: [Dot: (last: UInt64, dot: Dot)] = [:]
+
+    /// - Parameter live: ascending by dot.
+    init(_ live: [RedisState.Live]) {
+        for each in live {
+            switch each.entry {
+            case .tally(_, _, let origin): liveOrigins.insert(Dot(each.dot.replica, origin ?? each.dot.counter))
+            case .taken(let parts):
+                for part in parts where part.last > fullest[part.origin]?.last ?? 0 {
+                    fullest[part.origin] = (part.last, each.dot)
                 }
+            default: break
             }
+        }
+    }
+
+    /// Whether the tally is live, and no other note tells more of it.
+    func needs(_ part: RedisTaken, under dot: Dot) -> Bool {
+        guard liveOrigins.contains(part.origin), let known = fullest[part.origin] else { return false }
+        return known.last == part.last && known.dot == dot
     }
 }

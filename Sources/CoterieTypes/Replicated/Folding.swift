@@ -47,6 +47,9 @@ extension ReplicatedType {
 }
 
 extension FoldOccasion {
+    /// One event has no room for the entries of all fields of a large map: the next fold goes on behind so many.
+    static let entriesAtOnce = 500
+
     /// Why a context is not taken.
     public static let refusal =
         "the context is too old: additions that it has not seen were joined since with such that it may have seen; read "
