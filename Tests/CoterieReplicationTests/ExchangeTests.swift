@@ -30,6 +30,23 @@ import Testing
         }
     }
 
+    /// Whatever the rhythm of ticks and timeouts.
+    @Test(arguments: [1, 2], [1, 2, 3]) func anOwnerThatDoesNotAnswerIsNotTheOnlyOneAsked(silent: Int, ticks: Int)
+        throws
+    {
+        var settings = ReplicationSettings()
+        settings.repairTimeout = TimeSpan(nanoseconds: settings.exchangeInterval.nanoseconds * Int64(ticks))
+        let cluster = try TestCluster(settings: settings)
+        cluster.kill(3)
+        _ = cluster.call(1, put("k", "v"))
+        cluster.swallow { message, _, to in
+            if case .pull = message { to == silent } else { false }
+        }
+        cluster.restart(3)
+        cluster.pass(.seconds(20))
+        #expect(cluster.held(3, "k")?.values == ["v"])
+    }
+
     @Test func onlyWhatIsMissingIsMoved() throws {
         let cluster = try TestCluster()
         for i in 0 ..< 200 { _ = cluster.call(1, put("k\(i)", "v") { $0.w = .all }) }

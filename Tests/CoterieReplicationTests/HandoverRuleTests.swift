@@ -252,6 +252,26 @@ import Testing
         for name in names { #expect(cluster.held(successor, name)?.values == ["v"], "\(name)") }
     }
 
+    /// The same, while the only batch waits for the source's disk.
+    @Test func whatASourceReadsWhenItGoesBackIsVoid() throws {
+        let handover = try Handover()
+        let (cluster, owner, successor) = (handover.cluster, handover.owner, handover.successor)
+        let names = (0 ..< 200).map { "n\($0)" }.filter { cluster.layout.partition(for: key($0)) == handover.partition }
+        for name in names { #expect(handover.write(owner, "v", w: 3, name).isStored) }
+        let engine = cluster[owner].engine
+        engine.lose(cluster.layout.group(for: key("k"), n: 3), key(names[0]).bytes)
+        engine.readsAreSlow = true
+        try handover.decide()
+        while !cluster[owner].isReading { #expect(cluster.step()) }
+        engine.announcements = [.lostRecords]
+        cluster.settle()
+        engine.readsAreSlow = false
+        #expect(cluster[owner].notes.contains(.quarantined))
+        cluster.pass(.seconds(60))
+        handover.finalise(at: successor)
+        for name in names { #expect(cluster.held(successor, name)?.values == ["v"], "\(name)") }
+    }
+
     /// Schedule 11: a former owner that has not learnt that it is one repairs with what everybody has deleted.
     @Test func whatComesFromAnOlderEpochIsRefused() throws {
         let handover = try Handover()

@@ -1,6 +1,7 @@
 // Who mints (INV 1, 2; design, section 4, rules 1 and 13): each rule is played with it and without it. What goes wrong
 // without it is what it is for.
 
+import CoterieCausality
 import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
@@ -48,6 +49,29 @@ import Testing
         } else {
             #expect(held == ["second", "third"], "an acknowledged write is covered by one that never saw it")
         }
+    }
+
+    /// A client makes a context up, which names the identities that the node would take next.
+    @Test(arguments: [false, true]) func aContextThatWasMadeUpStopsNobody(asFallback: Bool) throws {
+        let cluster = try TestCluster(nodes: 5, settings: .fastRounds())
+        let list = cluster.layout.preferenceList(for: cluster.layout.group(for: key("k"), n: 3))
+        let node = Int(try #require(asFallback ? list.fallbacks.first : list.primaries.first).rawValue)
+        if asFallback {
+            for owner in list.primaries { cluster.kill(Int(owner.rawValue)) }
+            cluster.pass(.seconds(11))
+        }
+        let first = cluster.call(node, put("k", "a"))
+        var replica = try #require(first.context?.entries.first).replica
+        var made = VersionVector()
+        for _ in 0 ..< 20 {
+            made.observe(Dot(replica, 1 << 60))
+            replica = ReplicaID(member: replica.member, incarnation: replica.incarnation.next)
+        }
+        #expect(cluster.call(node, put("k", "b", context: made)).failure?.code == .badRequest)
+        // Each try leaves some of them behind.
+        let tries = (0 ..< 10).map { _ in cluster.call(node, put("k", "c", context: made)).isStored }
+        #expect(tries.contains(true))
+        #expect(cluster.call(node, put("k", "d")).isStored)
     }
 
     // MARK: Rule 13

@@ -196,6 +196,43 @@ import Testing
         #expect(cluster.held(3, "k")?.values == ["new"])
     }
 
+    /// A marker goes while a batch is read from disk: there is more behind the batch all the same.
+    @Test func aKeyThatGoesInMidScanDoesNotEndIt() throws {
+        let cluster = try TestCluster(nodes: 2, replicas: 2)
+        let partition = cluster.layout.partition(for: key("k"))
+        let names = (0 ..< 10_000).map { "k\($0)" }.filter { cluster.layout.partition(for: key($0)) == partition }
+            .prefix(300).sorted()
+        for name in names { _ = cluster.call(1, put(name, "v") { $0.w = .all }) }
+        cluster[1].engine.readsAreSlow = true
+        cluster.restart(2, wiped: true)
+        while !cluster[1].isReading { #expect(cluster.step()) }
+        cluster[1].engine.lose(cluster.layout.group(for: key("k"), n: 2), key(names[5]).bytes)
+        cluster.pass(.seconds(5))
+        cluster[1].engine.readsAreSlow = false
+        #expect(cluster[2].machine.isServing)
+        #expect(names.filter { cluster.held(2, $0) == nil } == [names[5]])
+    }
+
+    /// Records are lost while the mark that ends the last refill is on its way to the disk.
+    @Test func whoLosesMoreBeforeItServesDoesNotServe() throws {
+        let cluster = try TestCluster()
+        for i in 0 ..< 10 { _ = cluster.call(1, put("k\(i)", "v") { $0.w = .all }) }
+        cluster.restart(2, wiped: true)
+        let engine = cluster[2].engine
+        while engine.metadata("service") != ByteBuffer(string: "serving") { #expect(cluster.step()) }
+        #expect(!cluster[2].machine.isServing)
+        engine.announcements = [.lostRecords]
+        cluster.onSend = { message, _, _ in
+            if case .scanReply = message { return false }
+            return true
+        }
+        cluster.settle()
+        #expect(!cluster[2].machine.isServing)
+        cluster.onSend = nil
+        cluster.pass(.seconds(60))
+        #expect(cluster[2].machine.isServing)
+    }
+
     /// An answer that did not leave, since the connection was full, is asked for again.
     @Test func aRefillWhoseAnswersGetLostGoesOn() throws {
         let cluster = try TestCluster()

@@ -94,10 +94,12 @@ extension NodeMachine {
             updates = staging.updates.filter { !$0.isOver && (node == nil || $0.change.node == node) }
                 .map { update($0.change, isOver: true, now) }
         }
+        let before = staging
         for update in updates { _ = staging.take(update) }
         // What has come about is over at once, as it is at all others.
         _ = staging.end(doneIn: layout)
         guard updates.isEmpty || recordStaging(&effects) else {
+            staging = before
             refuse(.door(token), Failure(.readOnly, "the change could not be stored"), now, &effects)
             return
         }

@@ -31,8 +31,8 @@ struct Endings {
         guard earliest <= present else { return [] }
         var taken: [Folding.Candidate] = []
         for second in due.keys.filter({ $0 <= present }).sorted() {
-            guard taken.count < count else { break }
-            for key in due.removeValue(forKey: second) ?? [] {
+            var keys = due.removeValue(forKey: second) ?? []
+            while taken.count < count, let key = keys.popLast() {
                 guard let noted = seconds[key] else { continue }
                 if noted > second {
                     put(key, at: noted)
@@ -40,6 +40,10 @@ struct Endings {
                     seconds[key] = nil
                     taken.append(key)
                 }
+            }
+            guard keys.isEmpty else {
+                due[second] = keys
+                break
             }
         }
         earliest = due.keys.min() ?? .max

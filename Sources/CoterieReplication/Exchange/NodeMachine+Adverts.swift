@@ -113,14 +113,19 @@ extension NodeMachine {
             exchanges.settled[group] = settled.isEmpty ? nil : settled
             if settled.isEmpty {
                 exchanges.suspects.remove(group)
+                exchanges.lastSource[group] = nil
                 continue
             }
             guard !exchanges.isPulling(group) else { continue }
-            let source = before.keys.sorted().first { member in
+            let sources = before.keys.sorted().filter { member in
                 guard let clock = before[member], isReachable(member) else { return false }
                 return !clock.isSubset(of: known.clock)
             }
-            if let source { exchanges.due.append((group, source)) }
+            // Each in its turn: one that is refilled refuses, and one that hangs does not answer.
+            let next = exchanges.lastSource[group].flatMap { last in sources.first { $0 > last } }
+            guard let source = next ?? sources.first else { continue }
+            exchanges.lastSource[group] = source
+            exchanges.due.append((group, source))
         }
         pullDue(now, &effects)
     }

@@ -34,8 +34,9 @@ extension NodeMachine {
         var keys: [(key: ObjectKey, dots: [Dot])] = []
         var places: [ByteBuffer: Int] = [:]
         var found = 0
-        for (replica, counters) in lacking.allRanges {
-            for entry in known.index.entries(of: replica, in: counters) where found < Self.dotsPerOffer {
+        looking: for (replica, counters) in lacking.allRanges {
+            for entry in known.index.entries(of: replica, in: counters) {
+                if found == Self.dotsPerOffer { break looking }
                 found += 1
                 let dot = Dot(replica, entry.counter)
                 if let place = places[entry.key] {

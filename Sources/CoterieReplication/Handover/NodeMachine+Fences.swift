@@ -5,6 +5,7 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
 import CoterieWire
+import DequeModule
 
 extension NodeMachine {
     /// Slots that this node got with this version, where somebody may not know it yet.
@@ -35,8 +36,11 @@ extension NodeMachine {
         if transition.fences[partition] == nil {
             passed(waiting, strength, now, &effects)
         } else {
-            transition.held[partition, default: []].append(
-                Transition.HeldAcknowledgement(waiting: waiting, strength: strength))
+            var held = transition.held.removeValue(forKey: partition) ?? []
+            // While the former owner is away nothing ends that. Few requests wait so long, and what is never sent does no harm.
+            while let first = held.first, now.monotonic - first.since > limits.defaultTimeout { held.removeFirst() }
+            held.append(Transition.HeldAcknowledgement(waiting: waiting, strength: strength, since: now.monotonic))
+            transition.held[partition] = held
         }
     }
 
@@ -52,7 +56,7 @@ extension NodeMachine {
     }
 
     private func release(
-        _ held: [Transition.HeldAcknowledgement], _ now: Now, _ effects: inout Effects
+        _ held: Deque<Transition.HeldAcknowledgement>, _ now: Now, _ effects: inout Effects
     ) {
         for one in held { passed(one.waiting, one.strength, now, &effects) }
     }

@@ -6,6 +6,7 @@
 import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
+import DequeModule
 
 /// The transition as one member sees it.
 struct Transition {
@@ -24,7 +25,7 @@ struct Transition {
     /// Slots that this node got with this version, and whose former owner may not have learnt it yet.
     var fences: [PartitionIndex: DroppedSlot] = [:]
     /// Acknowledgements of such slots, behind their barriers.
-    var held: [PartitionIndex: [HeldAcknowledgement]] = [:]
+    var held: [PartitionIndex: Deque<HeldAcknowledgement>] = [:]
     /// Partitions of which something is left here that is not this node's (any more).
     var leftovers: Set<PartitionIndex> = []
     /// Metadata that is yet to be written: before it is, nothing is taken over or removed.
@@ -43,6 +44,7 @@ struct Transition {
     struct HeldAcknowledgement {
         let waiting: AwaitingBarrier
         let strength: BarrierStrength
+        let since: Instant
     }
 
     /// So many ticks are waited for a report that may be lost, before all are told again.

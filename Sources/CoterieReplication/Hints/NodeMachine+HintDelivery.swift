@@ -66,6 +66,7 @@ extension NodeMachine {
         let prefix = HintKey.prefix(target)
         var found: [HintPlace] = []
         var start = delivery.position
+        var busy = 0
         for partition in (hints.waiting[target]?.partitions.keys ?? [:].keys).sorted() {
             if let start, partition < start.partition { continue }
             if !isWell(target), !isForOthers(target, partition) { continue }
@@ -75,7 +76,11 @@ extension NodeMachine {
                 for bytes in keys {
                     guard let name = HintKey(encoded: bytes), name.target == target else { break }
                     let place = HintPlace(partition: partition, name: name)
-                    if delivery.isBusy(place, at: now.monotonic) { continue }
+                    if delivery.isBusy(place, at: now.monotonic) {
+                        busy += 1
+                        if busy == Self.busyPerTick { return (found, place) }
+                        continue
+                    }
                     let hasRoom = found.isEmpty || background.hasCredit(.hints)
                     if found.count >= room || !hasRoom { return (found, found.last ?? start) }
                     found.append(place)
@@ -92,11 +97,13 @@ extension NodeMachine {
     }
 
     private static let keysPerWalk = 256
+    /// Hundreds of thousands may be left alone for now: no more of them are passed in one tick.
+    private static let busyPerTick = 4_096
 
     /// Sends a hint that was read.
     func deliver(_ result: ReadResult, of place: HintPlace, _ now: Now, _ effects: inout Effects) {
         let (name, target) = (place.name, place.name.target)
-        _ = deliveries[target]?.end(place)
+        isSentAnew(place)
         guard isReachable(target) || !layout.isFirst, let hint = content(of: result, at: place, now, &effects) else {
             return
         }
@@ -125,6 +132,11 @@ extension NodeMachine {
         for member in recipients {
             if member == me { toItself.append(.store(store)) } else { effects.append(.send(.store(store), to: member)) }
         }
+    }
+
+    /// An answer to what is on its way of the hint would speak of other content.
+    func isSentAnew(_ place: HintPlace) {
+        if let exchange = deliveries[place.name.target]?.end(place)?.exchange { hintExchanges[exchange] = nil }
     }
 
     /// Takes the answer to a hint; false where it answers something else.

@@ -89,7 +89,7 @@ extension NodeMachine {
             if entry.isCurrent {
                 deliver(result, of: place, now, &effects)
             } else {
-                _ = deliveries[entry.name.target]?.end(place)
+                isSentAnew(place)
             }
         }
     }

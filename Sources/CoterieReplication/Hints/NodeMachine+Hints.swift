@@ -58,7 +58,8 @@ extension NodeMachine {
         _ store: Store, for target: MemberNumber, over existing: (name: HintKey, hint: HeldHint)?,
         from member: MemberNumber, _ now: Now, _ effects: inout Effects
     ) {
-        if refuses(store.round) {
+        // On its way to the next round this node knows of no hint that is too old for that.
+        if refuses(store.round) || rounds.pending.map({ store.round < $0 - 1 }) == true {
             refuseOld(store, member, &effects)
             return
         }

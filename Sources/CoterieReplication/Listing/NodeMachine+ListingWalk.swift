@@ -23,8 +23,9 @@ struct ListingWalk {
     var keys: ArraySlice<ByteBuffer> = []
     /// Where the next keys begin.
     var position: ByteBuffer
-    /// Keys that were read: a page ends after so many, whatever it found.
+    /// Keys that were read, and the bytes of their records: a page ends after so many, whatever it found.
     var read = 0
+    var bytes = 0
 
     /// What all keys of the listing begin with.
     var prefix: ByteBuffer {
@@ -35,6 +36,7 @@ struct ListingWalk {
     }
 
     static let keysPerPage = 4_096
+    static let bytesPerPage = 4 << 20
     /// A page ends after so long too: whoever asked does not wait for ever.
     static let longest = TimeSpan.seconds(1)
     static let keysAtOnce = 256
@@ -75,7 +77,9 @@ extension NodeMachine {
             guard let bytes = walk.keys.first, let key = ObjectKey(encoded: bytes) else {
                 preconditionFailure("a stored key is encoded")
             }
-            if walk.items.count >= Int(walk.page.maxItems) || walk.read >= ListingWalk.keysPerPage || isLate {
+            if walk.items.count >= Int(walk.page.maxItems) || walk.read >= ListingWalk.keysPerPage
+                || walk.bytes >= ListingWalk.bytesPerPage || isLate
+            {
                 return answer(walk.page, .items(walk.items, next: bytes), walk.from, now, &effects)
             }
             switch engine.get(walk.page.group, bytes) {
@@ -115,6 +119,7 @@ extension NodeMachine {
         walk.keys.removeFirst()
         walk.position = key.bytes.next
         walk.read += 1
+        walk.bytes += result.size
         let object: CausalObject
         switch interpret(result, key, &effects) {
         case .object(let found): object = found

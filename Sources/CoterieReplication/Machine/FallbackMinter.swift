@@ -36,13 +36,10 @@ struct FallbackMinter {
         return run
     }
 
-    /// Whether a vector names an event of this identity that was never minted.
-    func isAhead(_ vector: VersionVector, in group: Group) -> Bool {
-        current[group].map { vector[$0.identity] > $0.last } ?? false
+    /// Nothing is minted any more under the group's identity, or under the one that it would have had.
+    mutating func renew(in group: Group) {
+        if current.removeValue(forKey: group) == nil { lives += 1 }
     }
-
-    /// Nothing is minted under the group's identity any more.
-    mutating func renew(in group: Group) { current[group] = nil }
 
     /// The same in every group of a partition.
     mutating func renew(in partition: PartitionIndex) {

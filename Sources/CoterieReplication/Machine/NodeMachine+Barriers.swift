@@ -16,8 +16,8 @@ enum AwaitingBarrier {
     case started
     /// This member's acquaintance is durable.
     case introduced(MemberNumber, knownBefore: Bool)
-    /// The replica may serve.
-    case serving
+    /// The replica may serve, unless it has given up what it knows since (`Knowledge.giveUps`).
+    case serving(giveUps: Int)
     indirect case layout(Layout)
     case properties(ReplyToken)
     /// An answer to a proposer of the next layout, which may be this node.
@@ -203,7 +203,8 @@ extension NodeMachine {
             let reply = IntroduceReply(
                 epoch: layout.epoch, knownBefore: knownBefore, known: acquaintances, round: recordedRound)
             effects.append(.send(.introduceReply(reply), to: member))
-        case .serving:
+        case .serving(let giveUps):
+            guard giveUps == knowledge.giveUps else { break }
             // What was lost and has come back is not to be missed again at the next start.
             if service == .refilling { engine.requestCheckpoint() }
             service = .serving

@@ -84,12 +84,14 @@ extension NodeMachine {
         let update = PropertiesUpdate(
             bucket: change.bucket, properties: change.properties ?? BucketProperties(),
             time: HybridTime.next(at: now.wall, after: seen).rawValue, author: me)
+        let before = properties
         if learn(update, &effects) {
             barriers.await(.properties(token), .durable)
             for member in peers.keys.sorted() where isConnected(member) {
                 effects.append(.send(.properties(update), to: member))
             }
         } else {
+            properties = before
             refuse(.door(token), Failure(.readOnly, "the properties could not be stored"), now, &effects)
         }
     }

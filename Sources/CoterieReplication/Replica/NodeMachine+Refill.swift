@@ -19,6 +19,10 @@ struct ScanInProgress {
     var bytes: Int
     /// The keys that are left of this step, the one that is read first.
     var keys: ArraySlice<ByteBuffer>
+    /// The key behind this step's; nil: there is none.
+    let next: ByteBuffer?
+    /// `Knowledge.giveUps` at the beginning: what is lost later is not vouched for.
+    let giveUps: Int
 }
 
 extension NodeMachine {
@@ -175,13 +179,15 @@ extension NodeMachine {
         }
         if scan.attempt != 0 { isTakenOverAnew(scan, &effects) }
         guard hasWaited || mayAnswer(.scan(scan), of: member, now, &effects) else { return }
-        let keys = engine.keys(in: scan.group, from: scan.start, limit: Self.keysPerScan + 1)
+        var keys = engine.keys(in: scan.group, from: scan.start, limit: Self.keysPerScan + 1)
+        let next = keys.count > Self.keysPerScan ? keys.popLast() : nil
         // Before anything is read: whatever is read later knows at least this.
         let vouched = scan.start.readableBytes == 0 ? knowledge[scan.group].durable : nil
         let clock = service == .serving ? vouched : PartitionClock()
         collect(
             ScanInProgress(
-                scan: scan, from: member, clock: clock, round: rounds.current, items: [], bytes: 0, keys: keys[...]),
+                scan: scan, from: member, clock: clock, round: rounds.current, items: [], bytes: 0, keys: keys[...],
+                next: next, giveUps: knowledge.giveUps),
             &effects)
     }
 
@@ -193,8 +199,7 @@ extension NodeMachine {
     private func collect(_ progress: ScanInProgress, _ effects: inout Effects) {
         var progress = progress
         while let key = progress.keys.first {
-            let isFull = progress.items.count == Self.keysPerScan || progress.bytes >= Int(progress.scan.maxBytes)
-            if isFull {
+            if progress.bytes >= Int(progress.scan.maxBytes) {
                 answer(progress, next: key, &effects)
                 return
             }
@@ -206,7 +211,7 @@ extension NodeMachine {
             case let result: add(result, &progress, &effects)
             }
         }
-        answer(progress, next: nil, &effects)
+        answer(progress, next: progress.next, &effects)
     }
 
     func scanLoaded(_ result: ReadResult, _ progress: ScanInProgress, _ effects: inout Effects) {
@@ -232,6 +237,10 @@ extension NodeMachine {
     }
 
     private func answer(_ progress: ScanInProgress, next: ByteBuffer?, _ effects: inout Effects) {
+        guard progress.giveUps == knowledge.giveUps else {
+            answer(progress.scan, .refused(.notInSync), progress.from, &effects)
+            return
+        }
         let group = progress.scan.group
         var reply = ScanReply(
             exchange: progress.scan.exchange, epoch: layout.epoch, round: progress.round,

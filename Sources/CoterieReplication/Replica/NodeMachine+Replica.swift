@@ -332,10 +332,9 @@ extension NodeMachine {
                 // A hint may bring several values that nobody has settled yet.
                 var settled = incoming
                 let rule = rule(of: store.key)
-                let discarded = rule.settle(&settled)
+                counters.discardedSiblings += rule.settle(&settled)
                 noteArrival(of: settled, rule, store)
-                counters.discardedSiblings += discarded
-                let encoded = discarded == 0 ? store.object : settled.encoded()
+                let encoded = settled.siblings.count == incoming.siblings.count ? store.object : settled.encoded()
                 try apply(settled, encoded, fresh(settled, store, dots), store.group, store.key)
             }
         } catch {

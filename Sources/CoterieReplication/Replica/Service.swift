@@ -136,7 +136,7 @@ extension NodeMachine {
     /// Serves from the moment on that this is durable.
     func serve(_ effects: inout Effects) {
         takeIntroducedRound(&effects)
-        mark("serving", thenAwait: .serving, &effects)
+        mark("serving", thenAwait: .serving(giveUps: knowledge.giveUps), &effects)
     }
 
     /// What is lost cannot be told any more: nothing here vouches for anything until it is refilled.

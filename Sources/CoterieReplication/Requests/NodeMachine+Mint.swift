@@ -27,14 +27,7 @@ extension NodeMachine {
     ) throws(Failure) -> MintedWrite {
         let group = coordination.plan.group
         let context = coordination.request.operation.context ?? VersionVector()
-        if asFallback {
-            if fallbackMinter.isAhead(context, in: group) || fallbackMinter.isAhead(local.context, in: group) {
-                fallbackMinter.renew(in: group)
-            }
-        } else if minter.isAhead(context, in: group) || minter.isAhead(local.context, in: group) {
-            renewIdentity("an event of its own that it does not know came back", &effects)
-        }
-        let first = asFallback ? fallbackMinter.next(in: group) : minter.next(in: group)
+        let first = try freshDot(over: local, observing: context, in: group, asFallback: asFallback, &effects)
         let write: Written
         switch coordination.request.operation {
         case .get: preconditionFailure("a get mints nothing")
@@ -74,6 +67,29 @@ extension NodeMachine {
         remember(event, of: coordination, over: local, written: write.object, now)
         return .event(write.object, event, alone: write.event.flatMap { engine.isLarge(write.object) ? $0 : nil })
     }
+
+    /// The dot that is minted next, under another identity where this one's was seen already: state was lost (INV 2), or somebody
+    /// has made a context up. That may name the next few identities, too.
+    private func freshDot(
+        over local: CausalObject, observing context: VersionVector, in group: Group, asFallback: Bool,
+        _ effects: inout Effects
+    ) throws(Failure) -> Dot {
+        for _ in 0 ... Self.mostRenewals {
+            let dot = asFallback ? fallbackMinter.next(in: group) : minter.next(in: group)
+            if local.canMint(dot, observed: context) { return dot }
+            if asFallback {
+                fallbackMinter.renew(in: group)
+            } else {
+                renewIdentity("an event of its own that it does not know came back", &effects)
+            }
+        }
+        throw Failure(
+            .badRequest,
+            "the context names events that were never written: read the key and write with the context of the answer")
+    }
+
+    /// For one write.
+    private static let mostRenewals = 4
 
     /// What a write makes, before its dots are minted.
     private struct Written {

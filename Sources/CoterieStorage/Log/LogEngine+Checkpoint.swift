@@ -80,9 +80,13 @@ extension LogEngine {
         case .idle, .removing: return
         case .writing, .sealing: break
         }
+        abandonCheckpoint()
+        checkpoint.isRequested = true
+    }
+
+    private func abandonCheckpoint() {
         checkpoint.phase = .idle
         checkpoint.discardsNewFile = true
-        checkpoint.isRequested = true
         flushes.wantsDurability = false
     }
 
@@ -214,11 +218,9 @@ extension LogEngine {
                 RecordFault(file: file, offset: 0, reason: "removing failed: \(error)", extent: .nothing), into: &events
             )
         case (.writing(let snapshot), .failed(let error)), (.sealing(let snapshot), .failed(let error)):
-            // Abandoned; the next one is due after as much log again.
-            checkpoint.phase = .idle
-            checkpoint.discardsNewFile = true
+            // The next one is due after as much log again.
+            abandonCheckpoint()
             counters.writtenBytes += snapshot.bytes
-            flushes.wantsDurability = false
             let reason = "the checkpoint could not be written: \(error)"
             report(
                 RecordFault(file: LogFormat.newCheckpointFile, offset: 0, reason: reason, extent: .nothing),

@@ -191,7 +191,8 @@ extension LogEngine {
                     // The head may go on behind these bytes. Near a bad page no more is read than the next one.
                     if place == 0 {
                         let isNearFault = run.failedAt == run.offset
-                        wanted = isNearFault ? raw.count + 4_096 : settings.compactionStepBytes + Self.longestHead
+                        let atOnce = settings.compactionStepBytes + Self.longestHead
+                        wanted = isNearFault ? raw.count + Self.diskPage : atOnce
                     }
                     return
                 case .incomplete, .broken:
@@ -214,8 +215,10 @@ extension LogEngine {
         run.count = wanted
     }
 
-    /// A bad sector takes no more with it than its page of 4 KiB.
-    private static func restOfPage(at offset: Int) -> Int { 4_096 - offset % 4_096 }
+    /// Bytes: a bad sector takes no more with it than its page.
+    private static let diskPage = 4_096
+
+    private static func restOfPage(at offset: Int) -> Int { diskPage - offset % diskPage }
 
     static var longestHead: Int { LogFormat.recordHeadLength + StorageLimits.longestKey }
 

@@ -33,9 +33,14 @@ struct Handover {
 
     /// The version in which the slot is under way, as the second owner hears it first.
     func begin() throws {
+        try decide()
+        cluster.settle()
+    }
+
+    /// The same, and nothing has followed from it yet.
+    func decide() throws {
         let move = SlotMove(partition: partition, slot: 0, to: MemberNumber(UInt32(successor)))
         cluster.decide(try cluster.layout.beginning([move], members: cluster.layout.members), at: second)
-        cluster.settle()
     }
 
     /// The version in which the successor owns the slot; whoever proposes it must have seen that it may.

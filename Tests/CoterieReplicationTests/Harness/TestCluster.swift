@@ -34,6 +34,8 @@ final class TestNode {
     /// Its disk finishes nothing.
     var diskHangs = false
     var life: UInt64 = 1
+    /// It waits for a record on disk.
+    var isReading: Bool { disk.contains { $0.lane == .read } }
 
     init(_ member: MemberNumber, _ machine: NodeMachine, _ engine: ToyEngine) {
         self.member = member

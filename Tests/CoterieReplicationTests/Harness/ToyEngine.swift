@@ -146,3 +146,9 @@ final class ToyEngine: StorageEngine {
     var statistics: StorageStatistics { StorageStatistics() }
     func checkInvariants() {}
 }
+
+extension StorageEvent {
+    /// What the disk gave shows that records are missing, and cannot tell which.
+    static let lostRecords = StorageEvent.faultFound(
+        RecordFault(file: "toy", offset: 0, reason: "told so", extent: .unknownKeys))
+}
