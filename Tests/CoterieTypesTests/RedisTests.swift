@@ -7,6 +7,12 @@ import NIOCore
 import Testing
 
 @Suite struct RedisTests {
+    /// Else each new key would take the place of one that waits to be folded.
+    @Test func aKeyWithoutAnythingIsNotWorthFolding() {
+        let minter = ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 1))
+        #expect(!RedisUnion.isWorthFolding(CausalObject(), by: minter, entries: 1))
+    }
+
     private var a = Keeper(1, RedisUnion.self)
     private var b = Keeper(2, RedisUnion.self)
 

@@ -12,7 +12,8 @@ extension RedisUnion {
 
     public static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
         isHandedBack(object, to: minter)
-            || object.siblings.allSatisfy { RedisEntry.kind(of: $0) == RedisEntry.lifetimeKind }
+            || !object.siblings.isEmpty
+                && object.siblings.allSatisfy { RedisEntry.kind(of: $0) == RedisEntry.lifetimeKind }
     }
 
     /// Whether there is a note that the minter has to discharge.
