@@ -42,11 +42,9 @@ extension ByteBuffer {
 
     /// Writes exactly `size` bytes with one check of capacity.
     mutating func append(_ size: Int, _ write: (inout ByteWriter) -> Void) {
-        writeWithUnsafeMutableBytes(minimumWritableBytes: size) { bytes in
-            var writer = ByteWriter(UnsafeMutableRawBufferPointer(rebasing: bytes.prefix(size)))
+        self.write(atMost: size) { writer in
             write(&writer)
-            precondition(writer.position == size, "sized \(size) bytes, wrote \(writer.position)")
-            return size
+            precondition(writer.count == size, "sized \(size) bytes, wrote \(writer.count)")
         }
     }
 

@@ -70,6 +70,7 @@ struct ByteCursor {
         return Int(count)
     }
 
+    @inline(__always)
     mutating func replica() throws(EncodingFault) -> ReplicaID {
         let member = try varint(.member, in: 0 ... UInt64(UInt32.max))
         guard remaining >= 8 else { throw .truncated(.nonce, offset: position) }
@@ -80,6 +81,7 @@ struct ByteCursor {
             member: MemberNumber(UInt32(member)), incarnation: Incarnation(nonce: nonce, sub: UInt32(sub)))
     }
 
+    @inline(__always)
     mutating func dot() throws(EncodingFault) -> Dot {
         let replica = try replica()
         return Dot(replica, try varint(.counter, in: 1 ... Dot.maximumCounter))
@@ -137,38 +139,19 @@ struct ByteCursor {
     }
 }
 
-/// A writer into memory that was sized beforehand.
-struct ByteWriter {
-    let bytes: UnsafeMutableRawBufferPointer
-    private(set) var position = 0
-
-    init(_ bytes: UnsafeMutableRawBufferPointer) { self.bytes = bytes }
-
+extension ByteWriter {
     /// Member, nonce, sub-number and counter of one byte each but for the nonce's eight.
     static let leastDotSize = 11
-
-    mutating func byte(_ value: UInt8) {
-        bytes[position] = value
-        position += 1
-    }
-
-    mutating func varint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            byte(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        byte(UInt8(truncatingIfNeeded: rest))
-    }
+    public static var mostDotSize: Int { 27 }
 
     mutating func replica(_ replica: ReplicaID) {
         varint(UInt64(replica.member.rawValue))
-        bytes.storeBytes(of: replica.incarnation.nonce.bigEndian, toByteOffset: position, as: UInt64.self)
-        position += 8
+        integer(replica.incarnation.nonce)
         varint(UInt64(replica.incarnation.sub))
     }
 
-    mutating func dot(_ dot: Dot) {
+    /// At most `mostDotSize` bytes.
+    public mutating func dot(_ dot: Dot) {
         replica(dot.replica)
         varint(dot.counter)
     }
@@ -176,12 +159,6 @@ struct ByteWriter {
     mutating func vector(_ vector: VersionVector) {
         varint(UInt64(vector.count))
         for position in 0 ..< vector.count { dot(vector.dot(at: position)) }
-    }
-
-    mutating func raw(_ source: UnsafeRawBufferPointer) {
-        if source.isEmpty { return }
-        UnsafeMutableRawBufferPointer(rebasing: bytes[position ..< position + source.count]).copyMemory(from: source)
-        position += source.count
     }
 
     static func size(_ replica: ReplicaID) -> Int {

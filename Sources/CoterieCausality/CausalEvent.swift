@@ -31,7 +31,7 @@ public struct DotRun: Hashable, Sendable, CustomStringConvertible {
         return Dot(first.replica, first.counter + UInt64(position))
     }
 
-    public var dots: [Dot] { (0 ..< count).map { self[$0] } }
+    public var dots: [Dot] { count == 1 ? [first] : (0 ..< count).map { self[$0] } }
 
     public var description: String { count == 1 ? "\(first)" : "\(first)…\(last.counter)" }
 }
@@ -106,14 +106,17 @@ extension CausalObject {
 
     /// Does what the event did, whatever was seen. `apply` asks first.
     public mutating func perform(_ event: CausalEvent) {
-        let (dropped, joined) = (event.dropped, event.joined)
-        drop(dropped)
-        if !joined.isEmpty { siblings.removeAll { joined.covers($0.dot) } }
-        context.merge(joined)
+        context.merge(event.joined)
         context.observe(event.run.last)
-        let position = position(of: event.run.first)
-        siblings.insert(
-            contentsOf: event.payloads.enumerated().map { Sibling(dot: event.run[$0], payload: $1) }, at: position)
+        // An assignment: one value takes the place of another.
+        if siblings.count == 1, event.payloads.count == 1, event.dropped.first == siblings[0].dot {
+            siblings = [Sibling(dot: event.run.first, payload: event.payloads[0])]
+            return
+        }
+        drop(event.dropped)
+        if !event.joined.isEmpty { siblings.removeAll { event.joined.covers($0.dot) } }
+        let written = event.payloads.indices.lazy.map { Sibling(dot: event.run[$0], payload: event.payloads[$0]) }
+        siblings.insert(contentsOf: written, at: position(of: event.run.first))
     }
 
     /// The same context, and of the live dots those of `siblings`, with other payloads: what a part of a composed value looks

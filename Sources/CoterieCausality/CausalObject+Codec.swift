@@ -43,8 +43,11 @@ extension CausalObject {
     }
 
     /// Appends the object.
-    public func encode(into buffer: inout ByteBuffer) {
-        buffer.append(encodedSize) { writer in
+    public func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, size: encodedSize) }
+
+    /// The same, for who knows `encodedSize` already. Traps where it is another number.
+    public func encode(into buffer: inout ByteBuffer, size: Int) {
+        buffer.append(size) { writer in
             writer.byte(Self.formatVersion)
             writer.vector(context)
             writer.varint(UInt64(siblings.count))
@@ -59,8 +62,9 @@ extension CausalObject {
 
     /// The object in bytes of its own.
     public func encoded() -> ByteBuffer {
-        var buffer = ByteBuffer()
-        encode(into: &buffer)
+        let size = encodedSize
+        var buffer = ByteBuffer(capacity: size)
+        encode(into: &buffer, size: size)
         return buffer
     }
 

@@ -14,15 +14,14 @@ extension CausalObject {
     /// The state as one number; 0 of the empty object. O(siblings + entries), no allocation.
     public var digest: UInt64 {
         var sum = CausalDigest.hash(context)
-        for sibling in siblings { sum ^= CausalDigest.hash(liveDot: sibling.dot) }
+        for place in siblings.indices { sum ^= CausalDigest.hash(liveDot: siblings[place].dot) }
         return sum
     }
 
     /// Whether both are the same state, as equal digests say: equal contexts and equal live dots. Payloads are not looked
     /// at, since a dot names its payload. O(siblings + entries).
     public func isInTheState(of other: CausalObject) -> Bool {
-        context == other.context && siblings.count == other.siblings.count
-            && siblings.indices.allSatisfy { siblings[$0].dot == other.siblings[$0].dot }
+        context == other.context && hasSameDots(as: other)
     }
 
     /// The digest bound to the key under which the object is stored: what a replica's running XOR takes in, so that two

@@ -63,8 +63,9 @@ extension CausalObject {
         return false
     }
 
-    private func hasSameDots(as other: CausalObject) -> Bool {
-        siblings.count == other.siblings.count && zip(siblings, other.siblings).allSatisfy { $0.dot == $1.dot }
+    func hasSameDots(as other: CausalObject) -> Bool {
+        siblings.count == other.siblings.count
+            && siblings.indices.allSatisfy { siblings[$0].dot == other.siblings[$0].dot }
     }
 
     /// Drops the siblings that `other` has seen and holds no longer.

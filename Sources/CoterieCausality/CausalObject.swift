@@ -64,9 +64,13 @@ public struct CausalObject: Hashable, Sendable {
         precondition(
             canMint(dot, observed: observed),
             "\(dot) is not fresh: the context is \(context), the client's \(observed); a new incarnation must mint")
-        if !observed.isEmpty { siblings.removeAll { observed.covers($0.dot) } }
         context.merge(observed)
         context.observe(dot)
+        if siblings.indices.allSatisfy({ observed.covers(siblings[$0].dot) }) {
+            siblings = payload.map { [Sibling(dot: dot, payload: $0)] } ?? []
+            return
+        }
+        if !observed.isEmpty { siblings.removeAll { observed.covers($0.dot) } }
         guard let payload else { return }
         let position = siblings.firstIndex { dot < $0.dot } ?? siblings.count
         siblings.insert(Sibling(dot: dot, payload: payload), at: position)
@@ -104,27 +108,28 @@ public struct CausalObject: Hashable, Sendable {
 
     /// Where the first sibling lies that is not below `dot`.
     func position(of dot: Dot) -> Int {
-        if siblings.count <= 8 { return siblings.firstIndex { !($0.dot < dot) } ?? siblings.count }
-        var low = 0
-        var high = siblings.count
-        while low < high {
-            let middle = (low + high) / 2
-            if siblings[middle].dot < dot { low = middle + 1 } else { high = middle }
-        }
-        return low
+        siblings.indices.partitionPoint { siblings[$0].dot < dot }
     }
 }
 
 extension CausalObject {
     /// The live dots, ascending.
-    public var liveDots: [Dot] { siblings.map(\.dot) }
+    public var liveDots: [Dot] { siblings.count == 1 ? [siblings[0].dot] : siblings.indices.map { siblings[$0].dot } }
 
     /// The events that the object names: its live dots and the last dot of each entry of its context, ascending. These,
     /// and never the dots in between, may enter a clock when the object is received (design, section 4, rule 4).
     public var namedDots: [Dot] {
-        var dots = liveDots
-        for last in context.lastDots where !holds(last) { dots.append(last) }
-        dots.sort()
+        var dots: [Dot] = []
+        dots.reserveCapacity(siblings.count + context.count)
+        var next = 0
+        for entry in 0 ..< context.count {
+            let last = context.dot(at: entry)
+            while next < siblings.count, siblings[next].dot.replica == last.replica {
+                dots.append(siblings[next].dot)
+                next += 1
+            }
+            if dots.last != last { dots.append(last) }
+        }
         return dots
     }
 

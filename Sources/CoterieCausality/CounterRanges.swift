@@ -3,6 +3,8 @@
 // Events arrive nearly in order, so the base takes almost all of them and the ranges are few: what is on its way, and one
 // gap for each tail that was lost with a crash.
 
+import CoteriePrimitives
+
 /// A set of counters of one replica, `1 ... Dot.maximumCounter`.
 ///
 /// It holds at all times: the ranges ascend, and at least one counter is missing between two of them and between the base
@@ -39,7 +41,7 @@ struct CounterRanges: Hashable, Sendable {
     var count: UInt64 { above.reduce(base) { $0 + ($1.upperBound - $1.lowerBound + 1) } }
 
     /// All ranges, the base as the first.
-    var spans: [ClosedRange<UInt64>] { base == 0 ? above : [1 ... base] + above }
+    var spans: [ClosedRange<UInt64>] { base == 0 ? above : above.isEmpty ? [1 ... base] : [1 ... base] + above }
 
     func contains(_ counter: UInt64) -> Bool {
         if counter <= base { return true }
@@ -94,13 +96,7 @@ struct CounterRanges: Hashable, Sendable {
 
     /// The first range above the base whose upper bound is not below `counter`.
     private func position(reaching counter: UInt64) -> Int {
-        var low = 0
-        var high = above.count
-        while low < high {
-            let middle = (low + high) / 2
-            if above[middle].upperBound < counter { low = middle + 1 } else { high = middle }
-        }
-        return low
+        above.indices.partitionPoint { above[$0].upperBound < counter }
     }
 }
 

@@ -9,8 +9,9 @@ import CoteriePrimitives
 
 /// One life of one member's replicas. It orders by member, then by incarnation.
 public struct ReplicaID: Hashable, Comparable, Sendable, CustomStringConvertible {
-    public let member: MemberNumber
+    // In this order they take 16 bytes, in the other one 24.
     public let incarnation: Incarnation
+    public let member: MemberNumber
 
     @inlinable public init(member: MemberNumber, incarnation: Incarnation) {
         self.member = member

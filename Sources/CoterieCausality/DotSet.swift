@@ -16,7 +16,7 @@ public struct DotSet: Hashable, Sendable {
 
     public init() { entries = [] }
 
-    public init(_ dots: some Sequence<Dot>) {
+    @inlinable public init(_ dots: some Sequence<Dot>) {
         self.init()
         for dot in dots { insert(dot) }
     }
@@ -87,13 +87,8 @@ public struct DotSet: Hashable, Sendable {
 
     /// Where the replica's entry is, or would be.
     private func place(of replica: ReplicaID) -> (position: Int, found: Bool) {
-        var low = 0
-        var high = entries.count
-        while low < high {
-            let middle = (low + high) / 2
-            if entries[middle].replica < replica { low = middle + 1 } else { high = middle }
-        }
-        return (low, low < entries.count && entries[low].replica == replica)
+        let place = entries.indices.partitionPoint { entries[$0].replica < replica }
+        return (place, place < entries.count && entries[place].replica == replica)
     }
 
     /// Traps, with the values, where the structure is broken.

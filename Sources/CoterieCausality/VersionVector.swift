@@ -23,7 +23,7 @@ public struct VersionVector: Hashable, Sendable {
     }
 
     /// What one has seen who has seen these dots and all that their replicas minted before them.
-    public init(_ dots: some Sequence<Dot>) {
+    @inlinable public init(_ dots: some Sequence<Dot>) {
         self.init()
         for dot in dots { observe(dot) }
     }
@@ -40,7 +40,7 @@ public struct VersionVector: Hashable, Sendable {
     @inlinable public var count: Int { head.counter == 0 ? 0 : 1 + tail.count }
 
     /// The last event of the entry at `position`, in `0 ..< count`.
-    @inlinable func dot(at position: Int) -> Dot { position == 0 ? head : tail[position - 1] }
+    @inlinable public func dot(at position: Int) -> Dot { position == 0 ? head : tail[position - 1] }
 
     /// The last counter that was seen of `replica`; 0 where none was. O(log count).
     @inlinable public subscript(_ replica: ReplicaID) -> UInt64 {
@@ -77,14 +77,7 @@ public struct VersionVector: Hashable, Sendable {
 
     /// Where in the tail the first entry lies that is not below `replica`.
     private func tailPosition(of replica: ReplicaID) -> Int {
-        if tail.count <= 8 { return tail.firstIndex { !($0.replica < replica) } ?? tail.count }
-        var low = 0
-        var high = tail.count
-        while low < high {
-            let middle = (low + high) / 2
-            if tail[middle].replica < replica { low = middle + 1 } else { high = middle }
-        }
-        return low
+        tail.indices.partitionPoint { tail[$0].replica < replica }
     }
 }
 
@@ -105,7 +98,12 @@ extension VersionVector {
     @inlinable public var entries: Entries { Entries(self) }
 
     /// The last event of each entry, ascending.
-    public var lastDots: [Dot] { isEmpty ? [] : [head] + tail }
+    public var lastDots: [Dot] {
+        Array(unsafeUninitializedCapacity: count) { dots, filled in
+            for position in 0 ..< count { dots.initializeElement(at: position, to: dot(at: position)) }
+            filled = count
+        }
+    }
 
     /// Traps, with the values, where the structure is broken: entries out of order, a counter out of range. O(count).
     public func checkInvariants() {

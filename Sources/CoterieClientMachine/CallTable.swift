@@ -38,14 +38,13 @@ struct CallTable: Sendable {
         count += 1
         bytes += call.bytes
         if count * 2 > slots.count { grow() }
-        repeat { next += 1 } while slots[place(next)] != nil
+        repeat { next += 1 } while slots[place(next)]?.sequence != nil
     }
 
     /// Forgets a call and returns it; nil where it waits no longer.
     mutating func remove(_ sequence: UInt64) -> Call? {
         let place = place(sequence)
-        guard let call = slots[place], call.sequence == sequence else { return nil }
-        slots[place] = nil
+        guard slots[place]?.sequence == sequence, let call = slots[place].take() else { return nil }
         count -= 1
         bytes -= call.bytes
         return call

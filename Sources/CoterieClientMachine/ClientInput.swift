@@ -5,7 +5,7 @@ import CoterieRing
 import CoterieWire
 
 /// The shell's own name for a call: comes back with its completion, means nothing to the machine.
-public struct CallID: RawRepresentable, Hashable, Sendable, CustomStringConvertible {
+public struct CallID: OwnNumber, Sendable, CustomStringConvertible {
     public let rawValue: UInt64
 
     @inlinable public init(rawValue: UInt64) { self.rawValue = rawValue }
@@ -55,13 +55,13 @@ public enum ClientInput: Equatable, Sendable {
     /// Once, before everything else.
     case start
     /// Somebody wants an answer. Exactly one `complete` follows, with the same id.
-    case call(CallID, ClientRequest)
+    indirect case call(CallID, ClientRequest)
     /// Nobody waits any longer for the request that took this `nextRequestID`. Its `complete` comes at once.
     case cancel(RequestID)
     /// The connection stands and this is what the node said of itself.
-    case linkUp(LinkID, Hello)
+    indirect case linkUp(LinkID, Hello)
     /// It does not, or no longer.
-    case linkDown(LinkID, LinkFailure)
+    indirect case linkDown(LinkID, LinkFailure)
     /// A message came in.
     case received(LinkID, Message)
     /// A part of a message has come, or was taken by the node.
@@ -91,12 +91,12 @@ public enum ClientTimer: Hashable, Sendable {
 /// What the shell must do, in the order given. Identifiers and values only: effects can be compared, printed, replayed.
 public enum ClientEffect: Equatable, Sendable {
     /// Connect and say this hello; `linkUp` or `linkDown` must follow, once each at most, the down last.
-    case connect(LinkID, Endpoint, Hello)
+    indirect case connect(LinkID, Endpoint, Hello)
     /// Close the connection. Nothing more is said of this link; the shell reports nothing more of it.
     case disconnect(LinkID)
     case send(LinkID, Message)
     /// A call's only outcome.
-    case complete(CallID, Completion)
+    indirect case complete(CallID, Completion)
     case setTimer(ClientTimer, at: Instant)
     case cancelTimer(ClientTimer)
     /// A newer layout is acted on from now on.
@@ -104,7 +104,7 @@ public enum ClientEffect: Equatable, Sendable {
     /// Everything is answered and disconnected.
     case closed
     /// For logs and traces: nothing to do.
-    case trace(ClientTrace)
+    indirect case trace(ClientTrace)
 }
 
 /// What is worth a line in a log.

@@ -67,8 +67,7 @@ extension ByteBuffer {
 
     /// Appends a bytes field, also where it is empty: presence says something.
     @inlinable public mutating func writeField(_ field: Int, bytes value: ByteBuffer) {
-        writeFields(atMost: 20) { $0.prefix(field, length: value.readableBytes) }
-        writeImmutableBuffer(value)
+        write(atMost: 20 + value.readableBytes) { $0.present(field, bytes: value) }
     }
 
     /// Appends a string field; nothing where it is empty.
@@ -83,12 +82,11 @@ extension ByteBuffer {
     @inlinable public mutating func writeField(
         _ field: Int, expecting: Int = 0, message body: (inout ByteBuffer) -> Void
     ) {
-        writeTag(field, .lengthDelimited)
+        write(atMost: 20) { $0.prefix(field, length: expecting) }
         let room = varintSize(UInt64(expecting))
-        let start = writerIndex
-        writeRepeatingByte(0, count: room)
+        let start = writerIndex - room
         body(&self)
-        closeLength(at: start, room: room)
+        if writerIndex - start - room != expecting { closeLength(at: start, room: room) }
     }
 
     /// Writes the length of all behind `start + room` at `start`, moving it where the length needs more or less room.
@@ -116,7 +114,7 @@ extension ByteBuffer {
 extension ByteBuffer {
     /// Appends a varint field, also where it is zero.
     @inlinable public mutating func writePresent(_ field: Int, varint value: UInt64) {
-        writeFields(atMost: 20) { $0.present(field, varint: value) }
+        write(atMost: 20) { $0.present(field, varint: value) }
     }
 
     /// Appends a varint field of a signed number, also where it is zero.
@@ -131,96 +129,67 @@ extension ByteBuffer {
 
     /// Appends a fixed64 field, also where it is zero.
     @inlinable public mutating func writePresent(_ field: Int, fixed64 value: UInt64) {
-        writeFields(atMost: 20) { $0.present(field, fixed64: value) }
+        write(atMost: 20) { $0.present(field, fixed64: value) }
     }
 
     /// Appends a string field, also where it is empty.
     @inlinable public mutating func writePresent(_ field: Int, string value: String) {
-        writeFields(atMost: 20) { $0.prefix(field, length: value.utf8.count) }
+        write(atMost: 20) { $0.prefix(field, length: value.utf8.count) }
         writeString(value)
     }
 }
 
-/// Writes numeric fields into memory that was checked once, instead of once for each byte or field.
-public struct ProtobufFieldWriter {
-    @usableFromInline let bytes: UnsafeMutableRawBufferPointer
-    @usableFromInline var position = 0
-
-    @inlinable init(_ bytes: UnsafeMutableRawBufferPointer) { self.bytes = bytes }
-
+// Several fields at once. Each takes at most 20 bytes, beside those of a value.
+extension ByteWriter {
     /// A varint field; nothing where it is zero.
-    @inlinable public mutating func field(_ field: Int, varint value: UInt64) {
+    @inlinable @inline(__always)
+    public mutating func field(_ field: Int, varint value: UInt64) {
         if value != 0 { present(field, varint: value) }
     }
 
     /// A varint field of a signed number, small ones of either sign short; nothing where it is zero.
-    @inlinable public mutating func field(_ field: Int, zigzag value: Int64) {
+    @inlinable @inline(__always)
+    public mutating func field(_ field: Int, zigzag value: Int64) {
         self.field(field, varint: UInt64(bitPattern: value << 1 ^ value >> 63))
     }
 
     /// A fixed64 field; nothing where it is zero.
-    @inlinable public mutating func field(_ field: Int, fixed64 value: UInt64) {
+    @inlinable @inline(__always)
+    public mutating func field(_ field: Int, fixed64 value: UInt64) {
         if value != 0 { present(field, fixed64: value) }
     }
 
     /// A varint field, also where it is zero.
-    @inlinable public mutating func present(_ field: Int, varint value: UInt64) {
-        precondition(bytes.count - position >= 20, "more fields than room was made for")
-        unchecked(UInt64(truncatingIfNeeded: field) << 3)
-        unchecked(value)
+    @inlinable @inline(__always)
+    public mutating func present(_ field: Int, varint value: UInt64) {
+        varint(UInt64(truncatingIfNeeded: field) << 3)
+        varint(value)
     }
 
     /// A fixed64 field, also where it is zero.
-    @inlinable public mutating func present(_ field: Int, fixed64 value: UInt64) {
-        precondition(bytes.count - position >= 20, "more fields than room was made for")
-        unchecked(UInt64(truncatingIfNeeded: field) << 3 | UInt64(ProtobufWireType.fixed64.rawValue))
-        bytes.storeBytes(of: value.littleEndian, toByteOffset: position, as: UInt64.self)
-        position += 8
+    @inlinable @inline(__always)
+    public mutating func present(_ field: Int, fixed64 value: UInt64) {
+        varint(UInt64(truncatingIfNeeded: field) << 3 | UInt64(ProtobufWireType.fixed64.rawValue))
+        integer(value, .little)
     }
 
     /// One of the numbers of a packed field, behind its prefix.
-    @inlinable public mutating func packed(_ value: UInt64) {
-        precondition(bytes.count - position >= 8, "more numbers than room was made for")
-        bytes.storeBytes(of: value.littleEndian, toByteOffset: position, as: UInt64.self)
-        position += 8
+    @inlinable @inline(__always)
+    public mutating func packed(_ value: UInt64) {
+        integer(value, .little)
     }
 
     /// The tag and length of a field whose bytes follow.
-    @inlinable public mutating func prefix(_ field: Int, length: Int) {
-        precondition(bytes.count - position >= 20, "more fields than room was made for")
-        unchecked(UInt64(truncatingIfNeeded: field) << 3 | UInt64(ProtobufWireType.lengthDelimited.rawValue))
-        unchecked(UInt64(length))
+    @inlinable @inline(__always)
+    public mutating func prefix(_ field: Int, length: Int) {
+        varint(UInt64(truncatingIfNeeded: field) << 3 | UInt64(ProtobufWireType.lengthDelimited.rawValue))
+        varint(UInt64(length))
     }
 
     /// A field of bytes, also where there are none. They count towards the room that was made, beside the 20 of the field.
-    @inlinable public mutating func present(_ field: Int, bytes value: ByteBuffer) {
-        value.withUnsafeReadableBytes { source in
-            precondition(bytes.count - position >= 20 + source.count, "more bytes than room was made for")
-            prefix(field, length: source.count)
-            UnsafeMutableRawBufferPointer(rebasing: bytes[position...]).copyMemory(from: source)
-            position += source.count
-        }
-    }
-
-    @inlinable mutating func unchecked(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            bytes[position] = UInt8(truncatingIfNeeded: rest) | 0x80
-            rest >>= 7
-            position += 1
-        }
-        bytes[position] = UInt8(truncatingIfNeeded: rest)
-        position += 1
-    }
-}
-
-extension ByteBuffer {
-    /// Appends several fields with one check of capacity. `atMost`: 20 bytes for each field.
-    @inlinable public mutating func writeFields(atMost: Int, _ write: (inout ProtobufFieldWriter) -> Void) {
-        writeWithUnsafeMutableBytes(minimumWritableBytes: atMost) { bytes in
-            var writer = ProtobufFieldWriter(bytes)
-            write(&writer)
-            return writer.position
-        }
+    @inlinable @inline(__always)
+    public mutating func present(_ field: Int, bytes value: ByteBuffer) {
+        prefix(field, length: value.readableBytes)
+        raw(value)
     }
 }

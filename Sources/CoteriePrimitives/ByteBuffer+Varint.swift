@@ -4,28 +4,7 @@ import NIOCore
 
 extension ByteBuffer {
     /// Appends `value` in 1 to 10 bytes.
-    @inlinable public mutating func writeVarint(_ value: UInt64) {
-        if value < 0x80 {
-            writeInteger(UInt8(truncatingIfNeeded: value))
-        } else {
-            writeLongVarint(value)
-        }
-    }
-
-    /// Appends a varint of several bytes, with one check of capacity.
-    @usableFromInline mutating func writeLongVarint(_ value: UInt64) {
-        writeWithUnsafeMutableBytes(minimumWritableBytes: 10) { bytes in
-            var rest = value
-            var count = 0
-            while rest >= 0x80 {
-                bytes[count] = UInt8(truncatingIfNeeded: rest) | 0x80
-                rest >>= 7
-                count += 1
-            }
-            bytes[count] = UInt8(truncatingIfNeeded: rest)
-            return count + 1
-        }
-    }
+    public mutating func writeVarint(_ value: UInt64) { write(atMost: varintSize(value)) { $0.varint(value) } }
 
     /// Takes a varint off the front; nil, and nothing taken, where it is cut off or does not fit 64 bits.
     @inlinable public mutating func readVarint() -> UInt64? {
@@ -49,9 +28,12 @@ extension ByteBuffer {
     }
 
     /// Appends a varint length and the bytes.
-    @inlinable public mutating func writeLengthPrefixed(_ bytes: ByteBuffer) {
-        writeVarint(UInt64(bytes.readableBytes))
-        writeImmutableBuffer(bytes)
+    public mutating func writeLengthPrefixed(_ bytes: ByteBuffer) {
+        let length = UInt64(bytes.readableBytes)
+        write(atMost: varintSize(length) + bytes.readableBytes) {
+            $0.varint(length)
+            $0.raw(bytes)
+        }
     }
 
     /// Takes a varint length and that many bytes, as a slice that shares storage; nil, and nothing taken, where cut off.

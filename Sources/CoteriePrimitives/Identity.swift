@@ -1,7 +1,7 @@
 // Who is who: the small identifiers that every other module speaks.
 
 /// A member's number: given once, by the creation of the cluster or later by the layout chain, and never reused.
-public struct MemberNumber: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct MemberNumber: OwnNumber, Comparable, Sendable, CustomStringConvertible {
     public let rawValue: UInt32
 
     @inlinable public init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -33,7 +33,7 @@ public struct Incarnation: Hashable, Comparable, Sendable, CustomStringConvertib
 }
 
 /// One of Q equal arcs of the hash space: `0 ..< Q`, Q at most 4096.
-public struct PartitionIndex: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct PartitionIndex: OwnNumber, Comparable, Sendable, CustomStringConvertible {
     public let rawValue: UInt16
 
     @inlinable public init(rawValue: UInt16) { self.rawValue = rawValue }
@@ -61,17 +61,14 @@ public struct Group: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     public var description: String { "\(partition)/n\(n)" }
 
-    /// What dictionaries ask: one multiplication (Fibonacci hashing) in the place of the general hash, which takes longer than all
-    /// else that a table does. Each request looks groups up a dozen times, and no stranger chooses them.
+    /// As that of an `OwnNumber`: each request looks groups up a dozen times.
     @inlinable public func _rawHashValue(seed: Int) -> Int {
-        let bits = UInt64(partition.rawValue) << 8 | UInt64(n)
-        let product = (bits ^ UInt64(truncatingIfNeeded: seed)) &* 0x9e37_79b9_7f4a_7c15
-        return Int(truncatingIfNeeded: product ^ product >> 32)
+        fibonacciHash(UInt64(partition.rawValue) << 8 | UInt64(n), seed: seed)
     }
 }
 
 /// A layout's version number, totally ordered; the first layout has epoch 1.
-public struct Epoch: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct Epoch: OwnNumber, Comparable, Sendable, CustomStringConvertible {
     public let rawValue: UInt64
 
     @inlinable public init(rawValue: UInt64) { self.rawValue = rawValue }

@@ -13,12 +13,11 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
 
     /// Encodes the three components. O(length).
     public init(type: ByteBuffer, bucket: ByteBuffer, key: ByteBuffer) {
-        var out = ByteBuffer()
-        out.reserveCapacity(type.readableBytes + bucket.readableBytes + key.readableBytes + 6)
-        Self.write(type, into: &out)
-        Self.write(bucket, into: &out)
-        Self.write(key, into: &out)
-        bytes = out
+        bytes = ByteBuffer(atMost: Self.size(type) + Self.size(bucket) + Self.size(key)) {
+            Self.write(type, into: &$0)
+            Self.write(bucket, into: &$0)
+            Self.write(key, into: &$0)
+        }
     }
 
     public init(type: String, bucket: String, key: String) {
@@ -27,10 +26,10 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
 
     /// A key of a bucket that is given by its `bucketPrefix`. O(length).
     public init(in bucket: ByteBuffer, key: ByteBuffer) {
-        var out = ByteBufferAllocator().buffer(capacity: bucket.readableBytes + key.readableBytes + 2)
-        out.writeImmutableBuffer(bucket)
-        Self.write(key, into: &out)
-        bytes = out
+        bytes = ByteBuffer(atMost: bucket.readableBytes + Self.size(key)) {
+            $0.raw(bucket)
+            Self.write(key, into: &$0)
+        }
     }
 
     /// Takes encoded bytes as they came from a peer or from disk; nil where they are not three complete components.
@@ -41,17 +40,15 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
 
     /// The bytes that every key of a bucket begins with.
     public static func bucketPrefix(type: ByteBuffer, bucket: ByteBuffer) -> ByteBuffer {
-        var out = ByteBuffer()
-        write(type, into: &out)
-        write(bucket, into: &out)
-        return out
+        ByteBuffer(atMost: size(type) + size(bucket)) {
+            write(type, into: &$0)
+            write(bucket, into: &$0)
+        }
     }
 
     /// The bytes that every key of a bucket type begins with.
     public static func typePrefix(_ type: ByteBuffer) -> ByteBuffer {
-        var out = ByteBuffer()
-        write(type, into: &out)
-        return out
+        ByteBuffer(atMost: size(type)) { write(type, into: &$0) }
     }
 
     /// The least bytes that come behind every key that begins with a prefix of whole components.
@@ -70,7 +67,7 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
         return component(from: 0, to: end)
     }
     /// The bucket type's bytes in place, a zero in them as two bytes. O(length of the type's name), no allocation.
-    public func withTypeBytes<T>(_ body: (UnsafeRawBufferPointer) -> T) -> T {
+    @inlinable public func withTypeBytes<T>(_ body: (UnsafeRawBufferPointer) -> T) -> T {
         bytes.withUnsafeReadableBytes { raw in
             guard let end = Self.componentEnd(in: raw, from: 0) else {
                 preconditionFailure("every initialiser makes or checks three components, these are not: \(bytes)")
@@ -112,16 +109,20 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
         return out
     }
 
-    private static func write(_ component: ByteBuffer, into out: inout ByteBuffer) {
-        if component.withUnsafeReadableBytes({ $0.hasZero }) {
-            for byte in component.readableBytesView {
-                out.writeInteger(byte)
-                if byte == 0 { out.writeInteger(UInt8(0xff)) }
+    /// How many bytes a component takes.
+    private static func size(_ component: ByteBuffer) -> Int {
+        component.withUnsafeReadableBytes { raw in raw.count + 2 + (raw.hasZero ? raw.count { $0 == 0 } : 0) }
+    }
+
+    private static func write(_ component: ByteBuffer, into out: inout ByteWriter) {
+        component.withUnsafeReadableBytes { raw in
+            guard raw.hasZero else { return out.raw(raw) }
+            for byte in raw {
+                out.byte(byte)
+                if byte == 0 { out.byte(0xff) }
             }
-        } else {
-            out.writeImmutableBuffer(component)
         }
-        out.writeInteger(UInt16(1))
+        out.integer(UInt16(1))
     }
 
     /// Where each of the three components ends, its terminator included; nil where they are not three complete ones.
@@ -135,13 +136,10 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
     }
 
     /// Behind the terminator of the component that begins at `start`; nil where the escapes are wrong or it has none.
-    private static func componentEnd(in raw: UnsafeRawBufferPointer, from start: Int) -> Int? {
+    @usableFromInline static func componentEnd(in raw: UnsafeRawBufferPointer, from start: Int) -> Int? {
         var position = start
-        while position < raw.count {
-            guard raw[position] == 0 else {
-                position += 1
-                continue
-            }
+        while true {
+            position = raw.firstZero(from: position)
             guard position + 1 < raw.count else { return nil }
             switch raw[position + 1] {
             case 0xff: position += 2
@@ -149,7 +147,6 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
             default: return nil
             }
         }
-        return nil
     }
 }
 
@@ -181,30 +178,35 @@ extension ByteBuffer {
         }
     }
 
+    /// Whether the readable bytes begin with those of `prefix`.
+    public func starts(with prefix: ByteBuffer) -> Bool {
+        getSlice(at: readerIndex, length: prefix.readableBytes) == prefix
+    }
+
     /// The least bytes that come behind these.
     public var next: ByteBuffer {
-        var next = ByteBuffer()
-        next.reserveCapacity(readableBytes + 1)
-        next.writeImmutableBuffer(self)
-        next.writeInteger(UInt8(0))
-        return next
+        ByteBuffer(atMost: readableBytes + 1) {
+            $0.raw(self)
+            $0.byte(0)
+        }
     }
 }
 
 extension UnsafeRawBufferPointer {
-    /// Whether any byte is zero; eight at a time.
-    fileprivate var hasZero: Bool {
-        var place = 0
-        while place + 8 <= count {
-            let word = loadUnaligned(fromByteOffset: place, as: UInt64.self)
+    fileprivate var hasZero: Bool { firstZero(from: 0) < count }
+
+    /// Where the next zero lies; `count` where there is none. Eight bytes at a time.
+    @inline(__always)
+    fileprivate func firstZero(from start: Int) -> Int {
+        var place = start
+        while place &+ 8 <= count {
+            let word = loadUnaligned(fromByteOffset: place, as: UInt64.self).littleEndian
             // A byte of zero borrows into its highest bit (Mycroft's test, as in strlen).
-            if (word &- 0x0101_0101_0101_0101) & ~word & 0x8080_8080_8080_8080 != 0 { return true }
-            place += 8
+            let zeros = (word &- 0x0101_0101_0101_0101) & ~word & 0x8080_8080_8080_8080
+            if zeros != 0 { return place &+ zeros.trailingZeroBitCount / 8 }
+            place &+= 8
         }
-        while place < count {
-            if self[place] == 0 { return true }
-            place += 1
-        }
-        return false
+        while place < count, self[place] != 0 { place &+= 1 }
+        return place
     }
 }

@@ -3,31 +3,39 @@
 import NIOCore
 
 /// Walks over the fields of a message. Field values that are bytes share the input's storage.
-public struct ProtobufReader: Sendable {
-    @usableFromInline let bytes: ByteBuffer
-    /// Bytes from the beginning that are read.
-    @usableFromInline var position = 0
+public struct ProtobufReader {
+    /// Never changed, and so its memory stays where and as it is while this is held.
+    private let bytes: ByteBuffer
+    /// Its readable bytes up to the end of the message.
+    private var raw: UnsafeRawBufferPointer
+    /// What of them is read.
+    private var position = 0
     /// The number of the field that `next` came to.
     public internal(set) var field = 0
     @usableFromInline var type = ProtobufWireType.varint
     /// What stands right behind the tag: a varint's value, or the length of what is delimited by one.
     @usableFromInline var number: UInt64 = 0
 
-    @inlinable public init(_ bytes: ByteBuffer) { self.bytes = bytes }
+    public init(_ bytes: ByteBuffer) {
+        self.bytes = bytes
+        raw = bytes.withUnsafeReadableBytesWithStorageManagement { raw, _ in raw }
+    }
 
     /// Goes to the next field; false at the end of the message. Each field must be read or skipped before.
     public mutating func next() throws(ProtobufError) -> Bool {
-        guard position < bytes.readableBytes else { return false }
-        if readShort() { return true }
-        let (field, start) = (field, position)
-        let head = try bytes.withUnsafeReadableBytes { (raw) throws(ProtobufError) -> FieldHead in
-            try FieldHead(raw, at: start, after: field)
-        }
+        defer { extendLifetime(bytes) }
+        guard position < raw.count else { return false }
+        if !readShort() { try readLong() }
+        return true
+    }
+
+    @inline(never)
+    private mutating func readLong() throws(ProtobufError) {
+        let head = try FieldHead(raw, at: position, after: field)
         self.field = head.field
         type = head.type
         number = head.number
         position = head.end
-        return true
     }
 
     /// Most fields have a tag of one byte and a number of one byte behind it, which takes one look. False, and nothing read, where it
@@ -35,15 +43,14 @@ public struct ProtobufReader: Sendable {
     @inline(__always)
     private mutating func readShort() -> Bool {
         let start = position
-        let head = bytes.withUnsafeReadableBytes { raw in
-            start + 2 <= raw.count ? raw.loadUnaligned(fromByteOffset: start, as: UInt16.self).littleEndian : .max
-        }
+        guard start &+ 2 <= raw.count else { return false }
+        let head = raw.loadUnaligned(fromByteOffset: start, as: UInt16.self).littleEndian
         // Neither byte goes on, the type is 0 or 2, and the field has a number.
         guard head & 0x8085 == 0, head & 0x78 != 0 else { return false }
         field = Int(head >> 3 & 0xf)
         type = head & 2 == 0 ? .varint : .lengthDelimited
         number = UInt64(head >> 8)
-        position = start + 2
+        position = start &+ 2
         return true
     }
 
@@ -75,42 +82,49 @@ public struct ProtobufReader: Sendable {
     }
 
     public mutating func fixed64() throws(ProtobufError) -> UInt64 {
+        defer { extendLifetime(bytes) }
         guard type == .fixed64 else { throw .wrongWireType(field: field) }
-        let place = bytes.readerIndex + position
-        guard let value = bytes.getInteger(at: place, endianness: .little, as: UInt64.self) else {
-            throw .truncated(field: field)
-        }
-        position += 8
-        return value
+        return raw.loadUnaligned(fromByteOffset: try pass(8).lowerBound, as: UInt64.self).littleEndian
     }
 
     /// The bytes of a field, as a slice of the input.
     public mutating func slice() throws(ProtobufError) -> ByteBuffer {
-        guard type == .lengthDelimited else { throw .wrongWireType(field: field) }
-        guard number <= UInt64(bytes.readableBytes - position),
-            let value = bytes.getSlice(at: bytes.readerIndex + position, length: Int(number))
-        else { throw .truncated(field: field) }
-        position += Int(number)
+        let range = try passDelimited()
+        guard let value = bytes.getSlice(at: bytes.readerIndex + range.lowerBound, length: range.count) else {
+            throw .truncated(field: field)
+        }
         return value
     }
 
     /// The numbers of a packed fixed64 field.
     public mutating func packed() throws(ProtobufError) -> [UInt64] {
-        var slice = try slice()
-        guard slice.readableBytes.isMultiple(of: 8) else { throw .malformedValue(field: field) }
-        return (0 ..< slice.readableBytes / 8).map { _ in slice.readInteger(endianness: .little) ?? 0 }
+        let range = try passDelimited()
+        guard range.count.isMultiple(of: 8) else { throw .malformedValue(field: field) }
+        return bytes.withUnsafeReadableBytes { raw in
+            (0 ..< range.count / 8).map {
+                raw.loadUnaligned(fromByteOffset: range.lowerBound + 8 * $0, as: UInt64.self).littleEndian
+            }
+        }
     }
 
     public mutating func string() throws(ProtobufError) -> String {
-        let slice = try slice()
-        guard let text = String(validating: slice.readableBytesView, as: UTF8.self) else {
-            throw .badUTF8(field: field)
+        let range = try passDelimited()
+        let text = bytes.withUnsafeReadableBytes { raw in
+            raw[range].allSatisfy { $0 < 0x80 }
+                ? String(decoding: raw[range], as: UTF8.self) : String(validating: raw[range], as: UTF8.self)
         }
+        guard let text else { throw .badUTF8(field: field) }
         return text
     }
 
     /// A reader over a nested message.
-    public mutating func message() throws(ProtobufError) -> ProtobufReader { ProtobufReader(try slice()) }
+    public mutating func message() throws(ProtobufError) -> ProtobufReader {
+        let range = try passDelimited()
+        var inner = self
+        inner.raw = UnsafeRawBufferPointer(start: raw.baseAddress, count: range.upperBound)
+        (inner.position, inner.field) = (range.lowerBound, 0)
+        return inner
+    }
 
     /// Passes over the field.
     public mutating func skip() throws(ProtobufError) {
@@ -121,8 +135,21 @@ public struct ProtobufReader: Sendable {
             case .lengthDelimited: number
             case .fixed32: 4
             }
-        guard length <= UInt64(bytes.readableBytes - position) else { throw .truncated(field: field) }
-        position += Int(length)
+        _ = try pass(length)
+    }
+
+    @inline(__always)
+    private mutating func passDelimited() throws(ProtobufError) -> Range<Int> {
+        guard type == .lengthDelimited else { throw .wrongWireType(field: field) }
+        return try pass(number)
+    }
+
+    /// Goes on by so many bytes, and tells where they lie.
+    @inline(__always)
+    private mutating func pass(_ length: UInt64) throws(ProtobufError) -> Range<Int> {
+        guard length <= UInt64(raw.count - position) else { throw .truncated(field: field) }
+        defer { position += Int(length) }
+        return position ..< position + Int(length)
     }
 }
 

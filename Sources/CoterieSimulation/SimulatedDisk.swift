@@ -63,7 +63,9 @@ public final class SimulatedDisk: Disk {
 
         func slice(_ offset: UInt64, _ count: Int) -> ByteBuffer {
             let start = min(Int(offset), content.count)
-            return content.withUnsafeBytes { ByteBuffer(bytes: $0[start ..< min(start + count, content.count)]) }
+            return content.withUnsafeBytes {
+                ByteBuffer(copying: UnsafeRawBufferPointer(rebasing: $0[start ..< min(start + count, content.count)]))
+            }
         }
     }
 
@@ -83,7 +85,7 @@ public final class SimulatedDisk: Disk {
         /// Where the file lies; an empty one where there was none.
         mutating func created(_ name: String) -> Int {
             if let place = place(of: name) { return place }
-            let place = names.firstIndex { name < $0 } ?? names.count
+            let place = names.indices.partitionPoint { names[$0] < name }
             names.insert(name, at: place)
             contents.insert(File(), at: place)
             return place
@@ -142,7 +144,9 @@ extension SimulatedDisk {
             let fails = state.faults.failingAppends > 0 && state.generator.chance(state.faults.failingAppends, in: 1000)
             if fails { fits = state.generator.below(length + 1) }
             let place = state.files.created(file)
-            bytes.withUnsafeReadableBytes { state.files.contents[place].content.append(contentsOf: $0.prefix(fits)) }
+            bytes.withUnsafeReadableBytes {
+                state.files.contents[place].content.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[..<fits]))
+            }
             state.operations.appendedBytes += fits
             if fails { throw .io("\(file): simulated error after \(fits) of \(length) bytes") }
             if fits < length { throw .full("\(file): simulated disk is full after \(fits) of \(length) bytes") }

@@ -15,18 +15,18 @@ public enum ReadResult: Equatable, Sendable {
     /// The value lies on disk and reading it may block: the answer comes as `StorageEvent.loaded` with this ticket.
     case pending(LoadTicket)
     /// A record exists and cannot be read back whole. The replica has lost this key; it is not absent.
-    case corrupt(RecordFault)
+    indirect case corrupt(RecordFault)
 }
 
 /// Names a read that goes through the disk.
-public struct LoadTicket: RawRepresentable, Hashable, Comparable, Sendable {
+public struct LoadTicket: OwnNumber, Comparable, Sendable {
     public let rawValue: UInt64
     public init(rawValue: UInt64) { self.rawValue = rawValue }
     public static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
 }
 
 /// Names a barrier: all that was applied before it was asked for.
-public struct BarrierTicket: RawRepresentable, Hashable, Comparable, Sendable {
+public struct BarrierTicket: OwnNumber, Comparable, Sendable {
     public let rawValue: UInt64
     public init(rawValue: UInt64) { self.rawValue = rawValue }
     public static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
@@ -94,7 +94,7 @@ public enum StorageEvent: Equatable, Sendable {
     /// The engine went to or came back from a state in which writes are refused.
     case writableChanged(Writability)
     /// Rot was found outside of a read (at opening, by compaction): for the log and the counters.
-    case faultFound(RecordFault)
+    indirect case faultFound(RecordFault)
 }
 
 /// Whether writes are taken, and why not.

@@ -4,7 +4,7 @@ import CoteriePrimitives
 import CoterieWire
 
 /// An inbound connection of a client; never used again within a process.
-public struct ConnectionID: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct ConnectionID: OwnNumber, Comparable, Sendable, CustomStringConvertible {
     public let rawValue: UInt64
 
     @inlinable public init(rawValue: UInt64) { self.rawValue = rawValue }

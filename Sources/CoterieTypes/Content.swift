@@ -87,15 +87,14 @@ extension Content {
 
     /// The payload form. O(bytes).
     public func encoded() -> ByteBuffer {
-        var out = ByteBuffer()
-        out.reserveCapacity(expectedBytes + 1)
+        var out = ByteBuffer(capacity: expectedBytes + 20)
         encode(into: &out)
         return out
     }
 
     /// Appends the payload form.
     public func encode(into out: inout ByteBuffer) {
-        out.writeInteger(Self.formatVersion)
+        out.write(atMost: 1) { $0.byte(Self.formatVersion) }
         encodeFields(into: &out)
     }
 

@@ -24,8 +24,7 @@ extension ByteBuffer {
         guard let packed, size >= Packing.leastBytes else {
             return writeField(number, expecting: size, message: body)
         }
-        var message = ByteBuffer()
-        message.reserveCapacity(size)
+        var message = ByteBuffer(capacity: size)
         body(&message)
         guard let smaller = message.compressed() else { return writeField(number, bytes: message) }
         writeField(packed, expecting: smaller.readableBytes + 5) {

@@ -7,7 +7,7 @@ import NIOCore
 extension Confirm {
     func encode(into out: inout ByteBuffer) {
         let size = keys.reduce(0) { $0 + $1.key.bytes.readableBytes }
-        out.writeFields(atMost: 80 * (keys.count + 1) + size) {
+        out.write(atMost: 80 * (keys.count + 1) + size) {
             $0.field(1, varint: exchange)
             $0.field(2, varint: epoch.rawValue)
             $0.field(3, zigzag: timeLeft.nanoseconds)
@@ -60,7 +60,7 @@ extension Confirm.Key {
 
 extension Confirmed {
     func encode(into out: inout ByteBuffer) {
-        out.writeFields(atMost: 60) {
+        out.write(atMost: 60) {
             $0.field(1, varint: exchange)
             $0.field(2, varint: epoch.rawValue)
             $0.field(3, varint: round)

@@ -8,15 +8,14 @@ import NIOCore
 
 extension Request {
     func encode(into out: inout ByteBuffer) {
-        out.writeFields(atMost: 120) {
+        out.write(atMost: 120 + request.key.bytes.readableBytes) {
             $0.field(1, fixed64: id.origin)
             $0.field(2, varint: id.sequence)
             $0.field(3, varint: epoch.rawValue)
             $0.field(4, zigzag: timeLeft.nanoseconds)
             $0.field(5, varint: forwarded ? 1 : 0)
-            $0.prefix(6, length: request.key.bytes.readableBytes)
+            $0.present(6, bytes: request.key.bytes)
         }
-        out.writeImmutableBuffer(request.key.bytes)
         switch request.operation {
         case .get:
             out.writeField(7) { _ in }

@@ -81,7 +81,7 @@ extension Failure {
 
 extension Receipt {
     fileprivate func encode(into out: inout ByteBuffer) {
-        out.writeFields(atMost: 200) {
+        out.write(atMost: 200) {
             $0.field(1, varint: UInt64(coordinator.rawValue))
             $0.field(2, varint: epoch.rawValue)
             $0.field(3, count: asked.n)
@@ -94,17 +94,13 @@ extension Receipt {
             $0.field(10, count: metDurable)
         }
         for responder in responders {
-            out.writeFields(atMost: 80) {
+            out.write(atMost: 80) {
                 $0.prefix(11, length: responder.encodedSize)
                 responder.encode(into: &$0)
             }
         }
         out.writeField(12, zigzag: duration.nanoseconds)
-        if let written {
-            var dot = ByteBuffer()
-            dot.writeDot(written)
-            out.writeField(13, bytes: dot)
-        }
+        if let written { out.writeField(13) { $0.writeDot(written) } }
         out.writeField(14, varint: round)
     }
 
@@ -124,6 +120,7 @@ extension Receipt {
             case 10: metDurable = try reader.count()
             case 11:
                 guard responders.count < Limits.maxResponders else { throw .valueOutOfRange(field: 11) }
+                if responders.isEmpty { responders.reserveCapacity(4) }
                 responders.append(try Responder(decoding: reader.message()))
             case 12: duration = try reader.span()
             case 13:
@@ -140,7 +137,7 @@ extension Receipt {
 extension Responder {
     fileprivate var encodedSize: Int { (member.rawValue == 0 ? 0 : 1 + varintSize(UInt64(member.rawValue))) + 4 }
 
-    fileprivate func encode(into out: inout ProtobufFieldWriter) {
+    fileprivate func encode(into out: inout ByteWriter) {
         out.field(1, varint: UInt64(member.rawValue))
         out.field(2, varint: UInt64(role.rawValue))
         out.field(3, varint: UInt64(answer.rawValue))

@@ -6,7 +6,7 @@ import NIOCore
 
 extension Store {
     func encode(into out: inout ByteBuffer) {
-        out.writeFields(atMost: 320 + key.bytes.readableBytes + object.readableBytes) {
+        out.write(atMost: 320 + key.bytes.readableBytes + object.readableBytes) {
             $0.field(1, varint: exchange)
             $0.field(2, varint: epoch.rawValue)
             $0.field(3, varint: round)
@@ -72,7 +72,7 @@ extension Store.Event {
             + size(UInt64(incarnation.sub)) + size(dot.counter) + size(previous) + size(UInt64(count - 1))
     }
 
-    fileprivate func encode(into out: inout ProtobufFieldWriter) {
+    fileprivate func encode(into out: inout ByteWriter) {
         out.field(1, varint: UInt64(dot.replica.member.rawValue))
         out.field(2, fixed64: dot.replica.incarnation.nonce)
         out.field(3, varint: UInt64(dot.replica.incarnation.sub))
@@ -112,7 +112,7 @@ extension Store.Event {
 
 extension StoreReply {
     func encode(into out: inout ByteBuffer) {
-        out.writeFields(atMost: 60) {
+        out.write(atMost: 60) {
             $0.field(1, varint: exchange)
             $0.field(2, varint: epoch.rawValue)
             switch status {
@@ -122,7 +122,7 @@ extension StoreReply {
             }
         }
         guard !others.isEmpty else { return }
-        out.writeFields(atMost: 20 + 8 * others.count) {
+        out.write(atMost: 20 + 8 * others.count) {
             $0.prefix(6, length: 8 * others.count)
             for other in others { $0.packed(other) }
         }
@@ -151,7 +151,7 @@ extension StoreReply {
 
 extension Fetch {
     func encode(into out: inout ByteBuffer) {
-        out.writeFields(atMost: 140 + key.bytes.readableBytes) {
+        out.write(atMost: 140 + key.bytes.readableBytes) {
             $0.field(1, varint: exchange)
             $0.field(2, varint: epoch.rawValue)
             $0.field(3, varint: UInt64(group.partition.rawValue))
@@ -160,7 +160,7 @@ extension Fetch {
             if let digest { $0.present(6, fixed64: digest) }
         }
         if !floor.isEmpty { out.writeOptional(7, floor) }
-        if hints { out.writeFields(atMost: 20) { $0.field(8, varint: 1) } }
+        if hints { out.write(atMost: 20) { $0.field(8, varint: 1) } }
         if let timeLeft { out.writePresent(9, zigzag: timeLeft.nanoseconds) }
     }
 
@@ -198,7 +198,7 @@ extension Fetch {
 
 extension FetchReply {
     func encode(into out: inout ByteBuffer) {
-        out.writeFields(atMost: 60) {
+        out.write(atMost: 60) {
             $0.field(1, varint: exchange)
             $0.field(2, varint: epoch.rawValue)
             $0.field(3, varint: round)

@@ -90,7 +90,7 @@ extension Quorum {
     }
 }
 
-extension ProtobufFieldWriter {
+extension ByteWriter {
     mutating func field(_ field: Int, count: Int) { self.field(field, varint: UInt64(clamping: count)) }
 }
 
@@ -121,6 +121,7 @@ extension ByteBuffer {
     }
 
     mutating func writeField(_ field: Int, object: CausalObject) {
-        writeField(field, expecting: object.encodedSize) { object.encode(into: &$0) }
+        let size = object.encodedSize
+        writeField(field, expecting: size) { object.encode(into: &$0, size: size) }
     }
 }

@@ -82,7 +82,10 @@ extension ByteBuffer {
     @inline(__always)
     mutating func writeFrame(_ kind: MessageKind, _ write: (inout ByteBuffer) -> Void) -> Int {
         let start = writerIndex
-        writeMultipleIntegers(UInt64(0), UInt32(Frame.version) << 24 | UInt32(kind.rawValue) << 16)
+        self.write(atMost: Frame.headerBytes) {
+            $0.integer(UInt64(0))
+            $0.integer(UInt32(Frame.version) << 24 | UInt32(kind.rawValue) << 16)
+        }
         write(&self)
         let length = writerIndex - start
         let offset = start - readerIndex

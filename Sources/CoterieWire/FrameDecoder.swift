@@ -74,7 +74,7 @@ public struct FrameDecoder: Sendable {
 
     /// Puts the rest of the inbound bytes aside, so that the next read need not be copied behind it.
     private mutating func keepRest() {
-        move(upTo: .max)
+        if inbound.readableBytes > 0 { move(upTo: .max) }
         inbound = ByteBuffer()
     }
 

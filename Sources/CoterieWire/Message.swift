@@ -8,13 +8,14 @@ import CoteriePrimitives
 import CoterieRing
 import NIOCore
 
-public enum Message: Hashable, Sendable {
+/// Boxed: a message is handed on a dozen times for each time that it is looked into.
+public indirect enum Message: Hashable, Sendable {
     // Both ends, once.
     case hello(Hello)
     case refused(Refusal)
     // Clients to nodes; and a node that is no owner to an owner (`request.forwarded`).
-    indirect case request(Request)
-    indirect case response(Response)
+    case request(Request)
+    case response(Response)
     // Coordinator to owners.
     case store(Store)
     case storeReply(StoreReply)

@@ -28,8 +28,8 @@ extension Part {
     @inline(never) @_optimize(none)
     private static func use(_ value: some Any) {}
 
-    private static func key(_ number: Int) -> ObjectKey {
-        ObjectKey(type: "lww", bucket: "bench", key: "key:\(1_000_000 + number)")
+    private static func key(_ number: Int, type: String = "lww") -> ObjectKey {
+        ObjectKey(type: type, bucket: "bench", key: "key:\(1_000_000 + number)")
     }
 
     private static let value = ByteBuffer(repeating: 0x78, count: 100)
@@ -46,7 +46,7 @@ extension Part {
     private static let whole = [
         Part(name: "get", operations: 320) {
             let circle = try MachineCircle()
-            let keys = (0 ..< 320).map(key)
+            let keys = (0 ..< 320).map { key($0) }
             circle.perform(
                 keys.map { ClientRequest(key: $0, operation: .put(Content(value), context: nil, condition: nil)) })
             let batches = stride(from: 0, to: 320, by: 16).map { start in
@@ -54,16 +54,21 @@ extension Part {
             }
             return { for batch in batches { circle.perform(batch) } }
         },
-        Part(name: "put", operations: 320) {
-            let circle = try MachineCircle()
-            let batches = stride(from: 0, to: 320, by: 16).map { start in
-                (start ..< start + 16).map { number in
-                    ClientRequest(key: key(number), operation: .put(Content(value), context: nil, condition: nil))
-                }
-            }
-            return { for batch in batches { circle.perform(batch) } }
+        writes("put") { ClientRequest(key: key($0), operation: .put(Content(value), context: nil, condition: nil)) },
+        writes("update: a SET") {
+            ClientRequest(
+                key: key($0, type: RedisUnion.name),
+                operation: .update(RedisOperation.assign(value).canonicalBytes(), context: nil, id: nil))
         },
     ]
+
+    private static func writes(_ name: String, _ request: @escaping @Sendable (Int) -> ClientRequest) -> Part {
+        Part(name: name, operations: 320) {
+            let circle = try MachineCircle()
+            let batches = stride(from: 0, to: 320, by: 16).map { ($0 ..< $0 + 16).map(request) }
+            return { for batch in batches { circle.perform(batch) } }
+        }
+    }
 
     private static func roundTrip(_ name: String, _ message: Message) -> Part {
         Part(name: name, operations: 1_000) {

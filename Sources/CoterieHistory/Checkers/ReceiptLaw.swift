@@ -70,8 +70,8 @@ struct ReceiptLaw {
 
     /// The counts are what the list says.
     private mutating func judgeCounts(_ receipt: Receipt, _ record: Record) {
-        let isRead = self.isRead(record)
-        let countsNotFound = isInner(record) || record.asked.notfoundOK != false
+        let isRead = self.isRead(receipt, record)
+        let countsNotFound = isInner(receipt, record) || record.asked.notfoundOK != false
         func counts(_ answer: Responder.Answer) -> Bool {
             switch answer {
             case .value: isRead
@@ -100,18 +100,15 @@ struct ReceiptLaw {
     /// What is answered ok has met what was asked, and what was asked is what the client asked.
     private mutating func judgeAsked(_ receipt: Receipt, _ record: Record) {
         let asked = receipt.asked
-        if !isInner(record) {
-            let wanted: [(String, Quorum?, Int)] = [
-                (isRead(record) ? "r" : "w", record.asked.quorum, asked.quorum),
-                (isRead(record) ? "pr" : "pw", record.asked.primary, asked.primary),
-                ("dw", isRead(record) ? nil : record.asked.durable, asked.durable),
-            ]
-            for (name, quorum, resolved) in wanted {
-                guard let quorum, asked.n > 0, record.outcome == .ok, quorum.resolved(n: asked.n) != resolved else {
-                    continue
-                }
-                add(record, "says that \(name)=\(resolved) was asked, the client asked \(quorum) of \(asked.n)")
-            }
+        func compare(_ name: String, _ quorum: Quorum?, _ resolved: Int) {
+            guard let quorum, quorum.resolved(n: asked.n) != resolved else { return }
+            add(record, "says that \(name)=\(resolved) was asked, the client asked \(quorum) of \(asked.n)")
+        }
+        if asked.n > 0, record.outcome == .ok, !isInner(receipt, record) {
+            let isWrite = record.action.isWrite
+            compare(isWrite ? "w" : "r", record.asked.quorum, asked.quorum)
+            compare(isWrite ? "pw" : "pr", record.asked.primary, asked.primary)
+            if isWrite { compare("dw", record.asked.durable, asked.durable) }
         }
         guard record.outcome == .ok || record.outcome == .nothingToDelete, !isFoundByOtherNumbers(record) else {
             return
@@ -137,13 +134,15 @@ struct ReceiptLaw {
     }
 
     /// Whether the receipt counts as a read's does: of a get, or of the read inside of a write.
-    private func isRead(_ record: Record) -> Bool { !record.action.isWrite || isInner(record) }
+    private func isRead(_ receipt: Receipt, _ record: Record) -> Bool {
+        !record.action.isWrite || isInner(receipt, record)
+    }
 
     /// A read that came before a write ended it: there was nothing to delete, a condition did not hold.
-    private func isInner(_ record: Record) -> Bool {
+    private func isInner(_ receipt: Receipt, _ record: Record) -> Bool {
         guard record.action.isWrite else { return false }
         if record.outcome == .nothingToDelete || record.code == .preconditionFailed { return true }
-        return (record.receipt?.responders ?? []).contains { $0.answer == .value || $0.answer == .notFound }
+        return receipt.responders.contains { $0.answer == .value || $0.answer == .notFound }
     }
 
     /// Without `notfound_ok`, a not-found is believed by a majority or by all, not by r.

@@ -38,7 +38,7 @@ extension History {
         switch reply.result {
         case .object(let object):
             // A write that is answered with an object alone is a delete that found nothing.
-            let isDelete = self[id].map { $0.action.isWrite } ?? false
+            let isDelete = place(of: id).map { records[$0].action.isWrite } ?? false
             complete(
                 id, isDelete ? .nothingToDelete : .ok, reply: Reply(object, of: kind(of: id)),
                 receipt: reply.receipt, at: now)
@@ -50,7 +50,7 @@ extension History {
         }
     }
 
-    private func kind(of id: RecordID) -> TypeKind { self[id].map { rule(of: $0.key).kind } ?? .siblings }
+    private func kind(of id: RecordID) -> TypeKind { place(of: id).map { rule(of: records[$0].key).kind } ?? .siblings }
 
     /// It failed before or without a node's answer.
     public mutating func complete(_ id: RecordID, failure: Failure, at now: Instant) {

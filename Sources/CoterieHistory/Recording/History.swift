@@ -124,14 +124,14 @@ public struct History: Sendable {
     }
 
     /// The operation of this number, where it was kept. O(log records).
-    public subscript(id: RecordID) -> Record? {
-        var low = 0
-        var high = records.count
-        while low < high {
-            let middle = (low + high) / 2
-            if records[middle].id < id { low = middle + 1 } else { high = middle }
-        }
-        return low < records.count && records[low].id == id ? records[low] : nil
+    public subscript(id: RecordID) -> Record? { place(of: id).map { records[$0] } }
+
+    /// Makes room for so many operations in all.
+    public mutating func reserveCapacity(_ count: Int) { records.reserveCapacity(min(count, retention.maximumRecords)) }
+
+    func place(of id: RecordID) -> Int? {
+        let place = records.indices.partitionPoint { records[$0].id < id }
+        return place < records.count && records[place].id == id ? place : nil
     }
 
     /// Takes records as they are: in the order of their calls, with numbers that ascend.

@@ -1,7 +1,9 @@
 // Who did what: the small identifiers of a history.
 
+import CoteriePrimitives
+
 /// One operation of a history. They ascend in the order of the calls.
-public struct RecordID: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct RecordID: OwnNumber, Comparable, Sendable, CustomStringConvertible {
     public let rawValue: UInt64
 
     @inlinable public init(rawValue: UInt64) { self.rawValue = rawValue }
@@ -12,7 +14,7 @@ public struct RecordID: RawRepresentable, Hashable, Comparable, Sendable, Custom
 }
 
 /// One session: a client with the contexts that it holds.
-public struct ProcessNumber: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct ProcessNumber: OwnNumber, Comparable, Sendable, CustomStringConvertible {
     public let rawValue: UInt32
 
     @inlinable public init(rawValue: UInt32) { self.rawValue = rawValue }

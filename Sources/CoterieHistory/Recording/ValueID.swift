@@ -7,7 +7,7 @@ import CoteriePrimitives
 import NIOCore
 
 /// The name of a written value, unique in its history.
-public struct ValueID: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct ValueID: OwnNumber, Comparable, Sendable, CustomStringConvertible {
     public let rawValue: UInt64
 
     @inlinable public init(rawValue: UInt64) { self.rawValue = rawValue }
@@ -55,11 +55,19 @@ extension ValueID {
     /// Whether these bytes are a payload of this value.
     private func wrote(_ bytes: UnsafeRawBufferPointer) -> Bool {
         let filler = bytes.count - headBytes
-        guard filler >= 0, bytes[headBytes...].allSatisfy({ $0 == letter }) else { return false }
+        guard filler >= 0, isFiller(UnsafeRawBufferPointer(rebasing: bytes[headBytes...])) else { return false }
         return withUnsafeTemporaryAllocation(byteCount: headBytes, alignment: 1) { head in
             writeHead(filler: filler, to: head)
-            return bytes[..<headBytes].elementsEqual(head)
+            return (0 ..< headBytes).allSatisfy { bytes[$0] == head[$0] }
         }
+    }
+
+    /// Without an early end, so that many bytes are compared at once.
+    private func isFiller(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        let letter = letter
+        var differences: UInt8 = 0
+        for place in 0 ..< bytes.count { differences |= bytes[place] ^ letter }
+        return differences == 0
     }
 
     private static let magic = Array("coterie ".utf8)

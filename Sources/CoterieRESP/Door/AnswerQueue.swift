@@ -110,11 +110,7 @@ struct AnswerQueue {
 
     /// Nobody has to wait for the command any more, though it is not answered yet. O(log holds).
     mutating func release(_ ticket: Ticket) {
-        var (place, end) = (0, holds.count)
-        while place < end {
-            let middle = (place + end) / 2
-            if holds[middle].ticket < ticket { place = middle + 1 } else { end = middle }
-        }
+        var place = holds.indices.partitionPoint { holds[$0].ticket < ticket }
         while place < holds.count, holds[place].ticket == ticket {
             holds[place].isReleased = true
             place += 1

@@ -58,7 +58,7 @@ extension NodeMachine {
     }
 
     private func told(of group: Group) -> PartitionClock {
-        settings.omitted.contains(.durableClock) ? knowledge[group].clock : knowledge[group].durable
+        settings.omitted.contains(.durableClock) ? knowledge.clock(of: group) : knowledge[group].durable
     }
 
     /// What another owner has.
@@ -72,7 +72,7 @@ extension NodeMachine {
                 return true
             }
             guard isNews else { continue }
-            if !advert.clock.isSubset(of: knowledge[advert.group].clock) { exchanges.suspects.insert(advert.group) }
+            if !advert.clock.isSubset(of: knowledge.clock(of: advert.group)) { exchanges.suspects.insert(advert.group) }
             forget(advert.group)
         }
     }

@@ -21,7 +21,7 @@ extension NodeMachine {
         let wanted = exchanges.wanted.removeValue(forKey: group) ?? []
         let pull = Pull(
             exchange: exchanges.begin(group, from: source, at: now.monotonic), epoch: layout.epoch, group: group,
-            handled: knowledge[group].clock, wanted: wanted, maxBytes: settings.scanBatchBytes)
+            handled: knowledge.clock(of: group), wanted: wanted, maxBytes: settings.scanBatchBytes)
         counters.pulls += 1
         effects.append(.send(.pull(pull), to: source))
     }
@@ -34,7 +34,7 @@ extension NodeMachine {
         defer { pullDue(now, &effects) }
         let group = pulling.group
         guard case .batch(let objects, let isLast, let forgotten) = offer.status else { return }
-        let before = knowledge[group].clock
+        let before = knowledge.clock(of: group)
         if refuses(offer.round) {
             counters.tooOld += 1  // It is asked for again at the next tick.
             return
@@ -43,7 +43,7 @@ extension NodeMachine {
             let taken = Offered(object: object, round: offer.round, source: member)
             take(taken, of: group, over: load(group, object.key, &effects), now, &effects)
         }
-        let isGettingOn = knowledge[group].clock != before || exchanges.wanted[group] != nil
+        let isGettingOn = knowledge.clock(of: group) != before || exchanges.wanted[group] != nil
         if !isLast || exchanges.wanted[group] != nil {
             // Whatever cannot be taken now (a full disk, a corrupt record) is looked at again at a later tick.
             if isGettingOn { pull(group, from: member, now, &effects) }

@@ -34,8 +34,7 @@ struct HintKey: Hashable {
 
     /// What the hint for a target and an object's key begins with.
     static func prefix(_ target: MemberNumber, _ key: ObjectKey) -> ByteBuffer {
-        var out = ByteBuffer()
-        out.reserveCapacity(key.bytes.readableBytes + overhead)
+        var out = ByteBuffer(capacity: key.bytes.readableBytes + overhead)
         out.writeInteger(target.rawValue)
         out.writeImmutableBuffer(key.bytes)
         return out
@@ -76,8 +75,7 @@ struct HintKey: Hashable {
 enum HintValue {
     /// `epoch`: the oldest under which any of it was kept. Hints of the first layout do without.
     static func encode(_ object: ByteBuffer, keptAt epoch: Epoch) -> ByteBuffer {
-        var out = ByteBuffer()
-        out.reserveCapacity(object.readableBytes + 9)
+        var out = ByteBuffer(capacity: object.readableBytes + 9)
         if epoch.rawValue <= 1 {
             out.writeInteger(UInt8(1))
         } else {

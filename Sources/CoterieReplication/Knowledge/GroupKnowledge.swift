@@ -15,7 +15,7 @@ struct HeardClock: Equatable {
 }
 
 /// Clock and index of one group.
-struct GroupKnowledge: Equatable {
+struct GroupKnowledge {
     /// The events that are handled.
     private(set) var clock = PartitionClock()
     /// Of the handled events those that some other owner may lack.
@@ -106,7 +106,9 @@ struct GroupKnowledge: Equatable {
     /// Forgets what every owner has durably; `others` are the owners besides this one.
     mutating func forget(heldBy others: [MemberNumber]) {
         guard !index.isEmpty else { return }
-        var clocks = [durable]
+        var clocks: [PartitionClock] = []
+        clocks.reserveCapacity(others.count + 1)
+        clocks.append(durable)
         for member in others {
             guard let heard = heard[member] else { return }
             clocks.append(heard.clock)
@@ -142,14 +144,16 @@ extension GroupKnowledge {
 
     /// Clock and index, for a checkpoint: version, clock, count of entries as a varint, then dot, key length, key.
     func encoded() -> ByteBuffer {
-        var out = ByteBuffer()
+        var out = ByteBuffer(capacity: 16 + clock.encodedSize + 48 * index.count)
         out.writeInteger(Self.formatVersion)
         clock.encode(into: &out)
         out.writeVarint(UInt64(index.count))
-        for (dot, key) in index.all {
-            out.writeDot(dot)
-            out.writeVarint(UInt64(key.readableBytes))
-            out.writeImmutableBuffer(key)
+        index.visit { dot, key in
+            out.write(atMost: ByteWriter.mostDotSize + 10 + key.count) {
+                $0.dot(dot)
+                $0.varint(UInt64(key.count))
+                $0.raw(key)
+            }
         }
         return out
     }

@@ -31,14 +31,19 @@ public final class Knowledge {
     private(set) var giveUps = 0
     /// Groups in which a record could not be read, here or where their content came from: their clocks meet no floors.
     private var lossy: Set<Group> = []
+    /// Kept for its memory: the store has copied it by the time of the next one.
+    private var lastNote = ByteBuffer()
 
     public init() {}
 
     subscript(_ group: Group) -> GroupKnowledge { groups[group] ?? GroupKnowledge() }
 
-    func hasHandled(_ dot: Dot, in group: Group) -> Bool {
-        groups.index(forKey: group).map { groups.values[$0].clock.contains(dot) } ?? false
+    /// Without a copy of all else that is known of the group.
+    func clock(of group: Group) -> PartitionClock {
+        groups.index(forKey: group).map { groups.values[$0].clock } ?? PartitionClock()
     }
+
+    func hasHandled(_ dot: Dot, in group: Group) -> Bool { clock(of: group).contains(dot) }
 
     func update<T>(_ group: Group, _ change: (inout GroupKnowledge) -> T) -> T {
         change(&groups[group, default: GroupKnowledge()])
@@ -54,26 +59,25 @@ public final class Knowledge {
         groups[group]?.unhandled(dots) ?? GroupKnowledge().unhandled(dots)
     }
 
-    /// The same of one event and of those that an object names; most writes have one, and name few. The order is that of
+    /// The same of one event and of those that an object names. The order is that of
     /// `namedDots`, behind the event.
     func unhandled(_ event: Dot?, namedBy object: CausalObject, in group: Group) -> [Dot] {
-        guard object.siblings.count <= 2, object.context.count <= 4 else {
-            return unhandled((event.map { [$0] } ?? []) + object.namedDots, in: group)
-        }
-        let place = groups.index(forKey: group)
-        func isHandled(_ dot: Dot) -> Bool { place.map { groups.values[$0].clock.contains(dot) } ?? false }
-        var found: [Dot] = []
-        if let event, !isHandled(event) { found.append(event) }
+        let clock = clock(of: group)
         var named: [Dot] = []
-        for sibling in object.siblings where sibling.dot != event && !isHandled(sibling.dot) {
-            named.append(sibling.dot)
+        for place in object.siblings.indices {
+            let dot = object.siblings[place].dot
+            if dot != event, !clock.contains(dot) { named.append(dot) }
         }
-        for (replica, counter) in object.context.entries {
-            let last = Dot(replica, counter)
-            if last != event, !object.holds(last), !isHandled(last) { named.append(last) }
+        for place in 0 ..< object.context.count {
+            let last = object.context.dot(at: place)
+            if last != event, !clock.contains(last), !object.holds(last) { named.append(last) }
         }
         if named.count > 1 { named.sort() }
-        return named.isEmpty ? found : found + named
+        if let event, !clock.contains(event) {
+            if named.isEmpty { return [event] }
+            named.insert(event, at: 0)
+        }
+        return Array(named.prefix(KnowledgeNote.maxDots))
     }
 
     /// Events of a key are handled: a record that names them has just been applied.
@@ -117,6 +121,7 @@ public final class Knowledge {
     /// cover any more has seen it deleted, and the marker go.
     func handled(of vector: VersionVector, in group: Group) -> VersionVector {
         guard !vector.isEmpty, !hasLosses(in: group), let known = groups[group] else { return VersionVector() }
+        if (0 ..< vector.count).allSatisfy({ known.lacksNothing(upTo: vector.dot(at: $0)) }) { return vector }
         return VersionVector(vector.lastDots.filter { known.lacksNothing(upTo: $0) })
     }
 
@@ -132,7 +137,9 @@ public final class Knowledge {
     /// A record's note as it is stored.
     @inline(__always)
     func note(_ kind: KnowledgeNote.Kind, in group: Group) -> ByteBuffer {
-        KnowledgeNote(kind, tenure: tenures.isEmpty ? 0 : tenures[group.partition] ?? 0).encoded()
+        lastNote.clear()
+        KnowledgeNote(kind, tenure: tenures.isEmpty ? 0 : tenures[group.partition] ?? 0).encode(into: &lastNote)
+        return lastNote
     }
 
     /// Nothing is known of a partition any more, whatever records may say of it. The changes are to be applied with

@@ -40,36 +40,29 @@ struct KnowledgeNote: Equatable {
     }
 
     @inline(__always)
-    func encoded() -> ByteBuffer {
-        // Room for all but a key, so that nothing is moved.
-        var out = ByteBufferAllocator().buffer(capacity: 10 + 27 * max(1, dotCount))
-        if tenure != 0 {
-            out.writeInteger(UInt8(5))
-            out.writeInteger(tenure)
-        }
+    func encode(into out: inout ByteBuffer) {
         switch kind {
-        case .handled(let dots, nil):
-            out.writeInteger(UInt8(1))
-            for dot in dots { out.writeDot(dot) }
-        case .handled(let dots, let key?):
-            out.writeInteger(UInt8(2))
-            out.writeVarint(UInt64(key.readableBytes))
-            out.writeImmutableBuffer(key)
-            for dot in dots { out.writeDot(dot) }
+        case .handled(let dots, let key): write(key == nil ? 1 : 2, key, dots, into: &out)
         case .gone(let context):
-            out.writeInteger(UInt8(3))
+            write(3, nil, [], into: &out)
             out.writeVersionVector(context)
-        case .handledAbsent(let dots):
-            out.writeInteger(UInt8(4))
-            for dot in dots { out.writeDot(dot) }
+        case .handledAbsent(let dots): write(4, nil, dots, into: &out)
         }
-        return out
     }
 
-    private var dotCount: Int {
-        switch kind {
-        case .handled(let dots, _), .handledAbsent(let dots): dots.count
-        case .gone(let context): context.count
+    @inline(__always)
+    private func write(_ number: UInt8, _ key: ByteBuffer?, _ dots: [Dot], into out: inout ByteBuffer) {
+        out.write(atMost: 20 + (key?.readableBytes ?? 0) + ByteWriter.mostDotSize * dots.count) {
+            if tenure != 0 {
+                $0.byte(5)
+                $0.integer(tenure)
+            }
+            $0.byte(number)
+            if let key {
+                $0.varint(UInt64(key.readableBytes))
+                $0.raw(key)
+            }
+            for dot in dots { $0.dot(dot) }
         }
     }
 

@@ -69,7 +69,7 @@ extension NodeMachine {
         while true {
             if walk.keys.isEmpty {
                 let keys = engine.keys(in: walk.page.group, from: walk.position, limit: ListingWalk.keysAtOnce)
-                walk.keys = keys.prefix { $0.readableBytesView.starts(with: walk.prefix.readableBytesView) }
+                walk.keys = keys.prefix { $0.starts(with: walk.prefix) }
                 if walk.keys.isEmpty {
                     return answer(walk.page, .items(walk.items, next: nil), walk.from, now, &effects)
                 }

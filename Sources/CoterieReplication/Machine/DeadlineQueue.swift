@@ -60,7 +60,7 @@ struct DeadlineQueue {
         var index = start
         while true {
             var least = index
-            for child in [2 * index + 1, 2 * index + 2]
+            for child in 2 * index + 1 ..< 2 * index + 3
             where child < heap.count && Entry.before(heap[child], heap[least]) {
                 least = child
             }

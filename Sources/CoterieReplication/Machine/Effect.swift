@@ -7,7 +7,7 @@ import CoterieRing
 import CoterieStorage
 import CoterieWire
 
-/// One wish.
+/// One wish. What is large is boxed, since every effect is as large as the largest.
 public enum Effect: Equatable, Sendable {
     case send(Message, to: MemberNumber)
     /// Leaves with the next message to that member, or a few milliseconds later: nobody waits for it, if all is well.
@@ -16,13 +16,13 @@ public enum Effect: Equatable, Sendable {
     case answer(Message, to: ConnectionToken)
     /// To a door of this process.
     indirect case reply(ReplyToken, ClientReply)
-    case listed(ReplyToken, ListedPage.Status)
+    indirect case listed(ReplyToken, ListedPage.Status)
     /// Work that may block; comes back as `Input.disk`.
     case disk(DiskWork)
     /// Replaces the timer of that name.
     case setTimer(TimerName, at: Instant)
     case cancelTimer(TimerName)
-    case note(Note)
+    indirect case note(Note)
     /// A newer layout is durable here: the transport and the doors act on it from now on.
     case adopt(Layout)
     /// All that was under way is answered and durable: the process may go.

@@ -19,26 +19,26 @@ public struct ConnectionToken: RawRepresentable, Hashable, Comparable, Sendable 
     public static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
 }
 
-/// One event.
+/// One event. What is large is boxed, as in `Effect`.
 public enum Input: Equatable, Sendable {
     /// The first input, once: the store is open.
     case start
     /// A door of this process asks.
     indirect case client(ReplyToken, ClientRequest)
     /// A door of this process sets the overrides of a bucket's or type's properties.
-    case setProperties(ReplyToken, PropertiesChange)
+    indirect case setProperties(ReplyToken, PropertiesChange)
     /// A door of this process asks for the own replica of a key as it is: no quorum, no other replica.
-    case inspect(ReplyToken, ObjectKey)
+    indirect case inspect(ReplyToken, ObjectKey)
     /// An operator proposes the next version of the layout.
     case propose(ReplyToken, Layout)
     /// An operator declares members lost for ever, a majority of the voters among them, and accepts what may be lost with them.
     case recover(ReplyToken, lost: [MemberNumber])
     /// An operator changes the list of what is to become of the members.
-    case stage(ReplyToken, StagingChange)
+    indirect case stage(ReplyToken, StagingChange)
     /// An operator changes how fast background work may go, until the node's next start. Both numbers must be 1 or more.
     case setBackgroundRate(BackgroundRate)
     /// A door of this process asks for a part of a listing: `Effect.listed`.
-    case list(ReplyToken, ListPage)
+    indirect case list(ReplyToken, ListPage)
     /// A message of another member.
     case peer(Message, from: MemberNumber)
     /// A message of a client's connection.

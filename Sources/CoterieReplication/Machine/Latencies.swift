@@ -7,7 +7,9 @@ import CoterieWire
 /// Durations in microseconds, counted in buckets.
 public struct LatencyHistogram: Equatable, Sendable {
     private static let steps = 16
-    private var buckets = [Int](repeating: 0, count: 40 * steps)
+    private static let lastBucket = 40 * steps - 1
+    /// Up to the doubling of the longest.
+    private var buckets: [Int] = []
     public private(set) var count = 0
     /// The longest, in microseconds.
     public private(set) var max = 0
@@ -17,7 +19,11 @@ public struct LatencyHistogram: Equatable, Sendable {
     /// O(1).
     public mutating func record(_ duration: TimeSpan) {
         let microseconds = Int(Swift.max(0, duration.microseconds))
-        buckets[Swift.min(Self.bucket(of: microseconds), buckets.count - 1)] += 1
+        let bucket = Swift.min(Self.bucket(of: microseconds), Self.lastBucket)
+        if bucket >= buckets.count {
+            buckets += repeatElement(0, count: (bucket / Self.steps + 1) * Self.steps - buckets.count)
+        }
+        buckets[bucket] += 1
         count += 1
         max = Swift.max(max, microseconds)
     }

@@ -16,7 +16,7 @@ struct Minter {
     /// knows it.
     init(goingOnIn store: UInt64, of member: MemberNumber, _ knowledge: Knowledge) {
         self.init(member: member, nonce: store)
-        for group in knowledge.known { counters[group] = knowledge[group].clock.last(of: identity) }
+        for group in knowledge.known { counters[group] = knowledge.clock(of: group).last(of: identity) }
     }
 
     /// The last counter minted in a group; 0 for none.

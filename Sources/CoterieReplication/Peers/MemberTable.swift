@@ -37,13 +37,8 @@ struct MemberTable<Value> {
 
     @inline(__always)
     private func find(_ member: MemberNumber) -> (place: Int, isThere: Bool) {
-        var low = 0
-        var high = keys.count
-        while low < high {
-            let middle = (low + high) / 2
-            if keys[middle] < member { low = middle + 1 } else { high = middle }
-        }
-        return (low, low < keys.count && keys[low] == member)
+        let place = keys.indices.partitionPoint { keys[$0] < member }
+        return (place, place < keys.count && keys[place] == member)
     }
 }
 

@@ -19,7 +19,7 @@ extension NodeMachine {
         for wish in wishes {
             switch wish {
             case .send(let message, let member):
-                var content = ByteBuffer()
+                var content = ByteBuffer(capacity: 128)
                 message.encode(into: &content)
                 let gossip = Gossip(epoch: layout.epoch, content: content, wall: clocks.uncorrected(now))
                 effects.append(.send(.gossip(gossip), to: member))

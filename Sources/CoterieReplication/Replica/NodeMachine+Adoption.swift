@@ -178,7 +178,7 @@ extension NodeMachine {
     func retryAdoptions(_ effects: inout Effects) {
         let again = unrecordedAdoptions
         unrecordedAdoptions = []
-        for (group, clock) in again where clock.isSubset(of: knowledge[group].clock) {
+        for (group, clock) in again where clock.isSubset(of: knowledge.clock(of: group)) {
             recordAdoption(of: clock, group, &effects)
         }
     }

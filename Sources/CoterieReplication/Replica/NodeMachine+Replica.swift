@@ -283,12 +283,12 @@ extension NodeMachine {
         _ incoming: CausalObject, into own: CausalObject?, _ store: Store, also dots: [Dot], _ member: MemberNumber,
         _ now: Now, _ effects: inout Effects
     ) {
-        let forgotten = incoming.siblings.first { sibling in
-            !(own?.holdsOrCovers(sibling.dot) ?? false) && knowledge.hasHandled(sibling.dot, in: store.group)
+        let forgotten = incoming.siblings.indices.lazy.map { incoming.siblings[$0].dot }.first { dot in
+            !(own?.holdsOrCovers(dot) ?? false) && knowledge.hasHandled(dot, in: store.group)
         }
         if let forgotten, !settings.omitted.contains(.regression) {
             // Rule 5: the own clock vouches for an event that the own object does not know. The object went back.
-            faulty(store, member, "the own object has lost \(forgotten.dot)", &effects)
+            faulty(store, member, "the own object has lost \(forgotten)", &effects)
             quarantine(&effects)
             return
         }
@@ -367,7 +367,7 @@ extension NodeMachine {
     /// Rule 10: a marker of which everything was handled, and nothing is left: it was reclaimed here.
     private func hasGone(_ incoming: CausalObject, _ group: Group) -> Bool {
         incoming.siblings.isEmpty && !settings.omitted.contains(.absence)
-            && knowledge[group].clock.hasLastDots(of: incoming.context)
+            && knowledge.clock(of: group).hasLastDots(of: incoming.context)
     }
 
     /// The events that are handled with a merged object and were not before (rule 4): those that it names, all of the

@@ -43,10 +43,10 @@ final class Coordination {
         case writing(WriteMachine)
         /// A write is at an owner. Can transition to: `forwarded` (another owner, if this one was certainly not
         /// reached), gone.
-        case forwarded(Forwarding)
+        indirect case forwarded(Forwarding)
         /// Another owner was asked for what an update needs. Can transition to: `loading`, `writing`, `demanding` (the next
         /// one), gone.
-        case demanding(Demanding)
+        indirect case demanding(Demanding)
     }
 
     /// What a read is for.

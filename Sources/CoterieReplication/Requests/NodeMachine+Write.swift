@@ -115,7 +115,7 @@ extension NodeMachine {
         let round = round ?? rounds.current
         coordination.asked = now.monotonic
         coordination.isFallback = target != nil
-        var store = Store(
+        let store = Store(
             exchange: slot, epoch: layout.epoch, round: round, group: plan.group,
             key: coordination.request.key,
             object: encoded, digest: digest, event: event, durable: durable)
@@ -130,20 +130,23 @@ extension NodeMachine {
         var isUpdate = false
         if case .update = coordination.request.operation { isUpdate = true }
         var haste = Haste(plan, at: me, tellsAll: spansZones || isUpdate || !areAllQuick)
+        let urgent = Message.store(store)
+        func send(to member: MemberNumber, patiently: Bool) {
+            effects.append(patiently ? .sendPatiently(.store(store.patient), to: member) : .send(urgent, to: member))
+        }
         for (place, owner) in plan.owners.enumerated() where owner != me {
-            store.isPatient = haste.spares(place)
-            if areAllQuick || isReachable(owner) { send(store, to: owner, &effects) }
+            let isSpared = haste.spares(place)
+            if areAllQuick || isReachable(owner) { send(to: owner, patiently: isSpared) }
             if !areAllQuick, !isWell(owner), owner != target {
                 standIn(for: owner, machine, coordination, slot, &effects)
             }
         }
         machine.countedOn = haste.countedOn
         if let successor = plan.underWay?.successor {
-            store.isPatient = haste.sparesSuccessor
             if successor == me {
-                toItself.append(.store(store))
+                toItself.append(haste.sparesSuccessor ? .store(store.patient) : urgent)
             } else if isReachable(successor) {
-                send(store, to: successor, &effects)
+                send(to: successor, patiently: haste.sparesSuccessor)
             } else {
                 verdict = machine.add(.failed, from: successor)
             }
@@ -155,10 +158,6 @@ extension NodeMachine {
         }
         acknowledge(.ownWrite(slot), of: plan.group, strength(forcedDurable: durable))
         progress(coordination, machine, verdict, slot, now, &effects)
-    }
-
-    private func send(_ store: Store, to member: MemberNumber, _ effects: inout Effects) {
-        effects.append(store.isPatient ? .sendPatiently(.store(store), to: member) : .send(.store(store), to: member))
     }
 
     /// Another owner's answer to a store.
@@ -271,5 +270,14 @@ extension NodeMachine {
         receipt(
             of: coordination, machine.quorum.asked, met: machine.quorum.stored, metPrimary: machine.quorum.primary,
             metDurable: machine.quorum.durable, responders: machine.responders, written: machine.run?.last, now)
+    }
+}
+
+extension Store {
+    /// For an owner that the write does not count on.
+    fileprivate var patient: Store {
+        var store = self
+        store.isPatient = true
+        return store
     }
 }

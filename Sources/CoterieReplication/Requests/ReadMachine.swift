@@ -85,6 +85,7 @@ final class ReadMachine {
         self.quorum = quorum
         standings = owners.map { _ in .waiting }
         waiting = owners.count
+        responders.reserveCapacity(owners.count)
     }
 
     /// Whether the coordinator's own replica has the object, or may have it, if it has one at all: else all others are needed.

@@ -22,7 +22,8 @@ final class WriteMachine {
     private let observed: VersionVector
     private(set) var quorum: WriteQuorum
     private(set) var responders: [Responder] = []
-    private var answered: [Bool]
+    /// One bit for each of the owners.
+    private var answered: UInt32 = 0
     /// See `Haste`.
     var countedOn: UInt32 = 0
     private(set) var underWay: SlotInHandover?
@@ -50,7 +51,6 @@ final class WriteMachine {
         self.round = round
         self.observed = observed
         self.quorum = quorum
-        answered = owners.map { _ in false }
         responders.reserveCapacity(owners.count)
     }
 
@@ -63,13 +63,13 @@ final class WriteMachine {
     /// Takes an acknowledgement or a refusal; a second one of the same member changes nothing.
     func add(_ answer: Responder.Answer, from member: MemberNumber) -> Verdict {
         if let index = place(of: member) {
-            guard !answered[index] else { return quorum.verdict }
+            guard !hasAnswered(index) else { return quorum.verdict }
             var answer = answer
             if underWay?.place == index {
                 guard let both = underWay?.add(answer, from: member) else { return quorum.verdict }
                 answer = both
             }
-            answered[index] = true
+            answered |= 1 << index
             responders.append(Responder(member: owners[index], role: .primary, answer: answer))
             return quorum.add(answer, role: .primary)
         }
@@ -109,7 +109,7 @@ final class WriteMachine {
     var uncovered: [MemberNumber] {
         owners.indices.compactMap { index in
             let owner = owners[index]
-            return answered[index] || standIns.contains { $0.target == owner } ? nil : owner
+            return hasAnswered(index) || standIns.contains { $0.target == owner } ? nil : owner
         }
     }
 
@@ -117,25 +117,28 @@ final class WriteMachine {
     /// for the live siblings; of those the client has seen only its own, and what it said to have seen. A version vector cannot leave out one event
     /// below another of the same replica: then this write is left out with it, and not the other way round.
     var contextForClient: VersionVector {
-        var unseen: [Dot] = []
-        for dot in object.siblings.lazy.map(\.dot) where run?.contains(dot) != true && !observed.covers(dot) {
-            unseen.append(dot)
+        func isUnseen(_ dot: Dot) -> Bool { run?.contains(dot) != true && !observed.covers(dot) }
+        guard var next = object.siblings.indices.first(where: { isUnseen(object.siblings[$0].dot) }) else {
+            return object.context.merged(with: observed)
         }
-        guard !unseen.isEmpty else { return object.context.merged(with: observed) }
-        let seen = VersionVector(
-            object.context.entries.compactMap { entry in
-                let lowest = unseen.lazy.filter { $0.replica == entry.replica }.map { $0.counter - 1 }.min()
-                let counter = min(entry.counter, lowest ?? entry.counter)
-                return counter == 0 ? nil : Dot(entry.replica, counter)
-            })
-        return seen.merged(with: observed)
+        var seen = observed
+        for (replica, last) in object.context.entries {
+            var counter = last
+            while next < object.siblings.count, object.siblings[next].dot.replica == replica {
+                let dot = object.siblings[next].dot
+                if dot.counter <= counter, isUnseen(dot) { counter = dot.counter - 1 }
+                next += 1
+            }
+            if counter > 0 { seen.observe(Dot(replica, counter)) }
+        }
+        return seen
     }
 
-    func hasAnswered(_ place: Int) -> Bool { answered[place] }
+    func hasAnswered(_ place: Int) -> Bool { answered & 1 << place != 0 }
 
     func isWaiting(for member: MemberNumber) -> Bool {
         if let index = place(of: member) {
-            return !answered[index] && !(underWay?.place == index && underWay?.hasAnswered(member) == true)
+            return !hasAnswered(index) && !(underWay?.place == index && underWay?.hasAnswered(member) == true)
         }
         return standIns.contains { $0.member == member && !$0.hasAnswered }
     }

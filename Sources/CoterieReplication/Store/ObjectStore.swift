@@ -26,6 +26,8 @@ final class ObjectStore {
     /// Objects of several values with at least so many bytes are large.
     private let largeBytes: Int
     private var known: KnownObjects
+    /// Empty between two writes; kept for its memory.
+    private var single = Batch()
     var readings = ReadingsOfParts()
 
     init(_ engine: any StorageEngine, largeBytes: Int, knownBytes: Int) {
@@ -61,13 +63,19 @@ final class ObjectStore {
         _ key: ByteBuffer
     ) throws(StorageFailure) {
         guard isLarge(object) else {
-            try apply(Batch([Change(group: group, key: key, action: .put(encoded()), note: note)]))
+            try apply(Change(group: group, key: key, action: .put(encoded()), note: note))
             return
         }
         if let before = known[group, key], try patch(before, to: object, note, group, key) { return }
         let whole = encoded()
-        try apply(Batch([Change(group: group, key: key, action: .put(whole), note: note)]))
+        try apply(Change(group: group, key: key, action: .put(whole), note: note))
         remember(KnownObject(object: object, digest: object.digest, baseBytes: whole.readableBytes), group, key)
+    }
+
+    private func apply(_ change: consuming Change) throws(StorageFailure) {
+        single.changes.append(change)
+        defer { single.changes.removeLast() }
+        try apply(single)
     }
 
     /// Writes what has changed; false where the whole should be written instead.

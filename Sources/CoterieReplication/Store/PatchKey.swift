@@ -25,11 +25,10 @@ enum PatchKey {
     static func isGroup(_ group: Group) -> Bool { group.n & mark != 0 }
 
     static func key(_ object: ByteBuffer, _ number: UInt32) -> ByteBuffer {
-        var out = ByteBuffer()
-        out.reserveCapacity(object.readableBytes + overhead)
-        out.writeImmutableBuffer(object)
-        out.writeInteger(number)
-        return out
+        ByteBuffer(atMost: object.readableBytes + overhead) {
+            $0.raw(object)
+            $0.integer(number)
+        }
     }
 
     /// The number in a patch's key; nil where the key is not one of this object's patches.

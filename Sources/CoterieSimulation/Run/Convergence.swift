@@ -209,7 +209,7 @@ extension World {
     }
 
     /// What concurrent writes of a key become; also of one that only a scenario's steps use.
-    private func kind(of key: Int) -> TypeKind { place(of: key)?.type.kind ?? .siblings }
+    private func kind(of key: Int) -> TypeKind { place(of: key)?.kind ?? .siblings }
 
     /// Whether all owners hold the same, and what a read of all found is what it shows.
     func isEqualEverywhere(_ key: Int, _ found: CausalObject?) -> Bool {

@@ -20,7 +20,7 @@ struct HeldObjects {
     /// Where a key belongs.
     struct Place {
         let group: Group
-        let type: BucketType
+        let kind: TypeKind
         let owners: [SimulatedNode]
     }
 
@@ -63,7 +63,8 @@ extension World {
             guard let type = newest.bucketType(named: keys[key].type) else { return nil }
             let group = newest.group(for: keys[key], n: type.n)
             return HeldObjects.Place(
-                group: group, type: type, owners: newest.preferenceList(for: group).primaries.compactMap { node($0) })
+                group: group, kind: type.kind,
+                owners: newest.preferenceList(for: group).primaries.compactMap { node($0) })
         }
     }
 

@@ -205,6 +205,6 @@ extension World {
 extension ObjectKey {
     /// Whether it lies in the bucket whose keys begin with this.
     fileprivate func isIn(_ prefix: ByteBuffer) -> Bool {
-        bytes.readableBytesView.starts(with: prefix.readableBytesView)
+        bytes.starts(with: prefix)
     }
 }

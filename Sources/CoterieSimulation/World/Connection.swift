@@ -72,6 +72,10 @@ struct Direction {
 
     mutating func popFirst() -> ByteBuffer? {
         guard first < segments.count else { return nil }
+        if segments.count == 1 {
+            bytesUnderWay = 0
+            return segments.removeLast().bytes
+        }
         let bytes = segments[first].bytes
         first += 1
         bytesUnderWay -= bytes.readableBytes

@@ -52,9 +52,13 @@ struct Event {
     let subject: UInt32
     let detail: UInt64
 
+    /// Time, which is never negative, and sequence as one number: compared without a branch that could be guessed wrong.
+    @inline(__always)
+    fileprivate var rank: UInt128 { UInt128(UInt64(bitPattern: time)) << 64 | UInt128(sequence) }
+
     @inline(__always)
     static func before(_ a: Event, _ b: Event) -> Bool {
-        a.time != b.time ? a.time < b.time : a.sequence < b.sequence
+        a.rank < b.rank
     }
 }
 
@@ -96,11 +100,12 @@ struct EventQueue {
             while true {
                 let child = 4 * place + 1
                 guard child < heap.count else { break }
-                var least = child
-                for other in child + 1 ..< max(child + 1, min(child + 4, heap.count))
-                where Event.before(heap[other], heap[least]) {
-                    least = other
-                }
+                // Where there are fewer than four, the last one stands for the others.
+                let end = heap.count &- 1
+                let (second, third, fourth) = (min(child &+ 1, end), min(child &+ 2, end), min(child &+ 3, end))
+                let left = Event.before(heap[second], heap[child]) ? second : child
+                let right = Event.before(heap[fourth], heap[third]) ? fourth : third
+                let least = Event.before(heap[right], heap[left]) ? right : left
                 guard Event.before(heap[least], last) else { break }
                 heap[place] = heap[least]
                 place = least

@@ -19,6 +19,9 @@ struct SimulatedLane {
     var running: [Running] = []
 
     init(width: Int) { self.width = width }
+
+    /// Then nothing waits.
+    var isFree: Bool { running.count < width }
 }
 
 /// One timer of a node.

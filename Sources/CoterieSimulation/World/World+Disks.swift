@@ -11,17 +11,15 @@ extension World {
     private static let longestDiskWork: Int64 = 20_000_000_000
 
     func submit(_ work: DiskWork, of node: SimulatedNode) {
-        node.lanes[work.lane.index].waiting.append(work)
-        startWork(node, work.lane.index)
+        let lane = work.lane.index
+        if node.lanes[lane].isFree { start(work, node) } else { node.lanes[lane].waiting.append(work) }
     }
 
-    private func startWork(_ node: SimulatedNode, _ lane: Int) {
-        while !node.lanes[lane].waiting.isEmpty, node.lanes[lane].running.count < node.lanes[lane].width {
-            let work = node.lanes[lane].waiting.removeFirst()
-            workSerial += 1
-            node.lanes[lane].running.append(SimulatedLane.Running(serial: workSerial, work: work))
-            queue.push(.disk, node.index, detail: workSerial << 2 | UInt64(lane), at: now + duration(of: work, node))
-        }
+    private func start(_ work: DiskWork, _ node: SimulatedNode) {
+        let lane = work.lane.index
+        workSerial += 1
+        node.lanes[lane].running.append(SimulatedLane.Running(serial: workSerial, work: work))
+        queue.push(.disk, node.index, detail: workSerial << 2 | UInt64(lane), at: now + duration(of: work, node))
     }
 
     private func duration(of work: DiskWork, _ node: SimulatedNode) -> Int64 {
@@ -51,7 +49,7 @@ extension World {
         } else {
             note("disk", node.index, "work \(work.id) of lane \(work.lane): \(work.steps.count) steps")
         }
-        startWork(node, lane)
+        if !node.lanes[lane].waiting.isEmpty { start(node.lanes[lane].waiting.removeFirst(), node) }
         feed(node, .disk(completion))
         settle(node)
     }

@@ -39,8 +39,10 @@ extension World {
         dirty: inout [Int]
     ) {
         let end = connection[side]
-        // Most ticks send little more to one process: one allocation instead of one for each doubling.
-        if end.inbound.departure == .none { end.inbound.outbox = ByteBufferAllocator().buffer(capacity: 256) }
+        if end.inbound.departure == .none {
+            end.inbound.outbox = spareBuffers.popLast() ?? ByteBuffer(capacity: Self.usualSegment)
+            end.inbound.outbox.clear()
+        }
         let start = end.inbound.outbox.writerIndex
         // Half of the pairs are taken to be far from each other.
         let isFar = (process + end.process) % 2 == 0
@@ -64,6 +66,9 @@ extension World {
         }
     }
 
+    /// Bytes: most ticks send less to one process.
+    private static let usualSegment = 1_024
+
     /// What was in no hurry has found nothing to leave with.
     func endPatience(_ serial: Int, to side: Int) {
         guard let connection = connections[serial], connection[side].inbound.departure == .soon else { return }
@@ -81,7 +86,7 @@ extension World {
             guard let connection = connections[serial] else { continue }
             flush(connection, from: node.index)
         }
-        node.dirty.removeAll(keepingCapacity: true)
+        if !node.dirty.isEmpty { node.dirty.removeAll(keepingCapacity: true) }
     }
 
     func flush(_ connection: Connection, from process: Int) {
@@ -182,13 +187,16 @@ extension World {
             end.inbound.isStalled = true
             return
         }
+        var last: ByteBuffer?
         while let arrival = end.inbound.nextArrival, arrival <= now, let bytes = end.inbound.popFirst() {
             end.inbound.decoder.append(bytes)
             decode(connection, side, end)
+            last = bytes
             guard end.isOpen, !connection.isBroken else { break }
         }
         scheduleDelivery(connection, side)
         settle(process: end.process)
+        if let last, last.capacity == Self.usualSegment { spareBuffers.append(last) }
     }
 
     private func decode(_ connection: Connection, _ side: Int, _ end: ConnectionSide) {

@@ -203,7 +203,7 @@ extension World {
             weight += input.weight
             handle(node, input)
         }
-        inputs.removeAll(keepingCapacity: true)
+        if !inputs.isEmpty { inputs.removeAll(keepingCapacity: true) }
         swap(&inputs, &node.handling)
         guard node.state == .up else { return }
         handle(node, .tickEnded)

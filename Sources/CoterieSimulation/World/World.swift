@@ -47,6 +47,8 @@ public final class World {
     /// The serial numbers of those that something may still happen to, ascending; and of some that are gone.
     @exclusivity(unchecked) var standing: [Int] = []
     @exclusivity(unchecked) var links: Links
+    /// Segments that have arrived; kept for their memory.
+    @exclusivity(unchecked) var spareBuffers: [ByteBuffer] = []
     @exclusivity(unchecked) var timerSerial: UInt64 = 0
     @exclusivity(unchecked) var workSerial: UInt64 = 0
 
@@ -126,6 +128,7 @@ public final class World {
         var places: [Endpoint: Int] = [:]
         for index in 0 ..< plan.machines { places[plan.member(index + 1).peer] = index }
         nodeOfEndpoint = places
+        history.reserveCapacity(min(operationsLeft, 1 << 12) + 2 * keys.count)
         makeNodes()
         makeClients()
         begin()

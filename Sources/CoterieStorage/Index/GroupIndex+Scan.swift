@@ -10,11 +10,13 @@ extension GroupIndex {
         guard limit > 0, count > 0 else { return [] }
         var ends: [Int] = []
         ends.reserveCapacity(min(limit, count))
-        var all = ByteBuffer()
+        var all = ByteBuffer(capacity: 64)
         start.withUnsafeReadableBytes { start in
             forEach(from: start) { prefix, suffix, _ in
-                all.writeBytes(prefix)
-                all.writeBytes(suffix)
+                all.write(atMost: prefix.count + suffix.count) {
+                    $0.raw(prefix)
+                    $0.raw(suffix)
+                }
                 ends.append(all.writerIndex)
                 return ends.count < limit
             }

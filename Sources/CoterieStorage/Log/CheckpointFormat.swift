@@ -161,25 +161,28 @@ struct CheckpointWriter {
     }
 
     private static func write(_ segment: Segment, into block: inout ByteBuffer) {
-        block.writeInteger(segment.number, endianness: .little)
-        block.writeInteger(UInt32(segment.length), endianness: .little)
-        block.writeInteger(UInt64(segment.liveBytes), endianness: .little)
-        block.writeInteger(UInt64(segment.liveRecords), endianness: .little)
-        block.writeInteger(UInt64(segment.removalBytes), endianness: .little)
         var flags: UInt8 = segment.isUnreadable ? CheckpointFormat.unreadable : 0
         if segment.state == .drained { flags |= CheckpointFormat.drained }
-        block.writeInteger(flags)
-        block.writeRepeatingByte(0, count: 3)
+        block.write(atMost: 36) {
+            $0.integer(segment.number, .little)
+            $0.integer(UInt32(segment.length), .little)
+            $0.integer(UInt64(segment.liveBytes), .little)
+            $0.integer(UInt64(segment.liveRecords), .little)
+            $0.integer(UInt64(segment.removalBytes), .little)
+            $0.integer(UInt32(flags), .little)
+        }
     }
 
     private static func write(_ name: String, _ record: MetadataRecord, into block: inout ByteBuffer) {
         let location = record.location
-        for part in [location.segment, location.offset, location.length, location.checksum] {
-            block.writeInteger(part, endianness: .little)
+        block.write(atMost: 24) {
+            for part in [location.segment, location.offset, location.length, location.checksum] {
+                $0.integer(part, .little)
+            }
+            $0.integer(UInt16(name.utf8.count), .little)
+            $0.integer(UInt16(0))
+            $0.integer(UInt32(record.value.readableBytes), .little)
         }
-        block.writeInteger(UInt16(name.utf8.count), endianness: .little)
-        block.writeInteger(UInt16(0))
-        block.writeInteger(UInt32(record.value.readableBytes), endianness: .little)
         block.writeString(name)
         block.writeImmutableBuffer(record.value)
     }

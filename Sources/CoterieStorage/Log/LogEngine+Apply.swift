@@ -16,9 +16,9 @@ extension LogEngine {
         makeRoom(for: bytes)
         let start = queue.appliedEnd
         var flags = RecordHead.first
-        for change in batch.changes {
+        for place in batch.changes.indices {
             left -= 1
-            write(change, flags: left == 0 ? flags | RecordHead.last : flags)
+            write(batch.changes[place], flags: left == 0 ? flags | RecordHead.last : flags)
             flags = 0
         }
         for change in batch.metadata {

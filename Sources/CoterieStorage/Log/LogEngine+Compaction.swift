@@ -107,6 +107,7 @@ extension LogEngine {
     private var compactionCandidate: UInt32? {
         var best: (number: UInt32, share: Int)?
         var small: [UInt32] = []
+        let oldest = segments.oldest
         var removals = 0
         var total = 0
         var live = 0
@@ -116,7 +117,7 @@ extension LogEngine {
             total += segment.length
             live += segment.liveBytes
             guard segment.state == .sealed, segment.isDurable, !segment.isUnreadable else { continue }
-            let needed = segment.liveBytes + (segment.number == segments.oldest ? 0 : segment.removalBytes)
+            let needed = segment.liveBytes + (segment.number == oldest ? 0 : segment.removalBytes)
             let dead = segment.length - LogFormat.segmentHeaderLength - needed
             let share = dead * 100 / max(segment.length, 1)
             if share >= settings.compactionDeadPercent, share > (best?.share ?? -1) { best = (segment.number, share) }
@@ -125,7 +126,7 @@ extension LogEngine {
         let isWorthIt = total - live >= settings.compactionSpareBytes
         if let best, isWorthIt { return best.number }
         // Removals can only be dropped from the oldest segment: where they take a quarter of the log, it is its turn.
-        if removals * 4 > total, isWorthIt, let oldest = segments.oldest, let segment = segments[oldest],
+        if removals * 4 > total, isWorthIt, let oldest, let segment = segments[oldest],
             segment.state == .sealed, segment.isDurable, !segment.isUnreadable
         {
             return oldest

@@ -84,7 +84,7 @@ extension LogEngine {
     func nextFlush() -> DiskWork? { nextWrite() ?? nextSync() }
 
     private func nextWrite() -> DiskWork? {
-        guard flushes.inFlight == nil else { return nil }
+        guard case .none = flushes.inFlight else { return nil }
         switch writability {
         case .writable:
             if flushes.hasWrittenBarriers {
@@ -137,6 +137,7 @@ extension LogEngine {
         if mark > 0, let active = queue.active { segments.update(active) { $0.length += mark } }
         let chunks = queue.take()
         var steps = isRetry ? cutting(chunks) : []
+        steps.reserveCapacity(chunks.count + 1)
         var counts = FlushState.StepCounts()
         var sealed: [UInt32] = []
         for chunk in chunks {
@@ -177,8 +178,7 @@ extension LogEngine {
     }
 
     func completeFlush(_ completion: DiskCompletion, into events: inout [StorageEvent]) {
-        guard let flush = flushes.inFlight else { return }
-        flushes.inFlight = nil
+        guard let flush = flushes.inFlight.take() else { return }
         switch (flush.kind, completion.outcome) {
         case (.refusal(let failure), _):
             fail(flush.barriers, with: failure, into: &events)

@@ -265,8 +265,8 @@ extension Opening {
         }
         replay?(
             ReplayedRecord(
-                group: record.head.group, key: ByteBuffer(bytes: key), isRemoval: record.head.kind == .remove,
-                note: ByteBuffer(bytes: record.note(in: raw))))
+                group: record.head.group, key: ByteBuffer(copying: key), isRemoval: record.head.kind == .remove,
+                note: ByteBuffer(copying: record.note(in: raw))))
     }
 
     private mutating func applyMetadata(
@@ -288,6 +288,6 @@ extension Opening {
             return
         }
         segments.becameLive(location)
-        metadata[name] = MetadataRecord(value: ByteBuffer(bytes: record.value(in: raw)), location: location)
+        metadata[name] = MetadataRecord(value: ByteBuffer(copying: record.value(in: raw)), location: location)
     }
 }

@@ -129,7 +129,7 @@ struct ParsedRecord: Equatable {
     @inline(__always)
     func value(of key: UnsafeRawBufferPointer, in group: Group, _ raw: UnsafeRawBufferPointer) -> ByteBuffer? {
         guard head.group == group, compareBytes(self.key(in: raw), key) == 0, bodyIsIntact(in: raw) else { return nil }
-        return ByteBuffer(bytes: value(in: raw))
+        return ByteBuffer(copying: value(in: raw))
     }
 }
 

@@ -91,7 +91,7 @@ struct SegmentTable: Sendable {
     /// All segments, oldest first.
     var all: [Segment] { rows.compactMap(\.self) }
     /// The number of the oldest segment.
-    var oldest: UInt32? { rows.first.flatMap(\.self)?.number }
+    var oldest: UInt32? { rows.isEmpty ? nil : firstNumber }
 
     /// A record at `location` has become the newest of its key.
     @inline(__always)

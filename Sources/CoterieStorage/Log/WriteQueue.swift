@@ -148,7 +148,7 @@ struct WriteQueue: ~Copyable {
         let length = tail.readableBytes
         closed.append(Chunk(segment: active, base: tailBase, bytes: tail, seals: seals))
         tailBase += UInt32(length)
-        tail = ByteBufferAllocator().buffer(capacity: min(max(length, 1 << 12), 1 << 20))
+        tail = ByteBufferAllocator().buffer(capacity: min(max(2 * length, 1 << 10), 1 << 20))
     }
 }
 

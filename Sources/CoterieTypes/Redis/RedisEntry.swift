@@ -102,13 +102,27 @@ enum RedisEntry: Hashable {
 }
 
 extension RedisEntry {
+    /// The payload of a string that is assigned for ever.
+    static func plain(_ value: ByteBuffer, at time: HybridTime) -> ByteBuffer {
+        ByteBuffer(atMost: 10 + value.readableBytes) {
+            $0.byte(1)
+            $0.byte(plainKind)
+            $0.integer(time.rawValue)
+            $0.raw(value)
+        }
+    }
+
     func encoded() -> ByteBuffer {
         var out = ByteBuffer()
         func begin(_ kind: UInt8, expecting bytes: Int = 24) {
-            out.reserveCapacity(bytes)
-            out.writeMultipleIntegers(1 as UInt8, kind)
+            out = ByteBuffer(atMost: bytes) {
+                $0.byte(1)
+                $0.byte(kind)
+            }
         }
         switch self {
+        case .assigned(let cell, let value, let time, nil, _) where cell.family == .string:
+            return Self.plain(value, at: time)
         case .assigned(let cell, let value, let time, let until, let isNew):
             begin(
                 Self.assignedKind(cell, ends: until != nil),

@@ -100,11 +100,11 @@ extension Array {
 
 extension RedisOperation: Canonical {
     public func append(to out: inout ByteBuffer) {
-        func begin(_ kind: UInt8) { out.writeInteger(kind) }
+        func begin(_ kind: UInt8) { out.write(atMost: 1) { $0.byte(kind) } }
         switch self {
         case .assign(let value, let lifetime, let condition):
             begin(1)
-            out.writeInteger(condition.rawValue)
+            out.write(atMost: 1) { $0.byte(condition.rawValue) }
             lifetime.append(to: &out)
             out.writeLengthPrefixed(value)
         case .append(let value):

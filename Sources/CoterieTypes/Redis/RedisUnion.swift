@@ -58,7 +58,7 @@ public enum RedisUnion: ReplicatedType {
         }
         let time = HybridTime.next(at: occasion.now, after: latest)
         return TypeChange(
-            drops: object.liveDots, payloads: [RedisEntry.assigned(.string, value, at: time).encoded()])
+            drops: object.liveDots, payloads: [RedisEntry.plain(value, at: time)])
     }
 
     public static func value(of object: CausalObject) throws(TypeFault) -> RedisValue {

@@ -14,8 +14,7 @@ public protocol Canonical {
 
 extension Canonical {
     public func canonicalBytes(expecting bytes: Int = 64) -> ByteBuffer {
-        var out = ByteBuffer()
-        out.reserveCapacity(bytes)
+        var out = ByteBuffer(capacity: bytes)
         append(to: &out)
         return out
     }
