@@ -152,26 +152,30 @@ import Testing
         #expect(node.requests.allSatisfy { !$0.operation.isWrite })
     }
 
-    @Test func aBodyThatDoesNotComeInTimeEndsTheConnection() async throws {
+    @Test(arguments: ["PUT /buckets/b/keys/k", "GET /ping"])
+    func aBodyThatDoesNotComeInTimeEndsTheConnection(line: String) async throws {
         let node = FakeNode()
         var settings = HTTPDoor.Settings()
         settings.bodyTimeout = .milliseconds(60)
         try await withDoor(node, settings: settings) { port in
             try await RawConnection.with(port: port) { connection in
                 try await connection.send(
-                    "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: t\r\nContent-Type: a/b\r\nContent-Length: 10\r\n\r\nabc")
+                    "\(line) HTTP/1.1\r\nHost: t\r\nContent-Type: a/b\r\nContent-Length: 10\r\n\r\nabc")
                 #expect(try await connection.isAtEnd())
             }
         }
         #expect(node.requests.isEmpty)
     }
 
-    @Test(arguments: ["GET /ping", "DELETE /buckets/b/keys/k", "GET /buckets/b/keys?keys=stream", "GET /unknown"])
-    func aBodyThatNobodyReadsDoesNotKeepTheConnection(line: String) async throws {
+    @Test(
+        arguments: ["GET /ping", "DELETE /buckets/b/keys/k", "GET /buckets/b/keys?keys=stream", "GET /unknown"],
+        [["Content-Length: 100000"], ["Transfer-Encoding: chunked"], ["Content-Length: 10", "Expect: 100-continue"]])
+    func aBodyThatNobodyReadsDoesNotKeepTheConnection(line: String, framing: [String]) async throws {
         try await withDoor(FakeNode()) { port in
             try await RawConnection.with(port: port) { connection in
                 _ = try await connection.exchange(line, ["Content-Length: 0"])
-                try await connection.request(line, ["Content-Length: 10"])
+                _ = try await connection.exchange(line, body: "a short one is thrown away")
+                try await connection.request(line, framing)
                 let answer = try await connection.answer()
                 #expect(answer["Connection"] == "close")
                 #expect(try await connection.isAtEnd())

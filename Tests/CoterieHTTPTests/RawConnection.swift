@@ -86,7 +86,14 @@ struct RawConnection {
             answer.headers.append(RawAnswer.Header(name: String(line[..<colon]), value: String(value)))
         }
         let hasBody = !toHead && answer.status != 204 && answer.status != 304 && answer.status >= 200
-        if hasBody {
+        if hasBody, answer["Transfer-Encoding"] == "chunked" {
+            while let length = Int(try await line(upTo: "\r\n"), radix: 16) {
+                while received.readableBytes < length + 2 { try await more() }
+                answer.body.writeImmutableBuffer(received.readSlice(length: length) ?? ByteBuffer())
+                received.moveReaderIndex(forwardBy: 2)
+                if length == 0 { break }
+            }
+        } else if hasBody {
             guard let length = answer["Content-Length"].flatMap({ Int($0) }) else {
                 throw WireError(what: "no length: \(answer)")
             }

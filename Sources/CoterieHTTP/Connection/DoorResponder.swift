@@ -49,7 +49,7 @@ struct DoorResponder: HTTPResponder {
         {
             answer.closesConnection = true
         }
-        if reader.isLeftUnread { answer.closesConnection = true }
+        if !answer.closesConnection, await !reader.discardUnread() { answer.closesConnection = true }
         if answer.closesConnection || registry.isStopping { answer.headers[.connection] = "close" }
         if let more = answer.more, request.method != .head {
             let closes = answer.closesConnection

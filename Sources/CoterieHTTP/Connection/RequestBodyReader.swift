@@ -33,10 +33,18 @@ final class RequestBodyReader: Sendable {
 
     deinit { budget.give(taken.withLock { $0 }) }
 
-    /// Whether the client sends a body that nobody has asked for, and which may therefore last as long as it likes.
-    var isLeftUnread: Bool {
-        let isAnnounced = headers[.transferEncoding] != nil || headers[.contentLength].map { $0 != "0" } ?? false
-        return isAnnounced && !isAsked.withLock { $0 }
+    /// Of a body that nobody wants: to read more takes longer than to connect anew.
+    private static let mostDiscarded = Call.BodyLimit(bytes: 64 << 10, what: "a body", name: "")
+
+    /// Reads a short body that nobody has asked for, in the time that any body has, and throws it away.
+    /// - Returns: false where such a body is left, which might last for ever: the connection has to end.
+    func discardUnread() async -> Bool {
+        if isAsked.withLock({ $0 }) { return true }
+        if headers[.transferEncoding] != nil { return false }
+        if headers[.contentLength] ?? "0" == "0" { return true }
+        // Who waits for leave to send it does not get that.
+        if headers[.expect] != nil { return false }
+        return (try? await collect(Self.mostDiscarded)) != nil
     }
 
     func collect(_ limit: Call.BodyLimit) async throws -> ByteBuffer {
