@@ -8,10 +8,11 @@
 // Durability: `fsync` is fdatasync on the file (F_FULLFSYNC on Darwin) and, for a name that is new, fsync of the
 // directory; renames and removals fsync the directory before they return.
 //
-// Room ahead: a file that is appended to and fsynced again and again, as a log is, is grown ahead of its end by zeros. An
+// Room ahead: a file that is fsynced after each append, as a log may be, is grown ahead of its end by zeros. An
 // fsync of bytes that replace some then has no new length to record in the file system's journal, and takes up to half less.
 // (PostgreSQL and RocksDB write over old log files for the same reason.) The room is given back when the file is
-// truncated, or the disk is closed; only a crash leaves it behind the end.
+// truncated, or the disk is closed; only a crash leaves it behind the end. A log that is fsynced now and then gets none:
+// nobody waits for its fsyncs, and it is appended to on the event loop, which the zeros would hold up for milliseconds.
 
 import CCoterieSystem
 import CoteriePrimitives
@@ -93,10 +94,10 @@ extension FileDisk {
             throw diskError(path(file), number)
         }
         extent.end += UInt64(bytes.readableBytes)
+        extent.unsyncedAppends += 1
         if extent.end > extent.size {
             extent.size = extent.end
-            if extent.isFsynced, bytes.readableBytes <= Self.roomAhead / 8 {
-                extent.isFsynced = false
+            if extent.isFsyncedEachTime, extent.unsyncedAppends == 1, bytes.readableBytes <= Self.roomAhead / 8 {
                 extent.size += growAhead(open, from: extent.end)
             }
         }
@@ -132,7 +133,7 @@ extension FileDisk {
         let open = try existing(file)
         guard retrying({ coterie_data_sync(open.number) }) == 0 else { throw Self.io(diskError(path(file))) }
         let isNew = table.withLock {
-            $0.extents[file]?.isFsynced = true
+            $0.extents[file]?.wasFsynced()
             return $0.newNames.remove(file) != nil
         }
         if isNew { try fsyncDirectory() }
@@ -246,8 +247,14 @@ struct FileExtent {
     var end: UInt64
     /// Behind the room ahead.
     var size: UInt64
-    /// Whether it was fsynced since it grew last: whoever has done that will do it again.
-    var isFsynced = false
+    var unsyncedAppends = 0
+    /// Whether the last fsync was for a single append.
+    private(set) var isFsyncedEachTime = false
+
+    mutating func wasFsynced() {
+        isFsyncedEachTime = unsyncedAppends == 1
+        unsyncedAppends = 0
+    }
 }
 
 /// Open files by name, the least recently used given up first.

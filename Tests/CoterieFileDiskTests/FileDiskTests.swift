@@ -42,7 +42,7 @@ private func bytes(_ text: String) -> ByteBuffer { ByteBuffer(string: text) }
         #expect(try disk.list().isEmpty)
     }
 
-    @Test("A file that is appended to and fsynced again and again has room ahead, which nobody sees")
+    @Test("A file that is fsynced after each append has room ahead, which nobody sees")
     func aLogGrowsAheadOfItsEnd() throws {
         func lengthOnDisk(_ file: String) throws -> Int {
             let attributes = try FileManager.default.attributesOfItem(atPath: directory.path + "/" + file)
@@ -50,8 +50,7 @@ private func bytes(_ text: String) -> ByteBuffer { ByteBuffer(string: text) }
         }
         var disk: FileDisk? = try FileDisk(directory: directory.path)
         for file in ["a", "b", "c"] {
-            try disk?.append(bytes("one"), to: file)
-            try disk?.append(bytes("two"), to: file)
+            try disk?.append(bytes("onetwo"), to: file)
             #expect(try lengthOnDisk(file) == 6, "it may never be fsynced again")
             try disk?.fsync(file)
             try disk?.append(bytes("three"), to: file)
@@ -71,14 +70,14 @@ private func bytes(_ text: String) -> ByteBuffer { ByteBuffer(string: text) }
         #expect(try lengthOnDisk("c") == 12)
     }
 
-    @Test func whatAppendsAtOnceIsLargeGrowsNothingAhead() throws {
+    @Test("Large appends grow nothing ahead, nor do those that share an fsync", arguments: [(1 << 20, 1), (100, 5)])
+    func whatGainsNothingGrowsNothingAhead(size: Int, appends: Int) throws {
         let disk = try FileDisk(directory: directory.path)
-        let large = ByteBuffer(repeating: 1, count: 1 << 20)
         for count in 1 ... 3 {
-            try disk.append(large, to: "a")
+            for _ in 0 ..< appends { try disk.append(ByteBuffer(repeating: 1, count: size), to: "a") }
             try disk.fsync("a")
             let attributes = try FileManager.default.attributesOfItem(atPath: directory.path + "/a")
-            #expect(attributes[.size] as? Int == count << 20)
+            #expect(attributes[.size] as? Int == count * appends * size)
         }
     }
 

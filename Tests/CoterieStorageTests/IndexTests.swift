@@ -51,6 +51,18 @@ import Testing
         for (key, location) in model { #expect(key.withUnsafeBytes { index.find($0) } == location) }
     }
 
+    /// As a partition goes that has moved away: each key is the first of its page, and what all begin with grows.
+    @Test func keysAreRemovedFromTheFirstOn() {
+        var index = GroupIndex()
+        let keys = (10_000 ..< 10_700).map { Array("bucket/\($0)".utf8) }
+        for (number, key) in keys.enumerated() { _ = key.withUnsafeBytes { index.set($0, location(number)) } }
+        #expect(index.pages > 2)
+        for (number, key) in keys.enumerated() {
+            #expect(key.withUnsafeBytes { index.remove($0) } == location(number))
+            index.checkInvariants()
+        }
+    }
+
     @Test func scansBeginWhereTheyAreToldAndEndAtTheLimit() {
         var generator = SeededGenerator(seed: 5)
         var index = GroupIndex()

@@ -49,7 +49,7 @@ struct Branch: Sendable {
     mutating func update<R>(_ page: Int, movesFirstKey: Bool, _ change: (inout Page) -> R) -> (grown: Int, result: R) {
         let before = pages[page].bytes.count
         let result = change(&pages[page])
-        if movesFirstKey { refresh() }
+        if movesFirstKey { refresh(page) }
         return (pages[page].bytes.count - before, result)
     }
 
@@ -79,12 +79,24 @@ struct Branch: Sendable {
         heads.append(page.bytes.withUnsafeBytes { PageView($0).firstKeyHead(behind: prefix.count) })
     }
 
+    /// One page has another first key. The others are not looked at unless the prefix changes: a partition that has moved away
+    /// is removed from its first key on.
+    private mutating func refresh(_ page: Int) {
+        guard sharedPrefix == prefix else { return refresh() }
+        heads[page] = pages[page].bytes.withUnsafeBytes { PageView($0).firstKeyHead(behind: prefix.count) }
+    }
+
+    private var sharedPrefix: [UInt8] {
+        guard let first = pages.first, let last = pages.last, first.count > 0 else { return [] }
+        var key = first.key(at: 0)
+        key.removeSubrange(last.bytes.withUnsafeBytes { PageView($0).firstKeyShares(key) }...)
+        return key
+    }
+
     /// Derives prefix and heads from the pages' first keys. An empty page counts as having the empty key, until it is
     /// filled.
     private mutating func refresh() {
-        guard let first = pages.first, let last = pages.last else { return }
-        prefix = first.count == 0 ? [] : first.key(at: 0)
-        prefix.removeSubrange(last.bytes.withUnsafeBytes { PageView($0).firstKeyShares(prefix) }...)
+        prefix = sharedPrefix
         heads.removeAll(keepingCapacity: true)
         for page in pages {
             heads.append(page.bytes.withUnsafeBytes { PageView($0).firstKeyHead(behind: prefix.count) })
