@@ -57,6 +57,9 @@ final class DemoLoad: Sendable {
         ledger = Mutex(Dictionary(uniqueKeysWithValues: keys.map { ($0, Entry()) }))
     }
 
+    /// Requests a second, if answers took no time.
+    var highestRate: Double { Double(2 * Self.writers) * 1e9 / Double(pause.nanoseconds) }
+
     /// Two of three replicas for every read and write, and only owners count.
     static let options = RequestOptions(r: .count(2), w: .count(2), timeout: .seconds(5))
 

@@ -52,7 +52,8 @@ final class Removal: Sendable {
             for member in leaving { try await stage(member.name) }
             await PlanDescription.tell(known, output, indent)
             _ = try await Deciding(cluster: known, indent: indent).decide("/admin/commit")
-            try await waitUntilGone(output, indent)
+            try await HandoverWatch(cluster: known, output: output, indent: indent).follow()
+            try await waitUntilGone()
             return nil
         } catch {
             // What was decided goes on; what was not shall not be done with the next change.
@@ -69,25 +70,11 @@ final class Removal: Sendable {
     }
 
     @inline(never)
-    private func waitUntilGone(_ output: Output, _ indent: String) async throws {
-        var told = -1
-        while let left = try await slots() {
-            if left != told {
-                output.line("\(indent)\(names) \(members.count == 1 ? "has" : "have") \(left) slots to hand over")
-            }
-            told = left
+    private func waitUntilGone() async throws {
+        while try await !present().isEmpty {
             try Task.checkCancellation()
             await pause(.milliseconds(500))
         }
-    }
-
-    private var names: String { members.map(\.name).joined(separator: ", ") }
-
-    /// How many slots they have; nil once none of them is a member.
-    @inline(never)
-    private func slots() async throws -> Int? {
-        let left = try await present()
-        return left.isEmpty ? nil : left.map(\.slots).reduce(0, +)
     }
 
     /// Those of them that are members still.

@@ -74,7 +74,8 @@ final class RebalanceStory: Sendable {
     private func findRate() async throws -> Double {
         let nodes = load.cluster.members.count
         let most = try await load.findMost()
-        let rate = load.rate ?? most * 0.3
+        // Three tenths, with the ledger's requests; on a machine so slow that these are more than half of that, more.
+        let rate = load.rate ?? max(most * 0.3 - ledger.highestRate, most * 0.15)
         output.line(
             "\(grouped(load.keys)) keys of \(load.valueSizes.lowerBound) to \(load.valueSizes.upperBound) bytes on \(nodes) nodes, "
                 + "R=W=2; the most they take are \(grouped(Int(most))) requests/s")

@@ -17,7 +17,7 @@ struct SteadyLoad: Sendable {
     let valueSizes: ClosedRange<Int>
     /// Requests a second; nil: three tenths of the most.
     let rate: Double?
-    /// How long the most is looked for, and how long a calm phase is.
+    /// How long a calm phase is. The most is looked for as long, up to ten seconds.
     let calm: TimeSpan
 
     /// Last writer wins: nobody has to know what is there.
@@ -25,7 +25,7 @@ struct SteadyLoad: Sendable {
         let command = try BenchCommand.parse([
             "--workload", "mixed", "--reads", "50", "--keys", "\(keys)", "--value-size", "\(valueSizes.upperBound)",
             "--type", "lww", "--bucket", "rebalance", "--r", "2", "--w", "2", "--blind", "--pipeline", "8",
-            "--warmup", "1s", "--duration", SettingText.text(of: calm),
+            "--warmup", "1s", "--duration", SettingText.text(of: min(calm, .seconds(10))),
         ])
         var plan = BenchPlan(command, KnownCluster(file: cluster.file, path: cluster.directory.clusterFile))
         plan.rate = rate
@@ -94,6 +94,7 @@ struct SteadyPhase: Sendable {
         func text(_ number: Double) -> String { LocalStatusTable.decimal(number, digits: 1) }
         let rate = Double(record.operations) / (Double(span.nanoseconds) / 1e9)
         var line = title.padding(toLength: 18, withPad: " ", startingAt: 0)
+        line += "\(LocalStatusTable.uptime(span.nanoseconds / 1_000_000)), "
         line += "\(grouped(Int(rate))) requests/s, p50 \(text(at(50))) ms, p99 \(text(p99)) ms"
         if let before, before.p99 > 0 { line += " (\(text(p99 / before.p99)) × before)" }
         line += "; \(grouped(record.notApplied)) refused, \(grouped(record.unknown)) unknown"
