@@ -9,6 +9,21 @@ import NIOCore
 import Testing
 
 @Suite struct FailureTests {
+    @Test(arguments: [false, true]) func propertiesHoldOnlyWhereTheyWereStored(isFull: Bool) throws {
+        let cluster = try TestCluster()
+        let bucket = ObjectKey.bucketPrefix(type: key("k").type, bucket: key("k").bucket)
+        var properties = BucketProperties()
+        properties.w = .one
+        if isFull { cluster[1].engine.refusal = .diskFull("told so") }
+        let change = PropertiesChange(bucket: bucket, properties: properties)
+        cluster.feed(.setProperties(ReplyToken(rawValue: 900), change), to: MemberNumber(1))
+        cluster.settle()
+        #expect(cluster.reply(900)?.isStored == !isFull)
+        for node in 1 ... 3 {
+            #expect(cluster[node].machine.overriddenProperties(bucket: bucket).w == (isFull ? nil : .one))
+        }
+    }
+
     @Test func withOneOfThreeOwnersDeadEveryRequestAtQuorumSucceeds() throws {
         let cluster = try TestCluster(nodes: 5)
         _ = cluster.call(1, put("k", "a"))

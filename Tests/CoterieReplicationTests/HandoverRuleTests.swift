@@ -3,11 +3,12 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieReplication
 import CoterieRing
 import CoterieWire
 import NIOCore
 import Testing
+
+@testable import CoterieReplication
 
 @Suite struct HandoverRuleTests {
     /// INV 18: the owner has a write, its successor has not.
@@ -64,6 +65,21 @@ import Testing
         cluster.pass(.seconds(3))
         #expect(handover.write(handover.successor, "w", w: 3).isStored)
         #expect(handover.status(handover.successor).mayBeFollowed)
+    }
+
+    /// The former owner may stay away for days, and each write would leave one.
+    @Test func acknowledgementsDoNotPileUpBehindAFence() throws {
+        let handover = try Handover()
+        let cluster = handover.cluster
+        try handover.begin()
+        cluster.pass(.seconds(3))
+        cluster.kill(handover.owner)
+        handover.finalise(at: handover.successor)
+        for value in ["u", "v", "w"] {
+            #expect(handover.write(handover.second, value, w: 2).isStored)
+            cluster.pass(cluster.limits.defaultTimeout * 2)
+            #expect(cluster[handover.successor].machine.transition.held.values.joined().count == 1)
+        }
     }
 
     /// Rule 2: an event comes to the source when the scan has passed its key, and never to the successor.

@@ -98,6 +98,16 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
         #expect(cutAnswer(handover) + (try answer(handover.cluster)) == names)
     }
 
+    /// Other requests wait while a page is read.
+    @Test func aPageEndsAfterFourMebibytesOfRecords() throws {
+        let (handover, names) = try partitionWithKeys()
+        let large = String(repeating: "x", count: 900_000)
+        for name in names.prefix(5) { #expect(handover.write(handover.owner, large, w: 3, name).isStored) }
+        handover.cluster.feed(.list(token, page(handover)), to: MemberNumber(UInt32(handover.owner)))
+        #expect(cutAnswer(handover) == Array(names.prefix(5)))
+        #expect(try answer(handover.cluster) == Array(names.dropFirst(5)))
+    }
+
     // MARK: One partition
 
     private let token = ReplyToken(rawValue: 1 << 40)

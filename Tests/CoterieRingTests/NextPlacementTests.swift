@@ -96,6 +96,15 @@ import Testing
         }
     }
 
+    @Test func theLargestClusterIsPlannedWithTheFewestMoves() throws {
+        let layout = try makeLayout(members: makeMembers(990, zone: { "z\($0 % 5)" }), partitions: 4_096)
+        var members = makeMembers(1_000, zone: { "z\($0 % 5)" })
+        members[3].standing = .leaving
+        let next = try layout.placement(for: members)
+        // Ten that join take 12 or 13 slots each.
+        #expect(next.moves.count == next.leastMoves && (120 ... 143).contains(next.moves.count))
+    }
+
     @Test func whoReplacesAnotherTakesItsVerySlots() throws {
         let layout = try makeLayout(members: makeMembers(6, zone: { "z\($0 % 3)" }))
         var members = makeMembers(7, zone: { "z\($0 % 3)" })

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
+import CoterieStorage
 import CoterieWire
 import Testing
 
@@ -142,6 +143,14 @@ import Testing
 
     private func lists(_ cluster: TestCluster) -> [[StagedChange]] {
         cluster.numbers.map { cluster.nodes[$0]!.machine.stagedChanges }
+    }
+
+    @Test func aChangeThatCannotBeStoredIsNotStaged() throws {
+        let cluster = try TestCluster()
+        cluster[1].engine.refusal = .diskFull("told so")
+        stage(.stage(StagedChange(node: "n3", weight: 2)), at: 1, cluster)
+        #expect(cluster.replies.values.map(\.failure?.code) == [.readOnly])
+        #expect(lists(cluster) == [[], [], []])
     }
 
     @Test func everyNodeShowsTheSameStagedChangesAndTheLatestWordWins() throws {
