@@ -99,12 +99,8 @@ extension CausalObject {
 extension [Dot] {
     /// Whether an ascending list has the dot. O(log count).
     func containsAscending(_ dot: Dot) -> Bool {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if self[middle] < dot { low = middle + 1 } else { high = middle }
-        }
-        return low < count && self[low] == dot
+        let point = indices.partitionPoint { self[$0] < dot }
+        return point < count && self[point] == dot
     }
 }
 

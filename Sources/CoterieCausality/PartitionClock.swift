@@ -71,11 +71,11 @@ public struct PartitionClock: Hashable, Sendable {
     /// Of one replica what all of these have handled, ascending. O(clocks × log replicas + ranges), where intersecting whole
     /// clocks costs all that others have written.
     public static func ranges(of replica: ReplicaID, inAll clocks: [PartitionClock]) -> [ClosedRange<UInt64>] {
-        guard let first = clocks.first else { return [] }
-        var common = first.dots.counters(of: replica)
-        for clock in clocks.dropFirst() {
+        if clocks.isEmpty { return [] }
+        var common = clocks[0].dots.counters(of: replica)
+        for place in 1 ..< clocks.count {
             if common.isEmpty { return [] }
-            common = common.intersection(clock.dots.counters(of: replica))
+            common = common.intersection(clocks[place].dots.counters(of: replica))
         }
         return common.spans
     }

@@ -7,12 +7,14 @@
 /// Calls by sequence number. Find, insert and remove are O(1), amortised.
 struct CallTable: Sendable {
     private var slots: [Call?]
+    /// The number of the call in each slot, or 0: to look at a slot itself copies it.
+    private var numbers = [UInt64](repeating: 0, count: 64)
     private(set) var count = 0
     private(set) var bytes = 0
     /// What the next call is to be numbered. Its place is free.
     private(set) var next: UInt64 = 1
 
-    init() { slots = Array(repeating: nil, count: 64) }
+    init() { slots = Array(repeating: nil, count: numbers.count) }
 
     var capacity: Int { slots.count }
 
@@ -20,14 +22,13 @@ struct CallTable: Sendable {
 
     /// The call of that number, if it still waits.
     subscript(_ sequence: UInt64) -> Call? {
-        guard let call = slots[place(sequence)], call.sequence == sequence else { return nil }
-        return call
+        numbers[place(sequence)] == sequence ? slots[place(sequence)] : nil
     }
 
     /// Changes a call in place; nil where it waits no longer.
     mutating func update<Result>(_ sequence: UInt64, _ change: (inout Call) -> Result) -> Result? {
         let place = place(sequence)
-        guard slots[place]?.sequence == sequence else { return nil }
+        guard numbers[place] == sequence else { return nil }
         return slots[place]?.changed(by: change)
     }
 
@@ -35,16 +36,18 @@ struct CallTable: Sendable {
     mutating func insert(_ call: Call) {
         precondition(call.sequence == next, "call \(call.sequence) is not the next one, \(next)")
         slots[place(next)] = call
+        numbers[place(next)] = next
         count += 1
         bytes += call.bytes
         if count * 2 > slots.count { grow() }
-        repeat { next += 1 } while slots[place(next)]?.sequence != nil
+        repeat { next += 1 } while numbers[place(next)] != 0
     }
 
     /// Forgets a call and returns it; nil where it waits no longer.
     mutating func remove(_ sequence: UInt64) -> Call? {
         let place = place(sequence)
-        guard slots[place]?.sequence == sequence, let call = slots[place].take() else { return nil }
+        guard numbers[place] == sequence, let call = slots[place].take() else { return nil }
+        numbers[place] = 0
         count -= 1
         bytes -= call.bytes
         return call
@@ -53,16 +56,14 @@ struct CallTable: Sendable {
     /// The numbers of the calls that satisfy `condition`, in rising order. O(capacity).
     func sequences(where condition: (Call) -> Bool) -> [UInt64] {
         var found: [UInt64] = []
-        for slot in slots {
-            if let slot, condition(slot) { found.append(slot.sequence) }
-        }
+        forEach { if condition($0) { found.append($0.sequence) } }
         return found.sorted()
     }
 
     /// Looks at every call, in no order that matters. O(capacity).
     func forEach(_ body: (borrowing Call) -> Void) {
-        for slot in slots {
-            if let slot { body(slot) }
+        for place in numbers.indices where numbers[place] != 0 {
+            if let call = slots[place] { body(call) }
         }
     }
 
@@ -73,6 +74,7 @@ struct CallTable: Sendable {
             larger[Int(truncatingIfNeeded: slot.sequence) & (larger.count - 1)] = slot
         }
         slots = larger
+        numbers = larger.map { $0?.sequence ?? 0 }
     }
 }
 

@@ -32,13 +32,7 @@ extension ClientMachine {
     /// A sign of life.
     private mutating func hear(_ id: LinkID, at now: Instant) {
         nodes[id.node].isSuspect = false
-        nodes[id.node].links[id.lane]?.probed = false
-        let owes = (nodes[id.node].links[id.lane]?.outstanding ?? 0) > 0
-        nodes[id.node].links[id.lane]?.silentSince = owes ? now : nil
-        if nodes[id.node].links[id.lane]?.wasUseful == false {
-            nodes[id.node].links[id.lane]?.wasUseful = true
-            nodes[id.node].failures = 0
-        }
+        if nodes[id.node].links[id.lane]?.hear(at: now) == true { nodes[id.node].failures = 0 }
     }
 
     private mutating func answer(

@@ -89,6 +89,14 @@ struct Link: Sendable {
     var wasUseful = false
 
     var isUp: Bool { life != nil }
+
+    /// A sign of life; true of the first one behind the hello.
+    mutating func hear(at now: Instant) -> Bool {
+        probed = false
+        silentSince = outstanding > 0 ? now : nil
+        defer { wasUseful = true }
+        return !wasUseful
+    }
 }
 
 extension Link? {

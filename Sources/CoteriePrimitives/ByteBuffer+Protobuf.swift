@@ -40,11 +40,6 @@ extension ProtobufError: CustomStringConvertible {
 }
 
 extension ByteBuffer {
-    /// Appends a field's tag.
-    @inlinable public mutating func writeTag(_ field: Int, _ type: ProtobufWireType) {
-        writeVarint(UInt64(field) << 3 | UInt64(type.rawValue))
-    }
-
     /// Appends a varint field; nothing where it is zero.
     @inlinable public mutating func writeField(_ field: Int, varint value: UInt64) {
         if value != 0 { writePresent(field, varint: value) }
@@ -170,12 +165,6 @@ extension ByteWriter {
     @inlinable @inline(__always)
     public mutating func present(_ field: Int, fixed64 value: UInt64) {
         varint(UInt64(truncatingIfNeeded: field) << 3 | UInt64(ProtobufWireType.fixed64.rawValue))
-        integer(value, .little)
-    }
-
-    /// One of the numbers of a packed field, behind its prefix.
-    @inlinable @inline(__always)
-    public mutating func packed(_ value: UInt64) {
         integer(value, .little)
     }
 

@@ -75,8 +75,14 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
             return body(UnsafeRawBufferPointer(rebasing: raw[..<(end - 2)]))
         }
     }
-    public var bucket: ByteBuffer { component(from: ends.type, to: ends.bucket) }
-    public var key: ByteBuffer { component(from: ends.bucket, to: ends.key) }
+    public var bucket: ByteBuffer {
+        let ends = ends
+        return component(from: ends.type, to: ends.bucket)
+    }
+    public var key: ByteBuffer {
+        let ends = ends
+        return component(from: ends.bucket, to: ends.key)
+    }
 
     /// The hash that places the key on the ring.
     public func hash(with key: HashKey) -> UInt64 {

@@ -5,13 +5,14 @@ import NIOCore
 /// Walks over the fields of a message. Field values that are bytes share the input's storage.
 public struct ProtobufReader {
     /// Never changed, and so its memory stays where and as it is while this is held.
-    private let bytes: ByteBuffer
+    @usableFromInline let bytes: ByteBuffer
     /// Its readable bytes up to the end of the message.
-    private var raw: UnsafeRawBufferPointer
+    @usableFromInline var raw: UnsafeRawBufferPointer
     /// What of them is read.
-    private var position = 0
+    @usableFromInline var position = 0
     /// The number of the field that `next` came to.
-    public internal(set) var field = 0
+    @inlinable public var field: Int { fieldNumber }
+    @usableFromInline var fieldNumber = 0
     @usableFromInline var type = ProtobufWireType.varint
     /// What stands right behind the tag: a varint's value, or the length of what is delimited by one.
     @usableFromInline var number: UInt64 = 0
@@ -22,6 +23,7 @@ public struct ProtobufReader {
     }
 
     /// Goes to the next field; false at the end of the message. Each field must be read or skipped before.
+    @inlinable @inline(__always)
     public mutating func next() throws(ProtobufError) -> Bool {
         defer { extendLifetime(bytes) }
         guard position < raw.count else { return false }
@@ -29,10 +31,10 @@ public struct ProtobufReader {
         return true
     }
 
-    @inline(never)
-    private mutating func readLong() throws(ProtobufError) {
+    @usableFromInline @inline(never)
+    mutating func readLong() throws(ProtobufError) {
         let head = try FieldHead(raw, at: position, after: field)
-        self.field = head.field
+        fieldNumber = head.field
         type = head.type
         number = head.number
         position = head.end
@@ -40,14 +42,14 @@ public struct ProtobufReader {
 
     /// Most fields have a tag of one byte and a number of one byte behind it, which takes one look. False, and nothing read, where it
     /// is otherwise.
-    @inline(__always)
-    private mutating func readShort() -> Bool {
+    @inlinable @inline(__always)
+    mutating func readShort() -> Bool {
         let start = position
         guard start &+ 2 <= raw.count else { return false }
         let head = raw.loadUnaligned(fromByteOffset: start, as: UInt16.self).littleEndian
         // Neither byte goes on, the type is 0 or 2, and the field has a number.
         guard head & 0x8085 == 0, head & 0x78 != 0 else { return false }
-        field = Int(head >> 3 & 0xf)
+        fieldNumber = Int(head >> 3 & 0xf)
         type = head & 2 == 0 ? .varint : .lengthDelimited
         number = UInt64(head >> 8)
         position = start &+ 2
@@ -122,7 +124,7 @@ public struct ProtobufReader {
         let range = try passDelimited()
         var inner = self
         inner.raw = UnsafeRawBufferPointer(start: raw.baseAddress, count: range.upperBound)
-        (inner.position, inner.field) = (range.lowerBound, 0)
+        (inner.position, inner.fieldNumber) = (range.lowerBound, 0)
         return inner
     }
 
@@ -189,11 +191,11 @@ private struct FieldHead {
         var shift: UInt64 = 7
         while position < raw.count {
             let byte = raw[position]
-            position += 1
+            position &+= 1
             if shift == 63, byte > 1 { return nil }
-            value |= UInt64(byte & 0x7f) << shift
+            value |= UInt64(byte & 0x7f) &<< shift
             if byte < 0x80 { return value }
-            shift += 7
+            shift &+= 7
             if shift > 63 { return nil }
         }
         return nil

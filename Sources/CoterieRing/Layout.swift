@@ -114,13 +114,8 @@ public struct Layout: Sendable {
 
     /// A member by its number. O(log members).
     public func member(_ number: MemberNumber) -> Member? {
-        var low = 0
-        var high = members.count
-        while low < high {
-            let middle = (low + high) / 2
-            if members[middle].number < number { low = middle + 1 } else { high = middle }
-        }
-        return low < members.count && members[low].number == number ? members[low] : nil
+        let point = members.indices.partitionPoint { members[$0].number < number }
+        return point < members.count && members[point].number == number ? members[point] : nil
     }
 
     /// A member by its name. O(members).

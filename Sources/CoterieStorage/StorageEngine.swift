@@ -163,6 +163,9 @@ public protocol StorageEngine: AnyObject {
     /// A metadata record; nil where there is none. O(1), in memory.
     func metadata(_ name: String) -> ByteBuffer?
 
+    /// The names of all metadata records, in no order.
+    var metadataNames: [String] { get }
+
     /// Applies a batch: visible to reads at once, durable behind the next barrier. Throws before anything is applied.
     func apply(_ batch: Batch) throws(StorageFailure)
 

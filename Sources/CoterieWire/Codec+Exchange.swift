@@ -8,9 +8,7 @@ extension Adverts {
     func encode(into out: inout ByteBuffer) {
         out.writeField(1, varint: epoch.rawValue)
         out.writeField(2, varint: number)
-        for advert in adverts {
-            out.writeField(3, expecting: advert.clock.encodedSize + 12) { advert.encode(into: &$0) }
-        }
+        for advert in adverts { out.writeField(3) { advert.encode(into: &$0) } }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -30,7 +28,7 @@ extension Adverts.Advert {
     func encode(into out: inout ByteBuffer) {
         out.writeField(1, varint: UInt64(group.partition.rawValue))
         out.writeField(2, varint: UInt64(group.n))
-        out.writeField(3, bytes: clock.encoded())
+        out.writeField(3) { clock.encode(into: &$0) }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {

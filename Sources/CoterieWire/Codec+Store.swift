@@ -124,7 +124,7 @@ extension StoreReply {
         guard !others.isEmpty else { return }
         out.write(atMost: 20 + 8 * others.count) {
             $0.prefix(6, length: 8 * others.count)
-            for other in others { $0.packed(other) }
+            for other in others { $0.integer(other, .little) }
         }
     }
 

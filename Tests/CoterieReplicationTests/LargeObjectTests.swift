@@ -144,6 +144,18 @@ extension TestCluster {
         cluster.expectEqualReplicas(503)
     }
 
+    @Test(arguments: [false, true]) func whatIsKnownInMemoryHidesNoLostPatch(isMissing: Bool) throws {
+        let cluster = try TestCluster()
+        #expect(cluster.call(1, add(0 ..< 500, everywhere)).isStored)
+        for number in 500 ..< 503 { #expect(cluster.call(1, add(number ..< number + 1, everywhere)).isStored) }
+        let engine = cluster[3].engine
+        let patches = try #require(engine.groups.first { $0.n > 100 })
+        let key = engine.keys(in: patches, from: ByteBuffer(), limit: 3)[1]
+        if isMissing { engine.lose(patches, key) } else { engine.corrupt.insert(key) }
+        _ = cluster.call(1, get("k", type: "sets") { $0.r = .all })
+        #expect(cluster[3].machine.counters.faults > 0)
+    }
+
     // MARK: The scrub
 
     /// Two owners differ, as they do while a write is on its way. That costs a read of both, which for a large object would be dear,

@@ -112,7 +112,7 @@ struct RoundTripTests {
             bytes.writePresent(1_000, varint: 5)
             bytes.writePresent(1_001, fixed64: 5)
             bytes.writeField(1_002, bytes: ByteBuffer(string: "new"))
-            bytes.writeTag(1_003, .fixed32)
+            bytes.writeVarint(1_003 << 3 | UInt64(ProtobufWireType.fixed32.rawValue))
             bytes.writeInteger(UInt32(1))
             #expect(try Message.decode(kind: message.kind, body: bytes) == message, "\(name)")
         }

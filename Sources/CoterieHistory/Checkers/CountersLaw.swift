@@ -25,26 +25,19 @@ struct CountersLaw {
 
         /// Of those before `order`. O(log).
         func sum(before order: Int) -> Int64 {
-            var low = 0
-            var high = orders.count
-            while low < high {
-                let middle = (low + high) / 2
-                if orders[middle] < order { low = middle + 1 } else { high = middle }
-            }
-            return low == 0 ? 0 : sums[low - 1]
+            let point = orders.indices.partitionPoint { orders[$0] < order }
+            return point == 0 ? 0 : sums[point - 1]
         }
     }
 
     static func check(_ history: KeyHistory, end: Reply?) -> [Violation] {
-        let increments = history.records.compactMap { shared -> (record: Record, amount: Int64)? in
-            let record = shared.value
+        let increments = history.records.compactMap { record -> (record: SharedRecord, amount: Int64)? in
             guard case .increment(let amount) = record.action, record.outcome.mayHaveApplied else { return nil }
             return (record, amount)
         }
-        var reads = history.records.compactMap { shared -> (record: Record?, value: Int64, strength: Int)? in
-            let record = shared.value
+        var reads = history.records.compactMap { record -> (record: SharedRecord?, value: Int64, strength: Int)? in
             guard !record.action.isWrite, record.outcome == .ok, let value = record.reply?.count else { return nil }
-            return (record, value, record.strength(history.promise, history.rule))
+            return (record, value, record.value.strength(history.promise, history.rule))
         }
         if let value = end?.count { reads.append((nil, value, history.rule.n)) }
         guard !reads.isEmpty else { return [] }
@@ -55,7 +48,7 @@ struct CountersLaw {
             let returned = read.record?.returnOrder ?? .max
             let allowed = bounds.allowed(
                 called: called, returned: returned, strength: read.record == nil ? nil : read.strength)
-            let name = read.record.map { "\($0.id)" } ?? "the final state"
+            var name: String { read.record.map { "\($0.id)" } ?? "the final state" }
             if history.rule.kind == .bcounter, read.value < 0 {
                 found.add((read.record.map { [$0.id] } ?? []), "\(name) counts \(read.value), which is below zero")
             }
@@ -77,16 +70,14 @@ struct CountersLaw {
         private let sureGain: [Sums]
         private let sureLoss: [Sums]
 
-        init(_ increments: [(record: Record, amount: Int64)], _ history: KeyHistory) {
+        init(_ increments: [(record: SharedRecord, amount: Int64)], _ history: KeyHistory) {
             n = history.rule.n
             possibleGain = Sums(increments.filter { $0.amount > 0 }.map { ($0.record.called.order, $0.amount) })
             possibleLoss = Sums(increments.filter { $0.amount < 0 }.map { ($0.record.called.order, $0.amount) })
             let (promise, rule) = (history.promise, history.rule)
-            let sure = (0 ... n).map { least in
-                increments.filter {
-                    least == 0 ? $0.record.isKept(promise, rule) : $0.record.strength(promise, rule) >= least
-                }
-            }
+            let strengths = increments.map { $0.record.value.strength(promise, rule) }
+            let kept = increments.filter { $0.record.value.isKept(promise, rule) }
+            let sure = [kept] + (1 ... n).map { least in zip(increments, strengths).filter { $1 >= least }.map(\.0) }
             sureGain = sure.map { Sums($0.filter { $0.amount > 0 }.map { ($0.record.returnOrder, $0.amount) }) }
             sureLoss = sure.map { Sums($0.filter { $0.amount < 0 }.map { ($0.record.returnOrder, $0.amount) }) }
         }

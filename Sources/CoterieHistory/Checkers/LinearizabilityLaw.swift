@@ -14,7 +14,7 @@ enum LinearizabilityLaw {
         var operations: [TimedOperation<RegisterModel.Operation>] = []
         var records: [RecordID?] = []
         let read = valuesRead(history)
-        for record in history.records.lazy.map(\.value) {
+        for record in history.records {
             if let siblings = record.reply?.siblings, siblings.count > 1, !record.action.isWrite {
                 found.add([record.id], "\(record.id) shows \(siblings.count) values of a register")
                 return found.violations
@@ -54,7 +54,7 @@ enum LinearizabilityLaw {
         return read
     }
 
-    private static func operation(of record: Record, _ read: Set<ValueID>) -> RegisterModel.Operation? {
+    private static func operation(of record: SharedRecord, _ read: Set<ValueID>) -> RegisterModel.Operation? {
         switch (record.action, record.outcome) {
         case (.get, .ok):
             guard let siblings = record.reply?.siblings else { return nil }

@@ -23,7 +23,7 @@ struct LostWritesLaw {
     static func check(_ history: KeyHistory) -> [Violation] {
         guard history.hasEnd, let end = history.answers.last else { return [] }
         var law = LostWritesLaw(history, end)
-        for write in history.writes where write.record.isKept(history.promise, history.rule) { law.judge(write) }
+        for write in history.writes where write.record.value.isKept(history.promise, history.rule) { law.judge(write) }
         return law.found.violations
     }
 

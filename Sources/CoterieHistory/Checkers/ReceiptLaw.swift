@@ -31,7 +31,7 @@ struct ReceiptLaw {
 
     static func check(_ history: KeyHistory, _ cluster: KnownCluster) -> [Violation] {
         var law = ReceiptLaw(history: history, cluster: cluster, found: Findings(.receipts, history))
-        for record in history.records.lazy.map(\.value) {
+        for record in history.records {
             guard let receipt = record.receipt else { continue }
             law.judgeMembers(receipt, record)
             law.judgeCounts(receipt, record)
@@ -42,7 +42,7 @@ struct ReceiptLaw {
         return law.found.violations
     }
 
-    private mutating func judgeMembers(_ receipt: Receipt, _ record: Record) {
+    private mutating func judgeMembers(_ receipt: Receipt, _ record: SharedRecord) {
         if receipt.responders.indices.contains(where: { place in
             receipt.responders[..<place].contains { $0.member == receipt.responders[place].member }
         }) {
@@ -69,7 +69,7 @@ struct ReceiptLaw {
     }
 
     /// The counts are what the list says.
-    private mutating func judgeCounts(_ receipt: Receipt, _ record: Record) {
+    private mutating func judgeCounts(_ receipt: Receipt, _ record: SharedRecord) {
         let isRead = self.isRead(receipt, record)
         let countsNotFound = isInner(receipt, record) || record.asked.notfoundOK != false
         func counts(_ answer: Responder.Answer) -> Bool {
@@ -98,7 +98,7 @@ struct ReceiptLaw {
     }
 
     /// What is answered ok has met what was asked, and what was asked is what the client asked.
-    private mutating func judgeAsked(_ receipt: Receipt, _ record: Record) {
+    private mutating func judgeAsked(_ receipt: Receipt, _ record: SharedRecord) {
         let asked = receipt.asked
         func compare(_ name: String, _ quorum: Quorum?, _ resolved: Int) {
             guard let quorum, quorum.resolved(n: asked.n) != resolved else { return }
@@ -126,7 +126,7 @@ struct ReceiptLaw {
     }
 
     /// A value was answered by somebody who had it.
-    private mutating func judgeReply(_ receipt: Receipt, _ record: Record) {
+    private mutating func judgeReply(_ receipt: Receipt, _ record: SharedRecord) {
         guard record.outcome == .ok, !record.action.isWrite, let siblings = record.reply?.siblings, !siblings.isEmpty,
             !receipt.responders.contains(where: { $0.answer == .value })
         else { return }
@@ -134,19 +134,19 @@ struct ReceiptLaw {
     }
 
     /// Whether the receipt counts as a read's does: of a get, or of the read inside of a write.
-    private func isRead(_ receipt: Receipt, _ record: Record) -> Bool {
+    private func isRead(_ receipt: Receipt, _ record: SharedRecord) -> Bool {
         !record.action.isWrite || isInner(receipt, record)
     }
 
     /// A read that came before a write ended it: there was nothing to delete, a condition did not hold.
-    private func isInner(_ receipt: Receipt, _ record: Record) -> Bool {
+    private func isInner(_ receipt: Receipt, _ record: SharedRecord) -> Bool {
         guard record.action.isWrite else { return false }
         if record.outcome == .nothingToDelete || record.code == .preconditionFailed { return true }
         return receipt.responders.contains { $0.answer == .value || $0.answer == .notFound }
     }
 
     /// Without `notfound_ok`, a not-found is believed by a majority or by all, not by r.
-    private func isFoundByOtherNumbers(_ record: Record) -> Bool {
+    private func isFoundByOtherNumbers(_ record: SharedRecord) -> Bool {
         !record.action.isWrite && record.asked.notfoundOK != true && record.reply?.siblings?.isEmpty ?? true
     }
 
@@ -154,7 +154,7 @@ struct ReceiptLaw {
         "[" + receipt.responders.map { "\($0.member) \($0.role) \($0.answer)" }.joined(separator: ", ") + "]"
     }
 
-    private mutating func add(_ record: Record, _ text: String) {
+    private mutating func add(_ record: SharedRecord, _ text: String) {
         found.add([record.id], "the receipt of \(record.id) \(text)")
     }
 }

@@ -55,8 +55,8 @@ struct SetsLaw {
         let strength: Int
         let elements: [UInt64]
 
-        var ids: [RecordID] { record.map { [$0.value.id] } ?? [] }
-        var name: String { record.map { "\($0.value.id)" } ?? "the final state" }
+        var ids: [RecordID] { record.map { [$0.id] } ?? [] }
+        var name: String { record.map { "\($0.id)" } ?? "the final state" }
     }
 
     private let history: KeyHistory
@@ -65,7 +65,7 @@ struct SetsLaw {
     private var places: [UInt64: Int] = [:]
     private var looks = 0
     /// What may have removed an element.
-    private var removes: [UInt64: [Record]] = [:]
+    private var removes: [UInt64: [SharedRecord]] = [:]
     private var reads: [Read] = []
     private var found: Findings
 
@@ -82,21 +82,20 @@ struct SetsLaw {
     private init(_ history: KeyHistory, _ end: Reply?) {
         self.history = history
         found = Findings(.sets, history)
-        for shared in history.records {
-            let record = shared.value
+        for record in history.records {
             if case .add(let value) = record.action {
                 add(
                     Element(
-                        value: value, add: shared, strength: record.strength(history.promise, history.rule),
-                        isKept: record.isKept(history.promise, history.rule),
+                        value: value, add: record, strength: record.value.strength(history.promise, history.rule),
+                        isKept: record.value.isKept(history.promise, history.rule),
                         known: record.outcome == .ok ? record.returned?.order : nil))
             } else if case .remove(let element) = record.action {
                 if record.outcome.mayHaveApplied { removes[element, default: []].append(record) }
             } else if let seen = record.reply?.elements, let returned = record.returned {
-                let strength = record.strength(history.promise, history.rule)
+                let strength = record.value.strength(history.promise, history.rule)
                 reads.append(
                     Read(
-                        record: shared, called: record.called.order, returned: returned.order, strength: strength,
+                        record: record, called: record.called.order, returned: returned.order, strength: strength,
                         elements: seen))
             }
         }
@@ -127,16 +126,16 @@ struct SetsLaw {
                 }
                 let add = elements[place].add
                 if elements[place].lastLook == looks {
-                    found.add(read.ids + [add.value.id], "\(read.name) has \(value) twice")
+                    found.add(read.ids + [add.id], "\(read.name) has \(value) twice")
                 }
                 elements[place].lastLook = looks
-                if !add.value.outcome.mayHaveApplied {
+                if !add.outcome.mayHaveApplied {
                     found.add(
-                        read.ids + [add.value.id],
-                        "\(read.name) has \(value) of \(add.value.id), which was not applied")
-                } else if add.value.called.order >= read.returned {
+                        read.ids + [add.id],
+                        "\(read.name) has \(value) of \(add.id), which was not applied")
+                } else if add.called.order >= read.returned {
                     found.add(
-                        read.ids + [add.value.id], "\(read.name) has \(value) of \(add.value.id), which had not begun")
+                        read.ids + [add.id], "\(read.name) has \(value) of \(add.id), which had not begun")
                 }
                 if read.returned < elements[place].known ?? .max { elements[place].known = read.returned }
             }
@@ -146,11 +145,11 @@ struct SetsLaw {
     /// What was removed with all that was ever added of it stays away.
     private mutating func judgeRemoves() {
         for (value, records) in removes.sorted(by: { $0.key < $1.key }) {
-            guard let add = places[value].map({ elements[$0].add.value }), let dot = add.receipt?.written else {
+            guard let add = places[value].map({ elements[$0].add }), let dot = add.receipt?.written else {
                 continue
             }
             for remove in records where remove.outcome == .ok && remove.context?.covers(dot) == true {
-                let strength = remove.strength(history.promise, history.rule)
+                let strength = remove.value.strength(history.promise, history.rule)
                 for read in reads where read.called > remove.returnOrder && read.elements.contains(value) {
                     guard strength > 0, strength + read.strength > history.rule.n else { continue }
                     found.add(
@@ -178,7 +177,7 @@ struct SetsLaw {
     }
 
     private func isOwed(_ element: Element, _ read: Read) -> Bool {
-        guard !element.isRemoved, read.called > element.add.value.returnOrder else { return false }
+        guard !element.isRemoved, read.called > element.add.returnOrder else { return false }
         if read.record == nil { return element.isKept }
         return element.strength > 0 && element.strength + read.strength > history.rule.n
     }
@@ -190,7 +189,7 @@ struct SetsLaw {
             reads.filter { $0.record != nil && $0.strength >= least }.map(\.called).sorted()
         }
         let ends = reads.count { $0.record == nil }
-        for element in elements.sorted(by: { $0.add.value.id < $1.add.value.id }) {
+        for element in elements.sorted(by: { $0.add.id < $1.add.id }) {
             guard let known = element.known else {
                 summary.neverRead += 1
                 continue
@@ -209,7 +208,7 @@ struct SetsLaw {
             var owed = element.isKept ? ends : 0
             if element.strength > 0 {
                 let least = history.rule.n - element.strength + 1
-                owed += Self.count(in: byStrength[least], after: element.add.value.returnOrder)
+                owed += Self.count(in: byStrength[least], after: element.add.returnOrder)
             }
             if !element.isRemoved, element.presentOwed < owed { judgeAbsence(element) }
         }
@@ -222,7 +221,7 @@ struct SetsLaw {
             let last = owed.max(by: { $0.called < $1.called })
         else { return }
         let fate = last.elements.contains(element.value) ? "stale" : "lost"
-        let add = element.add.value.id
+        let add = element.add.id
         found.add(
             missing.ids + [add],
             "\(element.value), added by \(add) and acknowledged by \(element.strength) of \(history.rule.n) owners, is "
@@ -231,13 +230,8 @@ struct SetsLaw {
 
     /// How many of the ascending numbers lie above `bound`.
     private static func count(in ascending: [Int], after bound: Int) -> Int {
-        var low = 0
-        var high = ascending.count
-        while low < high {
-            let middle = (low + high) / 2
-            if ascending[middle] <= bound { low = middle + 1 } else { high = middle }
-        }
-        return ascending.count - low
+        let point = ascending.indices.partitionPoint { ascending[$0] <= bound }
+        return ascending.count - point
     }
 }
 

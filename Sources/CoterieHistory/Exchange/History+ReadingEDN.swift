@@ -39,13 +39,8 @@ private struct LineNumbers {
     init(_ text: [UInt8]) { breaks = text.indices.filter { text[$0] == UInt8(ascii: "\n") } }
 
     func line(at offset: Int) -> Int {
-        var low = 0
-        var high = breaks.count
-        while low < high {
-            let middle = (low + high) / 2
-            if breaks[middle] < offset { low = middle + 1 } else { high = middle }
-        }
-        return low + 1
+        let point = breaks.indices.partitionPoint { breaks[$0] < offset }
+        return point + 1
     }
 }
 

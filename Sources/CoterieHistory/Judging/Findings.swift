@@ -32,7 +32,7 @@ struct Writers {
     init(_ records: [SharedRecord]) {
         byValue.reserveCapacity(records.count)
         for record in records {
-            if case .put(let value) = record.value.action { byValue[value] = record }
+            if case .put(let value) = record.action { byValue[value] = record }
         }
     }
 

@@ -59,7 +59,7 @@ public struct Judge: Sendable {
         var indexes: [ObjectKey: Int] = [:]
         var parts: [(key: ObjectKey, records: [SharedRecord])] = []
         for record in records {
-            let key = record.value.key
+            let key = record.key
             if let index = indexes[key] {
                 parts[index].records.append(record)
             } else {

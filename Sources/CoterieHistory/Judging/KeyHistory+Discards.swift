@@ -5,6 +5,7 @@
 // late.
 
 import CoterieCausality
+import CoteriePrimitives
 import CoterieTypes
 
 /// The latest put before each moment, by hybrid time.
@@ -28,14 +29,9 @@ struct Discards {
 
     /// Whether some put that was called before `order` is or may be later than `value`. O(log writes).
     func mayDiscard(_ value: LastWriterOrder, before order: Int) -> Bool {
-        var low = 0
-        var high = calls.count
-        while low < high {
-            let middle = (low + high) / 2
-            if calls[middle] < order { low = middle + 1 } else { high = middle }
-        }
-        guard low > 0 else { return false }
-        guard let latest = latest[low - 1] else { return true }
+        let point = calls.indices.partitionPoint { calls[$0] < order }
+        guard point > 0 else { return false }
+        guard let latest = latest[point - 1] else { return true }
         return value < latest
     }
 }

@@ -8,15 +8,19 @@ import CoterieTypes
 import CoterieWire
 
 /// A record that many hold: handing it on copies nothing.
+@dynamicMemberLookup
 final class SharedRecord: Sendable {
     let value: Record
 
     init(_ value: Record) { self.value = value }
+
+    @inline(__always)
+    subscript<Part>(dynamicMember part: KeyPath<Record, Part>) -> Part { value[keyPath: part] }
 }
 
 /// One write or delete of a key that may have been applied.
 struct WriteEvent {
-    let shared: SharedRecord
+    let record: SharedRecord
     /// What it wrote; nil for a delete.
     let value: ValueID?
     /// Where it is known: from an answer that shows the value, or from the write's own receipt.
@@ -27,14 +31,12 @@ struct WriteEvent {
     var mayReplace: VersionVector?
     /// See `Record.strength`.
     let strength: Int
-
-    var record: Record { shared.value }
 }
 
 /// One object that a client was shown, or the end of the run.
 struct Answer {
     /// Nil for the end of the run.
-    let shared: SharedRecord?
+    let record: SharedRecord?
     let called: Int
     let returned: Int
     let context: VersionVector
@@ -43,7 +45,6 @@ struct Answer {
     /// How many owners a read stands on; 0 for what is no read.
     let strength: Int
 
-    var record: Record? { shared?.value }
     var ids: [RecordID] { record.map { [$0.id] } ?? [] }
     var name: String { record.map { "\($0.id)" } ?? "the final state" }
 }
@@ -83,30 +84,28 @@ struct KeyHistory {
 
     private mutating func collectAnswers(_ end: Reply?) {
         answers.reserveCapacity(records.count + 1)
-        for shared in records {
-            guard let returned = shared.value.returned, let reply = shared.value.reply, let context = reply.context
+        for record in records {
+            guard let returned = record.returned, let reply = record.reply, let context = reply.context
             else {
                 continue
             }
-            let record = shared.value
             let isRead = !record.action.isWrite || record.outcome == .nothingToDelete
             answers.append(
                 Answer(
-                    shared: shared, called: record.called.order, returned: returned.order, context: context,
-                    siblings: reply.siblings, strength: isRead ? record.strength(promise, rule) : 0))
+                    record: record, called: record.called.order, returned: returned.order, context: context,
+                    siblings: reply.siblings, strength: isRead ? record.value.strength(promise, rule) : 0))
         }
         answers.sort { $0.returned < $1.returned }
         if let end, let context = end.context {
             answers.append(
                 Answer(
-                    shared: nil, called: .max, returned: .max, context: context, siblings: end.siblings ?? [],
+                    record: nil, called: .max, returned: .max, context: context, siblings: end.siblings ?? [],
                     strength: rule.n))
         }
     }
 
     private mutating func collectWrites() {
-        for shared in records where shared.value.outcome.mayHaveApplied {
-            let record = shared.value
+        for record in records where record.outcome.mayHaveApplied {
             let value: ValueID?
             switch record.action {
             case .put(let written): value = written
@@ -119,8 +118,8 @@ struct KeyHistory {
             if let value { writers[value] = writes.count }
             writes.append(
                 WriteEvent(
-                    shared: shared, value: value, replaces: sent, mayReplace: upper,
-                    strength: record.strength(promise, rule)))
+                    record: record, value: value, replaces: sent, mayReplace: upper,
+                    strength: record.value.strength(promise, rule)))
         }
     }
 

@@ -49,13 +49,7 @@ struct Lane {
 
     /// How many events have a counter of at most `counter`. O(log).
     static func end(of counter: UInt64, in counters: [UInt64]) -> Int {
-        var low = 0
-        var high = counters.count
-        while low < high {
-            let middle = (low + high) / 2
-            if counters[middle] <= counter { low = middle + 1 } else { high = middle }
-        }
-        return low
+        counters.indices.partitionPoint { counters[$0] <= counter }
     }
 }
 
@@ -158,13 +152,8 @@ struct Dotless {
 
     /// What those that were called before `order` may have replaced; nil where that may be everything. O(log writes).
     func mayBeReplaced(before order: Int) -> VersionVector? {
-        var low = 0
-        var high = calls.count
-        while low < high {
-            let middle = (low + high) / 2
-            if calls[middle] < order { low = middle + 1 } else { high = middle }
-        }
-        if low == 0 { return VersionVector() }
-        return mayReplaceAll[low - 1] ? nil : mayBeReplaced[low - 1]
+        let point = calls.indices.partitionPoint { calls[$0] < order }
+        if point == 0 { return VersionVector() }
+        return mayReplaceAll[point - 1] ? nil : mayBeReplaced[point - 1]
     }
 }

@@ -102,6 +102,7 @@ extension ValueID {
     }
 
     /// Writes a number with zeros in front.
+    @inline(__always)
     private static func write(
         _ number: UInt64, to raw: UnsafeMutableRawBufferPointer, from start: Int, digits: Int, radix: UInt64 = 10
     ) {

@@ -84,12 +84,8 @@ struct TokenRing {
 
     /// The nodes that keep a key at this place of the ring, 0 to 1.
     func owners(of place: Double, _ replicas: Int) -> [Int] {
-        var (low, high) = (0, points.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if points[middle].place < place { low = middle + 1 } else { high = middle }
-        }
-        return preferenceList(from: low, replicas)
+        let point = points.indices.partitionPoint { points[$0].place < place }
+        return preferenceList(from: point, replicas)
     }
 
     /// Each node's part of the hash space, where the arc before each point is a partition.

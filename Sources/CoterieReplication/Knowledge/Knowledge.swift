@@ -192,7 +192,13 @@ public final class Knowledge {
 
     /// What the last checkpoint said, besides what was replayed.
     public func restore(from engine: any StorageEngine, _ layout: Layout) {
-        for partition in layout.partitions {
+        // Most stores have none of these: their names need not be made for each group.
+        let names = engine.metadataNames
+        let (hasTenures, hasLosses, hasSummaries) = (
+            names.contains { $0.hasPrefix("tenure/") }, names.contains { $0.hasPrefix("losses/") },
+            names.contains { $0.hasPrefix("clock/") }
+        )
+        for partition in layout.partitions where hasTenures {
             tenures[partition] = engine.metadata(Self.tenureName(of: partition))?.getInteger(at: 0)
         }
         var gone: [Group: [ReplayedNotes.Gone]] = [:]
@@ -202,8 +208,8 @@ public final class Knowledge {
         }
         replayed = [:]
         for group in layout.groups {
-            if engine.metadata(Self.lossName(of: group)) != nil { lossy.insert(group) }
-            guard let bytes = engine.metadata(Self.summaryName(of: group)) else { continue }
+            if hasLosses, engine.metadata(Self.lossName(of: group)) != nil { lossy.insert(group) }
+            guard hasSummaries, let bytes = engine.metadata(Self.summaryName(of: group)) else { continue }
             let isWhole = groups[group, default: GroupKnowledge()].restore(bytes)
             precondition(isWhole, "the summary of \(group) passed its checksum and is none")
         }

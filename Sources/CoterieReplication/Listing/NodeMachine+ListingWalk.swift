@@ -59,17 +59,17 @@ extension NodeMachine {
         } else {
             var walk = ListingWalk(page: page, from: member, asked: now, position: page.start)
             if walk.position.isOrderedBefore(walk.prefix) { walk.position = walk.prefix }
-            go(walk, now, &effects)
+            go(&walk, now, &effects)
         }
     }
 
-    private func go(_ walk: ListingWalk, _ now: Now, _ effects: inout Effects) {
-        var walk = walk
+    private func go(_ walk: inout ListingWalk, _ now: Now, _ effects: inout Effects) {
+        let prefix = walk.prefix
         let isLate = now.monotonic - walk.asked.monotonic >= ListingWalk.longest
         while true {
             if walk.keys.isEmpty {
                 let keys = engine.keys(in: walk.page.group, from: walk.position, limit: ListingWalk.keysAtOnce)
-                walk.keys = keys.prefix { $0.starts(with: walk.prefix) }
+                walk.keys = keys.prefix { $0.starts(with: prefix) }
                 if walk.keys.isEmpty {
                     return answer(walk.page, .items(walk.items, next: nil), walk.from, now, &effects)
                 }
@@ -106,7 +106,7 @@ extension NodeMachine {
         if service != .serving {
             answer(walk.page, .refused(.notInSync), walk.from, now, &effects)
         } else if take(result, of: key, &walk, &effects) {
-            go(walk, now, &effects)
+            go(&walk, now, &effects)
         } else {
             answer(walk.page, .refused(.corrupt), walk.from, now, &effects)
         }

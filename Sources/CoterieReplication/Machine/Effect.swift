@@ -72,9 +72,9 @@ public enum Note: Equatable, Sendable {
 
 /// The wishes of one or more inputs, in order. Reused, so that nothing is allocated for them.
 public struct Effects: Sendable {
-    private var list: [Effect] = []
+    @usableFromInline var list: [Effect] = []
     /// They are being taken: the next one is the last of the list.
-    private var isReversed = false
+    @usableFromInline var isReversed = false
 
     public init() { list.reserveCapacity(64) }
 
@@ -86,7 +86,7 @@ public struct Effects: Sendable {
 
     /// Moves the first one out, since a copy of one would retain whatever its message holds. All are to be taken before others are
     /// added.
-    public mutating func next() -> Effect? {
+    @inlinable public mutating func next() -> Effect? {
         if !isReversed, list.count > 1 {
             list.withUnsafeMutableBufferPointer { $0.reverse() }
             isReversed = true

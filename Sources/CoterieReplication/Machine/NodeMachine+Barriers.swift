@@ -153,7 +153,11 @@ extension NodeMachine {
 
     /// Takes back finished disk work.
     func completed(_ completion: DiskCompletion, _ now: Now, _ effects: inout Effects) {
-        var events: [StorageEvent] = []
+        var events = Swift.exchange(&spareEvents, with: [])
+        defer {
+            events.removeAll(keepingCapacity: true)
+            spareEvents = events
+        }
         engine.complete(completion, into: &events)
         for event in events {
             switch event {

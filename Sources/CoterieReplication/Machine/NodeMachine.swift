@@ -103,6 +103,8 @@ public final class NodeMachine {
     var folding = Folding()
     var endings = Endings()
     var barriers = Barriers()
+    /// Empty; kept for its memory.
+    var spareEvents: [StorageEvent] = []
     var hints: HintTable
     var hintLoads = HintLoads()
     var deliveries: [MemberNumber: HintDelivery] = [:]

@@ -170,7 +170,7 @@ final class ReadMachine {
         let counted: Responder.Answer
         switch answer {
         case .object(let object):
-            let digest = object.digest
+            let digest = object.isInTheState(of: merged) ? mergedDigest : object.digest
             standings[index] = .holds(digest)
             merge(object, digest, rule: rule)
             counted = object.isEmpty ? .notFound : .value

@@ -17,6 +17,14 @@ struct ReadingsOfParts {
         var parts: [ReadResult?]
         /// Nothing was stored over any of them since.
         var isCurrent = true
+
+        /// Whether the object's records were found, all of them and no others.
+        func isOf(_ known: KnownObject) -> Bool {
+            parts[0]?.size == known.baseBytes && numbers.count == known.patches.count
+                && numbers.indices.allSatisfy {
+                    numbers[$0] == known.patches[$0].number && parts[$0 + 1]?.size == known.patches[$0].bytes
+                }
+        }
     }
 
     /// By the ticket for which somebody waits.
@@ -63,11 +71,17 @@ struct ReadingsOfParts {
 }
 
 extension ObjectStore {
-    /// Reads a patched object, each of its records with `get`.
+    /// Reads a patched object, each of its records with `get`. Where all are read back, and are those of `known`, they need not be
+    /// put together again.
     func read(
-        _ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], _ get: (Group, ByteBuffer) -> ReadResult
+        _ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], known: KnownObject? = nil,
+        _ get: (Group, ByteBuffer) -> ReadResult
     ) -> ReadResult {
         let reading = Self.reading(group, key, numbers, get)
+        if let known, reading.isOf(known) {
+            remember(known, group, key)
+            return .found(known.object.encoded())
+        }
         if !reading.parts.contains(where: { $0?.isPending == true }) { return assembled(reading) }
         let ticket = readings.nextTicket()
         readings.begin(reading, for: ticket)

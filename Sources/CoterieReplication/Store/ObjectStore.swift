@@ -131,7 +131,7 @@ final class ObjectStore {
 
     func remember(_ object: KnownObject, _ group: Group, _ key: ByteBuffer) {
         _ = known.take(group, key)
-        known.put(object, group, ByteBuffer(bytes: key.readableBytesView))
+        known.put(object, group, key.withUnsafeReadableBytes(ByteBuffer.init(copying:)))
     }
 
     /// What is stored under the key is not what was known of it.
@@ -185,7 +185,8 @@ extension ObjectStore: StorageEngine {
     /// An object with its patches, or any other record.
     func get(_ group: Group, _ key: ByteBuffer) -> ReadResult {
         let numbers = patchNumbers(group, key)
-        return numbers.isEmpty ? engine.get(group, key) : read(group, key, numbers) { engine.get($0, $1) }
+        if numbers.isEmpty { return engine.get(group, key) }
+        return read(group, key, numbers, known: known[group, key]) { engine.get($0, $1) }
     }
 
     func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult {
@@ -208,6 +209,7 @@ extension ObjectStore: StorageEngine {
     var groups: [Group] { engine.groups.filter { !PatchKey.isGroup($0) } }
 
     func metadata(_ name: String) -> ByteBuffer? { engine.metadata(name) }
+    var metadataNames: [String] { engine.metadataNames }
     func barrier(_ strength: BarrierStrength) -> BarrierTicket { engine.barrier(strength) }
     func nextWork() -> DiskWork? { engine.nextWork() }
 

@@ -88,7 +88,7 @@ extension World {
 
     /// Asks for every key that is not known to be equal and not being asked for.
     private func converge() {
-        guard var state = convergence, now >= state.lookAgainAt else { return }
+        guard now >= convergence?.lookAgainAt ?? .max, var state = convergence else { return }
         if state.asked.isEmpty {
             state.lost = state.isCorrupt.union(state.failures.keys).filter(isLostForGood)
             for key in state.lost.sorted() { state.found[key] = CausalObject() }

@@ -10,18 +10,27 @@ import NIOCore
 
 /// The objects that were read, by node and key, each with the state of the store that it was read from.
 struct HeldObjects {
-    struct Held {
+    /// A class, as `Place` is: a look at it copies nothing.
+    final class Held {
         let life: UInt32
         let appliedBytes: UInt64
         let bytes: ByteBuffer?
-        var object: CausalObject?
+        lazy var object = bytes.flatMap { try? CausalObject(decoding: $0) } ?? CausalObject()
+
+        init(life: UInt32, appliedBytes: UInt64, bytes: ByteBuffer?) {
+            (self.life, self.appliedBytes, self.bytes) = (life, appliedBytes, bytes)
+        }
     }
 
     /// Where a key belongs.
-    struct Place {
+    final class Place {
         let group: Group
         let kind: TypeKind
         let owners: [SimulatedNode]
+
+        init(group: Group, kind: TypeKind, owners: [SimulatedNode]) {
+            (self.group, self.kind, self.owners) = (group, kind, owners)
+        }
     }
 
     private var byNode: [[Held?]]
@@ -71,9 +80,16 @@ extension World {
     func owners(of key: Int) -> [SimulatedNode] { place(of: key)?.owners ?? [] }
 
     /// A replica's bytes for a key; `.some(nil)`: none; nil: they cannot be read now.
-    func stored(_ key: Int, at node: SimulatedNode) -> ByteBuffer?? {
+    func stored(_ key: Int, at node: SimulatedNode) -> ByteBuffer?? { look(up: key, at: node).map(\.bytes) }
+
+    /// A replica's object; the empty one where it has none, or none that can be read now.
+    func object(_ key: Int, at node: SimulatedNode) -> CausalObject {
+        look(up: key, at: node)?.object ?? CausalObject()
+    }
+
+    private func look(up key: Int, at node: SimulatedNode) -> HeldObjects.Held? {
         guard let engine = node.engine, let place = place(of: key) else { return nil }
-        if let known = held.known(key, at: node, engine) { return .some(known.bytes) }
+        if let known = held.known(key, at: node, engine) { return known }
         let bytes: ByteBuffer?
         switch StoredObject.read(place.group, keys[key].bytes, in: engine) {
         case .found(let found):
@@ -83,22 +99,9 @@ extension World {
         case .absent: bytes = nil
         case .corrupt, .pending: return nil
         }
+        let found = HeldObjects.Held(life: node.life, appliedBytes: engine.appliedBytes, bytes: bytes)
         // Before the faults are over a record may still rot.
-        if stage == .converging {
-            held.note(
-                HeldObjects.Held(life: node.life, appliedBytes: engine.appliedBytes, bytes: bytes), key, at: node)
-        }
-        return .some(bytes)
-    }
-
-    /// A replica's object; the empty one where it has none, or none that can be read now.
-    func object(_ key: Int, at node: SimulatedNode) -> CausalObject {
-        guard case .some(.some(let bytes)) = stored(key, at: node) else { return CausalObject() }
-        var known = node.engine.flatMap { held.known(key, at: node, $0) }
-        if let object = known?.object { return object }
-        let object = (try? CausalObject(decoding: bytes)) ?? CausalObject()
-        known?.object = object
-        if let known { held.note(known, key, at: node) }
-        return object
+        if stage == .converging { held.note(found, key, at: node) }
+        return found
     }
 }

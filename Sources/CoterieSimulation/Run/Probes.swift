@@ -74,9 +74,8 @@ public struct ProbeCounts: Hashable, Sendable {
 }
 
 extension Probe {
-    private static let places: [Probe: Int] = Dictionary(
-        uniqueKeysWithValues: allCases.enumerated().map { ($1, $0) })
-    fileprivate var place: Int { Self.places[self] ?? 0 }
+    /// An enum without payloads is the number of its case. Its hash would be that of its name.
+    fileprivate var place: Int { Int(unsafeBitCast(self, to: UInt8.self)) }
 }
 
 extension ProbeCounts {

@@ -105,7 +105,7 @@ extension World {
                 }
                 place = ObjectKey.bucketPrefix(type: type, bucket: item.name)
             case .keys(let bucket), .terms(let bucket, _):
-                guard let index = keys.firstIndex(where: { $0.key == item.name && $0.isIn(bucket) }),
+                guard let index = keys.firstIndex(of: ObjectKey(in: bucket, key: item.name)),
                     self.place(of: index)?.group == page.group
                 else { return "\(String(buffer: item.name)) is no key of \(page.group)" }
                 let key = keys[index]

@@ -64,20 +64,39 @@ struct Event {
 
 /// The events that are due, the earliest first.
 struct EventQueue {
-    private var heap: ContiguousArray<Event> = []
+    /// Most events that wait are timers, and most that happen are none: apart, these pass through a heap of a few.
+    private var timers = EventHeap()
+    private var others = EventHeap()
     /// How many were ever inserted.
     private(set) var inserted: UInt64 = 0
 
-    init() { heap.reserveCapacity(1024) }
+    var count: Int { timers.count + others.count }
+    var earliest: Int64? { (isTimerNext ? timers.first : others.first)?.time }
 
-    var count: Int { heap.count }
-    @inline(__always) var earliest: Int64? { heap.first?.time }
+    private var isTimerNext: Bool { timers.first?.rank ?? .max < others.first?.rank ?? .max }
 
     /// O(log n).
     mutating func push(_ kind: Event.Kind, _ subject: Int, detail: UInt64 = 0, at time: Int64) {
         inserted += 1
         let event = Event(
             time: time, sequence: inserted, kind: kind, subject: UInt32(truncatingIfNeeded: subject), detail: detail)
+        switch kind {
+        case .tick, .disk, .deliver, .session, .phase, .listing: others.push(event)
+        default: timers.push(event)
+        }
+    }
+
+    /// O(log n).
+    mutating func pop() -> Event? { isTimerNext ? timers.pop() : others.pop() }
+}
+
+private struct EventHeap {
+    private var heap: ContiguousArray<Event> = []
+
+    var count: Int { heap.count }
+    var first: Event? { heap.first }
+
+    mutating func push(_ event: Event) {
         heap.append(event)
         heap.withUnsafeMutableBufferPointer { heap in
             var place = heap.count - 1

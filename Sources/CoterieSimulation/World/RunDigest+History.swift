@@ -9,10 +9,10 @@ import CoterieWire
 
 extension RunDigest {
     mutating func mix(_ history: History) {
-        for record in history.records { mix(record) }
+        history.records.withUnsafeBufferPointer { for place in $0.indices { mix($0[place]) } }
     }
 
-    private mutating func mix(_ record: Record) {
+    private mutating func mix(_ record: borrowing Record) {
         mix(UInt64(record.process.rawValue) << 32 ^ UInt64(truncatingIfNeeded: record.called.order))
         mix(UInt64(bitPattern: record.called.nanoseconds))
         mix(UInt64(truncatingIfNeeded: record.returned?.order ?? -1))

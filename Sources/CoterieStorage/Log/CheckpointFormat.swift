@@ -62,14 +62,14 @@ struct CheckpointWriter {
         self.position = position
         self.digest = digest
         self.segments = segments
-        self.metadata = metadata.keys.sorted().compactMap { name in metadata[name].map { (name, $0) } }
+        self.metadata = metadata.map { (name: $0, record: $1) }.sorted { $0.name < $1.name }
         self.groups = groups
     }
 
     /// The next piece, of about `limit` bytes; nil behind the last one.
     mutating func next(limit: Int) -> ByteBuffer? {
-        var out = ByteBuffer()
-        out.reserveCapacity(limit + Page.limit)
+        if part == .nothing { return nil }
+        var out = ByteBuffer(capacity: min(limit, groups.reduce(0) { $0 + $1.keys.bytes }) + Page.limit)
         while out.readableBytes < limit {
             switch part {
             case .header:

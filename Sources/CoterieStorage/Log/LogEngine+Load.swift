@@ -97,7 +97,7 @@ extension LogEngine {
     private func readNow(_ location: Location, _ group: Group, _ key: ByteBuffer) -> ReadResult? {
         if let bytes = queue.bytes(at: location) {
             // A copy: a slice that a caller keeps would make the queue copy itself on its next append.
-            return verify(ByteBuffer(bytes: bytes.readableBytesView), location, group, key)
+            return verify(bytes.withUnsafeReadableBytes(ByteBuffer.init(copying:)), location, group, key)
         }
         guard
             let bytes = disk.readNow(
@@ -106,8 +106,10 @@ extension LogEngine {
         return verify(bytes, location, group, key)
     }
 
+    /// Most work is on the segment of the work before.
     func file(of segment: UInt32) -> String {
-        segments[segment]?.file ?? LogFormat.file(of: segment)
+        if lastFile.segment != segment { lastFile = (segment, LogFormat.file(of: segment)) }
+        return lastFile.name
     }
 
     /// The value in a record's bytes, if they are that record's and whole.

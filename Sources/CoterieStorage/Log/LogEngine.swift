@@ -43,6 +43,7 @@ public final class LogEngine: StorageEngine {
     var checkpoint: CheckpointState
     var counters = StorageStatistics()
     var nextWorkID: UInt64 = 1
+    var lastFile: (segment: UInt32, name: String) = (0, LogFormat.file(of: 0))
     /// Something has come up since there was nothing to do: set by all that is asked of the engine or given back to it.
     /// Most ticks of a node have neither, and look no further.
     var mayHaveWork = true
@@ -101,8 +102,7 @@ public final class LogEngine: StorageEngine {
 
     public func metadata(_ name: String) -> ByteBuffer? { metadataRecords[name]?.value }
 
-    /// Names of all metadata records, in order.
-    public var metadataNames: [String] { metadataRecords.keys.sorted() }
+    public var metadataNames: [String] { Array(metadataRecords.keys) }
 
     public func nextWork() -> DiskWork? {
         guard mayHaveWork else { return nil }

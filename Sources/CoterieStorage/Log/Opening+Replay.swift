@@ -126,8 +126,7 @@ extension Opening {
     /// in the last segment, where bytes that are no record may be a torn tail, and would be cut: there an error of the
     /// disk is final.
     private func readAll(_ file: String, size: Int, isLast: Bool) throws(StorageOpenError) -> ByteBuffer {
-        var bytes = ByteBuffer()
-        bytes.reserveCapacity(size)
+        var bytes = ByteBuffer(capacity: size)
         while bytes.readableBytes < size {
             let offset = UInt64(bytes.readableBytes)
             let large = min(size - bytes.readableBytes, 1 << 20)
@@ -274,7 +273,7 @@ extension Opening {
     ) {
         let name = String(decoding: record.key(in: raw), as: UTF8.self)
         if let old = metadata.removeValue(forKey: name) { segments.becameDead(old.location) }
-        brokenMetadata[name] = nil
+        if !brokenMetadata.isEmpty { brokenMetadata[name] = nil }
         guard record.head.kind == .metadataPut else {
             segments.update(walk.number) { $0.removalBytes += record.head.length }
             return

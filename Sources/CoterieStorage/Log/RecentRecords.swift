@@ -54,7 +54,7 @@ struct RecentRecords: ~Copyable {
     ) {
         guard capacity > 0, head.kind == .put || head.kind == .remove else { return }
         if newest.isEmpty {
-            bytes = ByteBufferAllocator().buffer(capacity: capacity)
+            bytes = ByteBuffer(capacity: capacity)
             newest = Array(repeating: .none, count: 2 * max(1, capacity / Self.bytesPerPlace / 2))
         }
         let hash = Self.hash(head.group, key)

@@ -148,7 +148,7 @@ struct WriteQueue: ~Copyable {
         let length = tail.readableBytes
         closed.append(Chunk(segment: active, base: tailBase, bytes: tail, seals: seals))
         tailBase += UInt32(length)
-        tail = ByteBufferAllocator().buffer(capacity: min(max(2 * length, 1 << 10), 1 << 20))
+        tail = ByteBuffer(capacity: min(max(2 * length, 1 << 10), 1 << 20))
     }
 }
 
@@ -171,15 +171,14 @@ extension WriteQueue {
     mutating func take() -> [Chunk] {
         precondition(inFlight.isEmpty, "one write is in flight at a time")
         closeTail(seals: false)
-        inFlight = closed
-        closed = []
+        swap(&inFlight, &closed)
         return inFlight
     }
 
     /// The chunks taken are written: all of the log up to `end`, fsynced if `durable`, the active segment up to
     /// `offset`.
     mutating func wrote(upTo end: UInt64, durable: Bool, active offset: LogPosition) {
-        inFlight = []
+        inFlight.removeAll(keepingCapacity: true)
         writtenEnd = end
         written = offset
         if durable { synced(upTo: end, active: offset) }

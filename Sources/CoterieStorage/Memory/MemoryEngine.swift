@@ -42,6 +42,8 @@ public final class MemoryEngine: StorageEngine {
 
     public func metadata(_ name: String) -> ByteBuffer? { metadataValues[name] }
 
+    public var metadataNames: [String] { Array(metadataValues.keys) }
+
     public func audit(_ group: Group) -> Bool { index.audit(group) }
 
     public func apply(_ batch: Batch) throws(StorageFailure) {

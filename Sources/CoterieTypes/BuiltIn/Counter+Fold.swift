@@ -19,8 +19,12 @@ extension ReplicatedCounter {
 
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
         let entries = try CounterEntries(object)
-        for life in Set(entries.all.map(\.dot.replica)).sorted() where occasion.mayFold(life) {
-            if let change = CounterFold(entries, of: life, object, occasion).change { return change }
+        let lives = Set(entries.all.map(\.dot.replica)).sorted().filter(occasion.mayFold)
+        guard let first = lives.first else { return nil }
+        var fold = CounterFold(entries, of: first, occasion)
+        for life in lives {
+            fold.life = life
+            if let change = fold.change { return change }
         }
         return nil
     }
@@ -46,15 +50,15 @@ private struct CounterFold {
     }
 
     private let entries: CounterEntries
-    private let life: ReplicaID
+    var life: ReplicaID
     private let occasion: FoldOccasion
-    private let object: CausalObject
     private let taken: Set<OperationID>
     private var copies: [OperationID: [Dot]] = [:]
 
-    init(_ entries: CounterEntries, of life: ReplicaID, _ object: CausalObject, _ occasion: FoldOccasion) {
-        (self.entries, self.life, self.object, self.occasion) = (entries, life, object, occasion)
+    init(_ entries: CounterEntries, of life: ReplicaID, _ occasion: FoldOccasion) {
+        (self.entries, self.life, self.occasion) = (entries, life, occasion)
         taken = entries.taken
+        copies.reserveCapacity(entries.all.count)
         for entry in entries.all {
             if case .addition(_, let id?) = entry.entry { copies[id, default: []].append(entry.dot) }
         }

@@ -190,11 +190,7 @@ private struct MapWriter<Fields: FieldTypes> {
 
     /// What is still live of a field; of a map all that is in it. O(log leaves + what is found): paths ascend.
     private func live(below path: [Field]) -> [MapLeaf] {
-        var (start, end) = (0, leaves.count)
-        while start < end {
-            let middle = (start + end) / 2
-            if leaves[middle].path.lexicographicallyPrecedes(path) { start = middle + 1 } else { end = middle }
-        }
+        let start = leaves.indices.partitionPoint { leaves[$0].path.lexicographicallyPrecedes(path) }
         return leaves[start...].prefix { $0.path.starts(with: path) }.filter { !dropped.contains($0.dot) }
     }
 

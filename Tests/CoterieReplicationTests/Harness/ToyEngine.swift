@@ -67,6 +67,7 @@ final class ToyEngine: StorageEngine {
     func audit(_ group: Group) -> Bool { disagreeing.remove(group) == nil }
     var groups: [Group] { Set(values.keys.map(\.group)).sorted() }
     func metadata(_ name: String) -> ByteBuffer? { records[name] }
+    var metadataNames: [String] { Array(records.keys) }
 
     func apply(_ batch: Batch) throws(StorageFailure) {
         if let refusal { throw refusal }
