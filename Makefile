@@ -90,14 +90,21 @@ endef
 # fifteenth of a node's time (Performance.md).
 UNWATCHED := -Xswiftc -enforce-exclusivity=unchecked
 
+# These flags of the compiler, for SwiftPM; none where the compiler does not take them.
+define if-taken
+$$(if echo 'func f() {}' | $(SWIFT)c -O $(1) -emit-ir -o /dev/null - 2>/dev/null; then printf -- '-Xswiftc %s ' $(1); fi)
+endef
+
+# Values are copied and destroyed by code of their own, not through the runtime's tables; LLVM sees a module at once, not file by
+# file (Performance.md). What is private to a module then has its object file in the name under which it is counted: without the path.
+DIRECT := -Xfrontend -disable-type-layout -Xfrontend -enable-single-module-llvm-emission \
+    -Xllvm -static-func-full-module-prefix=false
+OPTIMISED = -c release --product coterie $(UNWATCHED) $(STATIC) $(call if-taken,$(DIRECT))
+
 # How often each part of the program runs (`make profile`): the compiler lays what is rare out of the way (Performance.md). One that
 # cannot read this does without. What it made with an older profile is removed, as it would see no reason to do so itself.
 PROFILE := Tests/Benchmarks/coterie.profdata
-define profile-guided
-$$(flag="-ir-profile-use=$(abspath $(PROFILE))"; \
-	if echo 'func f() {}' | $(SWIFT)c -O -Xfrontend "$$flag" -emit-ir -o /dev/null - 2>/dev/null; then \
-	    echo "-Xswiftc -Xfrontend -Xswiftc $$flag"; fi)
-endef
+profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(abspath $(PROFILE)))
 forget-older-profile = [ ! -e $(COTERIE) ] || [ $(COTERIE) -nt $(PROFILE) ] || find $(PRODUCTS)/release/ -name '*.o' -delete
 
 .PHONY: help run demo release build test check lint format bench parts profile scale sim random digests scenario scenario-processes soak \
@@ -117,7 +124,7 @@ demo: release
 release: deps
 	@$(merge-jemalloc)
 	@$(forget-older-profile)
-	$(SWIFT) build $(BUILD) -c release --product coterie $(UNWATCHED) $(STATIC) $(profile-guided) $(link-small) $$($(link-jemalloc))
+	$(SWIFT) build $(BUILD) $(OPTIMISED) $(profile-guided) $(link-small) $$($(link-jemalloc))
 
 build: deps
 	$(SWIFT) build $(BUILD) $(CHECKED)
@@ -168,23 +175,24 @@ parts: release
 	@python3 Tests/Benchmarks/parts.py --coterie $(COTERIE) $(PARTS_FLAGS)
 
 # A build that counts, in a folder of its own; then it does what users do. Each process writes its counts when it ends.
-# Names with a semicolon hold the path of the build, and match in no other folder: they are left out.
+# The runtime's helpers are left out: each object file reports all their calls as its own, and beside that sum little would count as
+# frequent. The seeds are others than those that are measured.
 COUNTING := $(abspath $(PRODUCTS))/profile
 profile: export LLVM_PROFILE_FILE = $(COUNTING)/%p.profraw
 profile: COTERIE := $(COUNTING)/release/coterie
 profile: deps
 	$(call needs,redis-benchmark,redis-tools)
 	$(call needs,redis-server,redis-server)
-	$(SWIFT) build --scratch-path $(COUNTING) -c release --product coterie $(UNWATCHED) $(STATIC) \
+	$(SWIFT) build --scratch-path $(COUNTING) $(OPTIMISED) \
 	    -Xswiftc -Xfrontend -Xswiftc -ir-profile-generate -Xswiftc -Xclang-linker -Xswiftc -fprofile-generate
 	rm -f $(COUNTING)/*.profraw
 	@cd $(COUNTING) && python3 $(abspath Tests/Benchmarks/compare.py) --coterie $(COTERIE) --quick
 	$(call on-a-cluster,--nodes 3,bench --duration 5s)
 	$(call on-a-cluster,--nodes 5,storage rebalance --keys 20000)
-	$(COTERIE) sim swarm --from 1 --seeds 100
-	$(COTERIE) sim swarm --layouts --from 1 --seeds 100
+	$(COTERIE) sim swarm --from 100001 --seeds 500
+	$(COTERIE) sim swarm --layouts --from 100001 --seeds 100
 	PATH="$$(dirname "$$(readlink -f "$$(command -v $(SWIFT))")"):$$PATH" \
-	    llvm-profdata merge -sparse --no-function=';' -o $(PROFILE) $(COUNTING)/*.profraw
+	    llvm-profdata merge -sparse --no-function='^__swift_' -o $(PROFILE) $(COUNTING)/*.profraw
 
 lab: release
 	@$(COTERIE) lab run $(LAB_FLAGS)
@@ -248,7 +256,7 @@ trouble: release
 # REBALANCE_FLAGS=--hold compares what requests take with the move and without it, in the same minutes: twice as long.
 KEYS ?= 100000
 rebalance: release
-	$(call on-a-cluster,--nodes 5 --durability os,storage rebalance --keys $(KEYS) --kill $(REBALANCE_FLAGS))
+	$(call on-a-cluster,--nodes 5 --durability os,storage rebalance --keys $(KEYS) --calm 60 --kill $(REBALANCE_FLAGS))
 
 # With three nodes and three replicas there are no fallbacks: what is missed comes by anti-entropy alone.
 PRESENT ?= 100000
