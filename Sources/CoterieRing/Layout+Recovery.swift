@@ -30,6 +30,9 @@ extension Layout {
         return try Layout(next)
     }
 
+    /// Whether it is the first version of an era, which nobody has decided.
+    public var isForced: Bool { epoch.rawValue.trailingZeroBitCount >= Self.versionBits }
+
     /// Whether the voters that are left without `lost` can decide by themselves.
     public func canDecide(without lost: [MemberNumber]) -> Bool {
         voters.count { !lost.contains($0) } > voters.count / 2

@@ -7,6 +7,7 @@ import NIOCore
 extension LayoutRequest {
     func encode(into out: inout ByteBuffer) {
         out.writeField(1, varint: epoch.rawValue)
+        out.writeField(2, varint: exchange)
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -14,6 +15,7 @@ extension LayoutRequest {
         while try reader.next() {
             switch reader.field {
             case 1: epoch = try reader.epoch()
+            case 2: exchange = try reader.varint()
             default: try reader.skip()
             }
         }
@@ -24,20 +26,23 @@ extension LayoutReply {
     func encode(into out: inout ByteBuffer) {
         out.writeField(1, bytes: layout)
         out.writeField(2, varint: round)
+        out.writeField(3, varint: exchange)
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         var layout: ByteBuffer?
         var round: UInt64 = 0
+        var exchange: UInt64 = 0
         while try reader.next() {
             switch reader.field {
             case 1: layout = try reader.slice()
             case 2: round = try reader.varint()
+            case 3: exchange = try reader.varint()
             default: try reader.skip()
             }
         }
         guard let layout else { throw .missingField(1) }
-        self.init(layout: layout, round: round)
+        self.init(layout: layout, round: round, exchange: exchange)
     }
 }
 

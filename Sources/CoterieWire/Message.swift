@@ -311,7 +311,13 @@ public struct FetchReply: Hashable, Sendable {
 public struct LayoutRequest: Hashable, Sendable {
     /// The newest that the asker has.
     public var epoch: Epoch
-    public init(epoch: Epoch) { self.epoch = epoch }
+    /// Not 0: a member answers with this number even where it has nothing newer, before a version is forced.
+    public var exchange: UInt64
+
+    public init(epoch: Epoch, exchange: UInt64 = 0) {
+        self.epoch = epoch
+        self.exchange = exchange
+    }
 }
 
 public struct LayoutReply: Hashable, Sendable {
@@ -319,10 +325,13 @@ public struct LayoutReply: Hashable, Sendable {
     public var layout: ByteBuffer
     /// The node's round, for the names of a client's operations; 0 where it has none.
     public var round: UInt64
+    /// That of the request which it answers; else 0.
+    public var exchange: UInt64
 
-    public init(layout: ByteBuffer, round: UInt64 = 0) {
+    public init(layout: ByteBuffer, round: UInt64 = 0, exchange: UInt64 = 0) {
         self.layout = layout
         self.round = round
+        self.exchange = exchange
     }
 }
 

@@ -187,8 +187,8 @@ struct RandomMessages {
                 Response(
                     id: RequestID(origin: number(), sequence: number()),
                     reply: ClientReply(result: result(), receipt: receipt())))
-        case .layoutRequest: return .layoutRequest(LayoutRequest(epoch: epoch()))
-        case .layoutReply: return .layoutReply(LayoutReply(layout: bytes(), round: number()))
+        case .layoutRequest: return .layoutRequest(LayoutRequest(epoch: epoch(), exchange: number()))
+        case .layoutReply: return .layoutReply(LayoutReply(layout: bytes(), round: number(), exchange: number()))
         case .heartbeat: return .heartbeat(Heartbeat(sequence: number(), isReply: flag(), epoch: epoch()))
         case .gossip:
             return .gossip(

@@ -125,6 +125,7 @@ public final class NodeMachine {
     var chainTimer: Instant?
     /// The operator whose proposal is under way.
     var proposer: ReplyToken?
+    var recovery: Recovery?
     /// A version that this node has decided: it tells everybody.
     var decidedHere: Epoch?
     /// This member has handed everything over, and goes at any moment: it keeps nothing more for others. One that restarts does not know
@@ -291,12 +292,15 @@ public final class NodeMachine {
         case .response(let response):
             hasAnswered(member, now)
             receive(response, from: member, now, &effects)
+        case .layoutRequest(let request) where request.exchange != 0: answerRecovery(request, of: member, &effects)
         case .layoutRequest(let request):
             guard request.epoch < layout.epoch else { break }
             // What it was told under this epoch it could not take in: it is told again when it speaks under it.
             transition.isBehind(member)
             answerWithLayout(member, &effects)
-        case .layoutReply(let reply): learn(reply, from: member, now, &effects)
+        case .layoutReply(let reply):
+            learn(reply, from: member, now, &effects)
+            hearSurvivor(reply, from: member, now, &effects)
         case .gossip(let gossip): receive(gossip, from: member, now, &effects)
         case .properties(let update): learn(update, &effects)
         case .introduce(let introduce): receive(introduce, from: member, &effects)

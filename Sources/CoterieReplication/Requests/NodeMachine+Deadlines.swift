@@ -168,6 +168,7 @@ extension NodeMachine {
     func stop(_ now: Now, _ effects: inout Effects) {
         guard !isStopping else { return }
         isStopping = true
+        giveUpRecovery(Failure(.shuttingDown, "this node is stopping"), now, &effects)
         tell(.stop, now, &effects)
         // `tickEnded` finishes it, as soon as nothing is under way.
         effects.append(.setTimer(.stop, at: now.monotonic + settings.stopTimeout))

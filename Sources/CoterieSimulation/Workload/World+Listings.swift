@@ -105,10 +105,10 @@ extension World {
                 }
                 place = ObjectKey.bucketPrefix(type: type, bucket: item.name)
             case .keys(let bucket), .terms(let bucket, _):
-                guard let index = keys.firstIndex(of: ObjectKey(in: bucket, key: item.name)),
-                    self.place(of: index)?.group == page.group
+                // Its type need not be in the newest layout: a forced one lacks what only the lost members knew then.
+                let key = ObjectKey(in: bucket, key: item.name)
+                guard keys.contains(key), newest.group(for: key, n: Int(page.group.n)) == page.group
                 else { return "\(String(buffer: item.name)) is no key of \(page.group)" }
-                let key = keys[index]
                 place = key.bytes
                 if place.isOrderedBefore(last) { return "\(key) comes out of its turn" }
             }

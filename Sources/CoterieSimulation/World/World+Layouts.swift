@@ -100,6 +100,10 @@ extension World {
             return
         }
         layout.checkInvariants()
+        if let lost = version(passedOverBy: layout) {
+            let text = "\(node.member.number) has forced a layout that undoes \(lost), which a survivor has"
+            end(with: Violation(.layouts, key: nil, records: [], text))
+        }
         if layout.epoch > newest.epoch, !layout.dropped.isEmpty { probes.reach(.layoutFinalised) }
         versions.append(layout)
         versions.sort { $0.epoch < $1.epoch }

@@ -37,20 +37,20 @@ extension World {
     func loseMajority() -> Bool {
         // Those that are left must know what they have voted for: else they would wait for each other.
         let areReady = members.allSatisfy { $0.hasServed && !$0.isGivenUp && $0.machine?.hasItsVotes == true }
-        guard !hasLostMajority, areReady else { return false }
+        guard survivingEpoch == nil, areReady else { return false }
         var lost = newest.voters
         layoutDraws.shuffle(&lost)
         lost.removeLast(lost.count / 2)
         guard let first = newest.members.first(where: { !lost.contains($0.number) }),
             possible.allSatisfy({ (try? $0.recovering(without: lost, by: first.number)) != nil })
         else { return false }
-        hasLostMajority = true
         probes.reach(.majorityLost)
         for node in members where lost.contains(node.member.number) {
             end(node, hard: true)
             (node.isGivenUp, node.isDestroyed) = (true, true)
             note("lost", node.index, "for ever, with a majority")
         }
+        survivingEpoch = members.compactMap { $0.machine?.layout.epoch }.max() ?? Epoch(0)
         return true
     }
 
@@ -79,6 +79,19 @@ extension World {
             callAsOperator(node) { .recover($0, lost: lost) }
         }
         return true
+    }
+
+    /// A version that survivors had when the majority was lost, and have still, and that a forced one does not follow; nil: none.
+    func version(passedOverBy forced: Layout) -> Epoch? {
+        guard let survivingEpoch, forced.isForced,
+            let held = members.compactMap({ $0.machine?.layout.epoch }).filter({ $0 <= survivingEpoch }).max()
+        else { return nil }
+        let partitions = (0 ..< forced.partitionCount).map { PartitionIndex(UInt16($0)) }
+        let isFollowed = versions.contains { base in
+            base.epoch >= held && base.bucketTypes == forced.bucketTypes
+                && partitions.allSatisfy { base.slots(of: $0) == forced.slots(of: $0) }
+        }
+        return isFollowed ? nil : held
     }
 
     /// Whoever was about to join has no vote before a majority of the others has met it. Where too few are left for that, it is

@@ -73,8 +73,8 @@ public final class World {
     var stageBegan: Int64 = 0
     /// When a refill began, moved or was over.
     var refillNews: Int64 = 0
-    /// Whether a majority of the voters was lost for ever: it happens once.
-    var hasLostMajority = false
+    /// The newest version that a survivor had when a majority was lost for ever, which happens once; nil: none was.
+    var survivingEpoch: Epoch?
     /// A law that was broken before the eyes of the world, which ended the run.
     var broken: Violation?
     /// Whether all owners of all keys have come to hold the same.

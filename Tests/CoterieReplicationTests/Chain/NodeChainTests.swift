@@ -133,6 +133,62 @@ import Testing
         #expect(cluster[1].machine.stagedChanges == [])
     }
 
+    /// Six nodes, of which 4, 5 and 6 die when all but node 1 have learnt of a new bucket type. It has heard nothing meanwhile.
+    private func survivorsOfWhomTheFirstIsBehind() throws -> TestCluster {
+        let cluster = try TestCluster(nodes: 6)
+        cluster.onSend = { _, _, to in to != MemberNumber(1) }
+        propose(try next(cluster, at: 2, type: "wishes"), at: 2, cluster, token: 900)
+        cluster.settle()
+        for number in 4 ... 6 { cluster.kill(number) }
+        cluster.settle()
+        cluster.onSend = nil
+        try #require((1 ... 3).map { cluster[$0].machine.layout.epoch.rawValue } == [1, 2, 2])
+        return cluster
+    }
+
+    private func recover(_ cluster: TestCluster, token: UInt64) {
+        cluster.feed(
+            .recover(ReplyToken(rawValue: token), lost: (4 ... 6).map { MemberNumber($0) }), to: MemberNumber(1))
+        cluster.settle()
+    }
+
+    @Test func aForcedLayoutFollowsTheNewestThatASurvivorHas() throws {
+        let cluster = try survivorsOfWhomTheFirstIsBehind()
+        recover(cluster, token: 901)
+        #expect(
+            failure(cluster.reply(901))?.message.hasSuffix("has layout 2, which this node must learn first") == true)
+        recover(cluster, token: 902)
+        for number in 1 ... 3 {
+            let layout = cluster[number].machine.layout
+            #expect(layout.isForced && layout.bucketType(named: "wishes") != nil)
+        }
+    }
+
+    @Test func whatASurvivorSaidBeforeItWasAskedIsNoAnswer() throws {
+        let cluster = try survivorsOfWhomTheFirstIsBehind()
+        cluster.onSend = { _, _, to in to != MemberNumber(1) }
+        recover(cluster, token: 901)
+        let late = Message.layoutReply(LayoutReply(layout: cluster[1].machine.layout.encoded()))
+        cluster.feed([.peer(late, from: MemberNumber(2)), .peer(late, from: MemberNumber(3))], to: MemberNumber(1))
+        cluster.pass(.seconds(12))
+        #expect(failure(cluster.reply(901))?.message.hasPrefix("n2, n3 may know a newer layout") == true)
+        #expect(cluster[1].machine.layout.epoch == Epoch(1))
+    }
+
+    @Test func noLayoutIsForcedWhileANewerOneIsOnItsWayToADisk() throws {
+        for learner in [1, 2] {
+            let cluster = try TestCluster(nodes: 6)
+            cluster[learner].diskHangs = true
+            let news = Message.layoutReply(LayoutReply(layout: try next(cluster, at: 4, type: "wishes").encoded()))
+            cluster.feed(.peer(news, from: MemberNumber(4)), to: MemberNumber(UInt32(learner)))
+            for number in 4 ... 6 { cluster.kill(number) }
+            recover(cluster, token: 901)
+            cluster[learner].diskHangs = false
+            cluster.pass(.seconds(3))
+            #expect(failure(cluster.reply(901))?.code == .notInSync && cluster[1].machine.layout.epoch == Epoch(2))
+        }
+    }
+
     // MARK: Staged changes
 
     private func stage(_ change: StagingChange, at number: Int, _ cluster: TestCluster) {
