@@ -77,7 +77,7 @@ public final class CoterieNode: Sendable {
         for note in layout.moves.isEmpty ? layout.placementNotes : [] {
             logger.warning("placement", metadata: ["note": "\(note)"])
         }
-        let lanes = DiskLanes(disk: store.disk, eventLoop: eventLoop, readers: 2)
+        let lanes = DiskLanes(disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads)
         let machine = NodeMachine(
             NodeMachine.Birth(
                 member: member.number, nonce: nonce, layout: layout, settings: settings.replication,

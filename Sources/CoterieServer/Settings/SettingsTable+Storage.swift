@@ -36,6 +36,9 @@ extension SettingsTable {
             "storage.recentBytes", \.storage.recentBytes, 0 ... 1 << 30,
             "So many of the log's newest bytes are kept in memory, where they are read without a system call; 0: none."),
         .count(
+            "storage.readThreads", \.readThreads, 1 ... 256,
+            "So many records that are not in memory are read from the disk at once."),
+        .count(
             "storage.refusalsPerProbe", \.storage.refusalsPerProbe, 1 ... 1_000_000,
             "With a full disk, every so many refused writes one is tried again."),
     ]
