@@ -66,8 +66,6 @@ public struct History: Sendable {
     public private(set) var dropped = 0
     /// Keys whose hash has a bit of this mask set are not kept.
     public private(set) var droppedKeys: UInt64 = 0
-    /// Where each operation stands that has not returned.
-    private var open: [RecordID: Int] = [:]
     private var nextID: UInt64 = 1
     private var nextValue: UInt64 = 1
     private var nextOrder = 1
@@ -101,7 +99,6 @@ public struct History: Sendable {
             dropped += 1
             return id
         }
-        open[id] = records.count
         records.append(
             Record(
                 id: id, process: process, key: key, action: action, context: context, replacesFound: replacesFound,
@@ -109,13 +106,13 @@ public struct History: Sendable {
         return id
     }
 
-    /// An operation returns. One that is not open, or was left out, is ignored. O(1).
+    /// An operation returns. One that is not open, or was left out, is ignored. O(1); O(log records) where some were left out.
     public mutating func complete(
         _ id: RecordID, _ outcome: Outcome, code: ErrorCode? = nil, reply: Reply? = nil, receipt: Receipt? = nil,
         at now: Instant
     ) {
         let returned = moment(now)
-        guard let index = open.removeValue(forKey: id) else { return }
+        guard let index = place(of: id), records[index].returned == nil else { return }
         records[index].returned = returned
         records[index].outcome = outcome
         records[index].code = code
@@ -130,6 +127,9 @@ public struct History: Sendable {
     public mutating func reserveCapacity(_ count: Int) { records.reserveCapacity(min(count, retention.maximumRecords)) }
 
     func place(of id: RecordID) -> Int? {
+        // Where none was left out, it is here.
+        let usual = Int(truncatingIfNeeded: id.rawValue &- 1)
+        if records.indices.contains(usual), records[usual].id == id { return usual }
         let place = records.indices.partitionPoint { records[$0].id < id }
         return place < records.count && records[place].id == id ? place : nil
     }
@@ -138,12 +138,11 @@ public struct History: Sendable {
     init(rules: [String: BucketRule], imported records: [Record]) {
         self.init(rules: rules)
         self.records = records
-        for (index, record) in records.enumerated() {
+        for record in records {
             nextID = max(nextID, record.id.rawValue + 1)
             nextOrder = max(nextOrder, record.called.order + 1)
             if let returned = record.returned { nextOrder = max(nextOrder, returned.order + 1) }
             if case .put(let value) = record.action { nextValue = max(nextValue, value.rawValue + 1) }
-            if record.returned == nil { open[record.id] = index }
         }
     }
 
@@ -163,8 +162,6 @@ public struct History: Sendable {
         let before = records.count
         records.removeAll { $0.key.hash(with: Self.sampling) & mask != 0 }
         dropped += before - records.count
-        open.removeAll(keepingCapacity: true)
-        for (index, record) in records.enumerated() where record.returned == nil { open[record.id] = index }
     }
 
     private static let sampling = HashKey(0x6869_7374_6f72_7920, 0x7361_6d70_6c69_6e67)

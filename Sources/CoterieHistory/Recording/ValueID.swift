@@ -70,7 +70,11 @@ extension ValueID {
         return differences == 0
     }
 
-    private static let magic = Array("coterie ".utf8)
+    private static var magic: UnsafeRawBufferPointer {
+        let text: StaticString = "coterie "
+        return UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount)
+    }
+
     /// More digits than any history has values.
     private static let most = 18
 
@@ -91,7 +95,7 @@ extension ValueID {
 
     private func writeHead(filler: Int, to raw: UnsafeMutableRawBufferPointer) {
         let digits = digits
-        Self.magic.withUnsafeBytes(raw.copyMemory)
+        raw.copyMemory(from: Self.magic)
         Self.write(rawValue, to: raw, from: 8, digits: digits)
         raw[8 + digits] = UInt8(ascii: " ")
         Self.write(UInt64(filler), to: raw, from: 9 + digits, digits: 10)

@@ -199,14 +199,15 @@ extension World {
         swap(&inputs, &node.inbox)
         if inputs.count > 1 { inputs.withUnsafeMutableBufferPointer { $0.reverse() } }
         var weight = 0
+        let time = node.clock.now(at: now)
         while node.state == .up, let input = inputs.popLast() {
             weight += input.weight
-            handle(node, input)
+            handle(node, input, at: time)
         }
         if !inputs.isEmpty { inputs.removeAll(keepingCapacity: true) }
         swap(&inputs, &node.handling)
         guard node.state == .up else { return }
-        handle(node, .tickEnded)
+        handle(node, .tickEnded, at: time)
         flush(node)
         node.busyUntil = now + plan.process.inputCost * Int64(weight)
         node.ticks += 1
@@ -219,18 +220,18 @@ extension World {
         if !node.inbox.isEmpty { scheduleTick(node) }
     }
 
-    private func handle(_ node: SimulatedNode, _ input: Input) {
-        handleOne(node, input)
+    private func handle(_ node: SimulatedNode, _ input: Input, at time: Now) {
+        handleOne(node, input, at: time)
         while !node.unsent.isEmpty {
             let inputs = node.unsent
             node.unsent = []
-            for input in inputs { handleOne(node, input) }
+            for input in inputs { handleOne(node, input, at: time) }
         }
     }
 
-    private func handleOne(_ node: SimulatedNode, _ input: Input) {
+    private func handleOne(_ node: SimulatedNode, _ input: Input, at time: Now) {
         guard node.state == .up else { return }
-        node.machine?.handle(input, at: node.clock.now(at: now), into: &node.effects)
+        node.machine?.handle(input, at: time, into: &node.effects)
         // A process that has ended says nothing more.
         while let effect = node.effects.next() { if node.state == .up { perform(effect, of: node) } }
     }
