@@ -30,9 +30,9 @@ public struct NodeSettings: Sendable {
     public var types = TypeRegistry.builtIn
     public var replication = ReplicationSettings()
     public var storage = LogEngine.Settings()
-    /// Threads that read records which are not in memory, 1 ... 256: so many reads are at the disk at once. Each scan of a handover
-    /// may keep one busy, and requests need others.
-    public var readThreads = 8
+    /// Threads that read records which are not in memory, 1 ... 256: so many reads are at the disk at once. With two cores
+    /// and a fast disk eight are no faster than two.
+    public var readThreads = 2
     public var transport = TransportSettings()
     public var http = HTTPDoor.Settings()
     public var riak = RiakDoor.Settings()
