@@ -86,10 +86,9 @@ extension World {
         guard let survivingEpoch, forced.isForced,
             let held = members.compactMap({ $0.machine?.layout.epoch }).filter({ $0 <= survivingEpoch }).max()
         else { return nil }
-        let partitions = (0 ..< forced.partitionCount).map { PartitionIndex(UInt16($0)) }
         let isFollowed = versions.contains { base in
             base.epoch >= held && base.bucketTypes == forced.bucketTypes
-                && partitions.allSatisfy { base.slots(of: $0) == forced.slots(of: $0) }
+                && forced.partitions.allSatisfy { base.slots(of: $0) == forced.slots(of: $0) }
         }
         return isFollowed ? nil : held
     }
