@@ -34,22 +34,13 @@ FOLDING static inline __m128i fold_rest(__m128i sum, __m128i constants, const ui
     return fold(_mm_shuffle_epi8(sum, up), constants, _mm_or_si128(_mm_shuffle_epi8(sum, down), last));
 }
 
-/// From 128 bits to 64, to 32 and their remainder.
-FOLDING static inline uint32_t reduced(__m128i a) {
-    const __m128i by96 = _mm_set_epi64x(0x00ccaa009e, 0);
-    const __m128i by64 = _mm_set_epi64x(0, 0x0163cd6124);
-    const __m128i polynomial = _mm_set_epi64x(0x01f7011641, 0x01db710641);
-    const __m128i even = _mm_setr_epi32(~0, 0, ~0, 0);
-    a = _mm_xor_si128(_mm_srli_si128(a, 8), _mm_clmulepi64_si128(a, by96, 0x10));
-    a = _mm_xor_si128(_mm_srli_si128(a, 4), _mm_clmulepi64_si128(_mm_and_si128(a, even), by64, 0x00));
-    __m128i quotient = _mm_and_si128(_mm_clmulepi64_si128(_mm_and_si128(a, even), polynomial, 0x10), even);
-    return (uint32_t)_mm_extract_epi32(_mm_xor_si128(a, _mm_clmulepi64_si128(quotient, polynomial, 0x00)), 1);
-}
-
 /// `count`: at least 16. The sum is not inverted, neither before nor after.
 FOLDING static uint32_t folded(uint32_t sum, const uint8_t *bytes, size_t count) {
     const __m128i by512 = _mm_set_epi64x(0x01c6e41596, 0x0154442bd4);
     const __m128i by128 = _mm_set_epi64x(0x00ccaa009e, 0x01751997d0);
+    const __m128i by64 = _mm_set_epi64x(0, 0x0163cd6124);
+    const __m128i polynomial = _mm_set_epi64x(0x01f7011641, 0x01db710641);
+    const __m128i even = _mm_setr_epi32(~0, 0, ~0, 0);
 
     __m128i a = _mm_xor_si128(load(bytes), _mm_cvtsi32_si128((int)sum));
     size_t at = 16;
@@ -65,19 +56,17 @@ FOLDING static uint32_t folded(uint32_t sum, const uint8_t *bytes, size_t count)
     }
     for (; at + 16 <= count; at += 16) a = fold(a, by128, load(bytes + at));
     if (at < count) a = fold_rest(a, by128, bytes + count, count - at);
-    return reduced(a);
-}
 
-/// The same of fewer than 16: they are the end of a piece that begins with zeros. What they leave of the sum is moved on.
-FOLDING static uint32_t few(uint32_t sum, const uint8_t *bytes, size_t count) {
-    __m128i piece = _mm_setzero_si128();
-    for (size_t at = 0; at < count; at++, sum >>= 8) piece = _mm_alignr_epi8(_mm_cvtsi32_si128((int)(sum ^ bytes[at])), piece, 1);
-    return sum ^ reduced(piece);
+    // From 128 bits to 64, to 32 and their remainder.
+    a = _mm_xor_si128(_mm_srli_si128(a, 8), _mm_clmulepi64_si128(a, by128, 0x10));
+    a = _mm_xor_si128(_mm_srli_si128(a, 4), _mm_clmulepi64_si128(_mm_and_si128(a, even), by64, 0x00));
+    __m128i quotient = _mm_and_si128(_mm_clmulepi64_si128(_mm_and_si128(a, even), polynomial, 0x10), even);
+    return (uint32_t)_mm_extract_epi32(_mm_xor_si128(a, _mm_clmulepi64_si128(quotient, polynomial, 0x00)), 1);
 }
 
 uint32_t coterie_crc32(uint32_t seed, const uint8_t *bytes, size_t count) {
-    if (__builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1")) {
-        return ~(count < 16 ? few(~seed, bytes, count) : folded(~seed, bytes, count));
+    if (count >= 16 && __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1")) {
+        return ~folded(~seed, bytes, count);
     }
     return (uint32_t)crc32_z(seed, bytes, count);
 }

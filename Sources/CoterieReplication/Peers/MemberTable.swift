@@ -37,10 +37,7 @@ struct MemberTable<Value> {
 
     @inline(__always)
     private func find(_ member: MemberNumber) -> (place: Int, isThere: Bool) {
-        // Among few, counting has no branch that could be guessed wrong.
-        let place =
-            keys.count <= 8
-            ? keys.reduce(0) { $0 &+ ($1 < member ? 1 : 0) } : keys.indices.partitionPoint { keys[$0] < member }
+        let place = keys.indices.partitionPoint { keys[$0] < member }
         return (place, place < keys.count && keys[place] == member)
     }
 }

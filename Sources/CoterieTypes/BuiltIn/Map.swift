@@ -214,16 +214,7 @@ private struct MapLeaf {
         var fields: [(path: [Field], leaves: [MapLeaf])] = []
         var byBytes: [ByteBuffer: Int] = [:]
         var byPath: [[Field]: Int] = [:]
-        // What the payloads of the first fields begin with, to the end of the path: to compare a few costs less than to hash.
-        var heads: [ByteBuffer] = []
         for sibling in object.siblings {
-            if let place = heads.firstIndex(where: sibling.payload.starts) {
-                var payload = sibling.payload
-                payload.moveReaderIndex(forwardBy: heads[place].readableBytes)
-                let leaf = MapLeaf(dot: sibling.dot, path: fields[place].path, payload: payload.slice())
-                fields[place].leaves.append(leaf)
-                continue
-            }
             var reader = TypeReader(sibling.payload, of: "a payload of the type map")
             try reader.version(newest: 1)
             var behind = reader
@@ -237,12 +228,7 @@ private struct MapLeaf {
                 place = byPath[path] ?? fields.count
                 if place == fields.count { fields.append((path, [])) }
                 byPath[path] = place
-                if place == heads.count, place < 8 {
-                    heads.append(sibling.payload)
-                    heads[place].moveWriterIndex(to: sibling.payload.writerIndex - reader.remaining)
-                } else if let bytes {
-                    byBytes[bytes] = place
-                }
+                if let bytes { byBytes[bytes] = place }
             }
             let leaf = MapLeaf(dot: sibling.dot, path: fields[place].path, payload: reader.rest())
             fields[place].leaves.append(leaf)
