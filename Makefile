@@ -105,7 +105,7 @@ OPTIMISED = -c release --product coterie $(UNWATCHED) $(STATIC) $(call if-taken,
 # cannot read this does without. What it made with an older profile is removed, as it would see no reason to do so itself.
 PROFILE := Tests/Benchmarks/coterie.profdata
 profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(abspath $(PROFILE)))
-forget-older-profile = [ ! -e $(COTERIE) ] || [ $(COTERIE) -nt $(PROFILE) ] || find $(PRODUCTS)/release/ -name '*.o' -delete
+forget-older-profile = [ ! -e $(COTERIE) ] || [ $(COTERIE) -nt $(PROFILE) ] || { find $(PRODUCTS)/release/ -name '*.o' -delete; rm $(COTERIE); }
 
 .PHONY: help run demo release build test check lint format bench parts profile scale sim random digests scenario scenario-processes soak \
     deletes trouble rebalance catch-up lab collections clients riak-client redis-tools connections python deps browser \
