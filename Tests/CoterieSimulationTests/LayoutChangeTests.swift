@@ -121,7 +121,11 @@ import Testing
     /// - 5550001408: an operator was answered after a node had said that it has stopped.
     /// - 5550001919: half of the others were lost when somebody joined, who then had no vote and was waited for.
     /// - 2615483190985: a node whose disk had been full forced a layout, and undid a newer one that the other survivors had.
-    @Test(arguments: [2_615_483_190_985, 889_000_471, 1_720_726_510_684, 5_550_001_408, 5_550_001_919] as [UInt64])
+    /// - 2061020840915: who left the cluster ended when one other knew of it, and that one lost its disk.
+    @Test(
+        arguments: [
+            2_615_483_190_985, 889_000_471, 1_720_726_510_684, 5_550_001_408, 5_550_001_919, 2_061_020_840_915,
+        ] as [UInt64])
     func whatWasFoundBesideDisastersStaysMended(_ seed: UInt64) throws {
         var options = SimulationRun.Options()
         options.changesLayouts = true

@@ -65,7 +65,7 @@ extension NodeMachine {
     }
 
     /// Who cannot be reached hears it from others.
-    private func tell(_ layout: ByteBuffer, to members: [MemberNumber], _ effects: inout Effects) {
+    func tell(_ layout: ByteBuffer, to members: [MemberNumber], _ effects: inout Effects) {
         for member in members where isConnected(member) {
             effects.append(.send(.layoutReply(LayoutReply(layout: layout)), to: member))
         }
@@ -112,14 +112,7 @@ extension NodeMachine {
             }
         case .tellLayout(let member): sendLayout(to: member, &effects)
         case .askForLayout(let member): askForLayout(of: member, nil, &effects)
-        case .decided(let bytes):
-            guard let decided = read(bytes), decided.member(me) == nil else {
-                learn(LayoutReply(layout: bytes), from: me, now, &effects)
-                return
-            }
-            // This member ends with it. If nobody else had learnt it that would be lost, too: the others hear it until one of them
-            // tells it.
-            tell(bytes, to: Array(peers.keys), &effects)
+        case .decided(let bytes): learn(LayoutReply(layout: bytes), from: me, now, &effects)
         case .ended(let outcome):
             effects.append(.note(.proposalEnded(outcome.text(in: layout))))
             if let token = proposer { reply(outcome, to: token, &effects) }

@@ -27,6 +27,7 @@ extension NodeMachine {
         giveUpEarlyEvents(&effects)
         tendSuccession(now, &effects)
         tendRecovery(now, &effects)
+        spreadDismissal(&effects)
         guard service == .serving else { return }
         exchanges.giveUp(olderThan: settings.repairTimeout, at: now.monotonic)
         // Repairs ask for no barrier of their own, and only what is durable is told.

@@ -131,6 +131,7 @@ public final class NodeMachine {
     /// This member has handed everything over, and goes at any moment: it keeps nothing more for others. One that restarts does not know
     /// whether it has been let go already.
     var isDeparting: Bool
+    var dismissal: Dismissal?
     /// For how many ticks a version could have followed that follows by itself.
     var ticksSinceReady = 0
     var staging = StagingTable()

@@ -52,17 +52,12 @@ extension NodeMachine {
         return read
     }
 
-    /// A layout came: durable first, then acted on.
+    /// A version came that was decided: recorded, and adopted when that is durable.
     func learn(_ reply: LayoutReply, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         guard let newer = read(reply.layout) else { return }
         if member == me { decidedHere = newer.epoch }
-        learn(newer, &effects)
-    }
-
-    /// A version that was decided: recorded, and adopted when that is durable.
-    func learn(_ newer: Layout, _ effects: inout Effects) {
         guard newer.epoch > layout.epoch, newer.epoch > learning, newer.clusterName == layout.clusterName,
-            newer.partitionCount == layout.partitionCount
+            newer.partitionCount == layout.partitionCount, !mustOutstay(newer, toldBy: member, &effects)
         else { return }
         if let objection = types.objection(to: newer) {
             effects.append(.note(.layoutRefused(newer.epoch, reason: objection)))

@@ -271,6 +271,29 @@ import Testing
         }
     }
 
+    /// It decides on its dismissal with one other, which alone learns that, and loses its disk.
+    @Test func aMemberStaysUntilItsDismissalWouldOutliveADisk() throws {
+        let cluster = try TestCluster(replicas: 1)
+        var hasGone: Bool { cluster[2].notes.contains { if case .dismissed = $0 { true } else { false } } }
+        let layout = cluster[1].machine.layout
+        let members = try layout.members(after: [StagedChange(node: "n2", standing: .leaving)])
+        propose(try Plan(of: layout, members: members).next, at: 1, cluster, token: 900)
+        for _ in 0 ..< 100_000 where cluster[3].machine.layout.departed.isEmpty { cluster.step() }
+        cluster[3].diskHangs = true
+        cluster.pass(.seconds(10))
+        try #require(cluster[1].machine.layout.members.count == 2 && cluster[3].machine.layout.members.count == 3)
+        #expect(!hasGone)
+
+        cluster.kill(1)
+        cluster.restart(3)
+        cluster.restart(1, wiped: true)
+        cluster.pass(.seconds(30))
+        #expect(hasGone)
+        for number in [1, 3] {
+            #expect(cluster[number].machine.isServing && cluster[number].machine.layout.members.count == 2)
+        }
+    }
+
     @Test func aLostMemberThatHasNothingIsDismissedByTheOthers() throws {
         let cluster = try TestCluster()
         let layout = cluster[1].machine.layout
