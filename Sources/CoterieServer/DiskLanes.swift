@@ -5,6 +5,9 @@
 // woken by it takes ten times as many. So Redis writes its append-only file. But a system that has too much to write to its disk makes
 // every writer wait, and some file systems let one wait for an fsync of the same file: then the work goes to its thread.
 // One that took long because other threads had the processors has not waited for the disk: to wake yet another would make it worse.
+//
+// A read that did not find its record in the system's memory has had the system fetch it (`RWF_NOWAIT` begins the read). From a fast
+// disk it is there when the tick is over, three times of four: so it is looked for once more before a thread is woken to wait for it.
 
 import CCoterieSystem
 import CoteriePrimitives
@@ -25,7 +28,7 @@ final class DiskLanes: @unchecked Sendable {
     private let sync = NIOThreadPool(numberOfThreads: 1)
     private let read: NIOThreadPool
     private let background = NIOThreadPool(numberOfThreads: 1)
-    /// Work on the threads that write.
+    /// How many pieces of work that change files are on threads.
     private var writing = 0
     private var isSyncing = false
     /// An append has once waited while an fsync was under way.
@@ -56,13 +59,25 @@ final class DiskLanes: @unchecked Sendable {
 
     /// Calls back on the event loop, later.
     func perform(_ work: DiskWork, _ done: @escaping @Sendable (DiskCompletion) -> Void) {
+        guard work.lane == .read, work.steps.count == 1, case .read(let file, let offset, let count) = work.steps[0]
+        else { return performOnThread(work, done) }
+        eventLoop.execute { [self] in
+            guard let bytes = disk.readNow(file, at: offset, count: count) else {
+                return performOnThread(work, done)
+            }
+            done(DiskCompletion(id: work.id, outcome: .done([bytes])))
+        }
+    }
+
+    private func performOnThread(_ work: DiskWork, _ done: @escaping @Sendable (DiskCompletion) -> Void) {
         let (disk, eventLoop, lane) = (disk, eventLoop, work.lane)
-        count(lane, 1)
+        let writes = !work.onlyReads
+        if writes { count(lane, 1) }
         pool(of: work.lane).submit { state in
             guard state == .active else { return }
             let completion = work.perform(on: disk)
             eventLoop.execute {
-                self.count(lane, -1)
+                if writes { self.count(lane, -1) }
                 done(completion)
             }
         }
@@ -94,6 +109,9 @@ final class DiskLanes: @unchecked Sendable {
 extension DiskWork {
     /// Of more bytes than this an append takes longer than a thread takes to wake.
     static let shortAppendBytes = 64 << 10
+
+    /// Whether it reads, and does nothing else.
+    var onlyReads: Bool { !steps.isEmpty && steps.allSatisfy { if case .read = $0 { true } else { false } } }
 
     /// Whether it does nothing but append a few bytes to the log.
     var isShortAppend: Bool {

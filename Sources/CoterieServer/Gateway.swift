@@ -120,6 +120,7 @@ struct Gateway: NodeGateway {
                 p99: histogram.percentile(99), p999: histogram.percentile(99.9), max: histogram.max)
         }
         described.storage = status.storage.named
+        described.storage["leftover_keys"] = status.transition.leftovers
         described.network = network.statistics.named
         described.deletes = deletes(status.reclaim)
         if let hindrance = described.deletes?.hindrance {

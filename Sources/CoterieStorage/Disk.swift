@@ -53,7 +53,7 @@ public struct DiskWork: Equatable, Sendable {
         case sync
         /// Reads that a request waits for.
         case read
-        /// Compaction, checkpoints, removals.
+        /// Compaction, checkpoints, removals, and what scans read ahead.
         case background
     }
     public enum Step: Equatable, Sendable {

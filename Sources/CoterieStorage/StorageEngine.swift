@@ -146,6 +146,11 @@ public protocol StorageEngine: AnyObject {
     /// The same from the disk, also where the engine has the record in memory: for whoever looks for rot.
     func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult
 
+    /// Says that a read that has just been answered with `.pending` is part of a scan, and which keys of its group come next. About
+    /// `bytes` of records are then read in one piece of work, apart from the reads that requests wait for, and are at hand between its
+    /// `.loaded` event and the next call of `nextWork`. Advice: it changes no answer. O(keys).
+    func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int)
+
     /// Keys of a group in order, from `start` (inclusive) on, at most `limit`. Never touches the disk.
     func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer]
 
@@ -200,6 +205,7 @@ public protocol StorageEngine: AnyObject {
 
 extension StorageEngine {
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { get(group, key) }
+    public func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) {}
     public func probeWritable() {}
     public func requestCheckpoint() {}
     public func tidyUp() {}

@@ -4,6 +4,7 @@ import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
 import CoterieWire
+import NIOCore
 import Testing
 
 @Suite struct BackgroundWorkTests {
@@ -73,6 +74,30 @@ import Testing
         cluster.pass(.seconds(60))
         #expect(status(cluster, 3).service == .serving)
         #expect(held(cluster, 100) == 100)
+    }
+
+    @Test(arguments: [false, true]) func whileRequestsSufferAScanComesInSmallerBatches(suffer: Bool) throws {
+        var limits = Limits()
+        limits.maxRequestsInFlight = 1
+        let cluster = try TestCluster(limits: limits)
+        let group = cluster.layout.group(for: key("k"), n: 3)
+        let names = (0 ..< 1_000).map { "k\($0)" }.filter { cluster.layout.group(for: key($0), n: 3) == group }
+        for name in names.prefix(20) { _ = cluster.call(1, put(name, String(repeating: "v", count: 1_000))) }
+        if suffer {
+            _ = cluster.ask(1, [put("a", "v"), put("b", "v")])
+            for _ in 0 ..< 10_000 where cluster[1].machine.counters.backgroundCuts == 0 { cluster.step() }
+        }
+        var counts: [Int] = []
+        cluster.onSend = { message, _, _ in
+            if case .scanReply(let reply) = message, case .batch(let objects, _, _) = reply.status {
+                counts.append(objects.count)
+            }
+            return true
+        }
+        let scan = Scan(exchange: 1, epoch: cluster.layout.epoch, group: group, start: .init(), maxBytes: 16_000)
+        cluster.feed(.peer(.scan(scan), from: MemberNumber(2)), to: MemberNumber(1))
+        cluster.pass(.milliseconds(200))
+        #expect(counts.count == 1 && (suffer ? 1 ... 4 : 14 ... 16).contains(counts[0]), "\(counts)")
     }
 
     /// Markers go at the pace of the budget, and what holds them up is named.

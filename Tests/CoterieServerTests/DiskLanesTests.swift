@@ -18,7 +18,13 @@ import Testing
         /// An fsync ends when somebody signals.
         let mayEnd = DispatchSemaphore(value: 0)
 
-        init(appendTakes: TimeInterval = 0) { self.appendTakes = appendTakes }
+        /// What is read without waiting.
+        let cached: ByteBuffer?
+
+        init(appendTakes: TimeInterval = 0, cached: ByteBuffer? = nil) {
+            self.appendTakes = appendTakes
+            self.cached = cached
+        }
 
         func list() throws(DiskError) -> [String] { [] }
         func size(of file: String) throws(DiskError) -> UInt64 { 0 }
@@ -27,8 +33,10 @@ import Testing
             if appendTakes > 0 { Thread.sleep(forTimeInterval: appendTakes) }
         }
         func fsync(_ file: String) throws(DiskError) { mayEnd.wait() }
-        func read(_ file: String, at offset: UInt64, count: Int) throws(DiskError) -> ByteBuffer { ByteBuffer() }
-        func readNow(_ file: String, at offset: UInt64, count: Int) -> ByteBuffer? { nil }
+        func read(_ file: String, at offset: UInt64, count: Int) throws(DiskError) -> ByteBuffer {
+            ByteBuffer(string: "disk")
+        }
+        func readNow(_ file: String, at offset: UInt64, count: Int) -> ByteBuffer? { cached }
         func truncate(_ file: String, to size: UInt64) throws(DiskError) {}
         func rename(_ file: String, to target: String) throws(DiskError) {}
         func remove(_ file: String) throws(DiskError) {}
@@ -94,7 +102,28 @@ import Testing
         }
     }
 
-    /// But not where it has waited for one once.
+    @Test(arguments: [false, true]) func aRecordThatHasComeMeanwhileIsNotWaitedFor(hasCome: Bool) async throws {
+        try await onEventLoop(Disk(cached: hasCome ? ByteBuffer(string: "memory") : nil)) { lanes, loop in
+            let work = DiskWork(id: 7, lane: .read, steps: [.read(file: "1.log", offset: 0, count: 1)])
+            let promise = loop.makePromise(of: DiskCompletion.self)
+            loop.execute { lanes.perform(work) { promise.succeed($0) } }
+            let done = try await promise.futureResult.get()
+            #expect(done == DiskCompletion(id: 7, outcome: .done([ByteBuffer(string: hasCome ? "memory" : "disk")])))
+        }
+    }
+
+    @Test func whatIsReadInTheBackgroundKeepsNoAppendFromTheEventLoop() async throws {
+        try await onEventLoop(Disk()) { lanes, loop in
+            let work = DiskWork(id: 1, lane: .background, steps: [.read(file: "1.log", offset: 0, count: 1)])
+            let during = try await loop.submit {
+                lanes.perform(work) { _ in }
+                return lanes.performNow(Self.append(1))
+            }.get()
+            #expect(during != nil)
+        }
+    }
+
+    /// Not where it has waited for one once.
     @Test(arguments: [false, true]) func besideTheLogsOwnFsyncItIsAppended(isSlow: Bool) async throws {
         let disk = Disk(appendTakes: isSlow ? Double(DiskLanes.usualAppend.nanoseconds) * 2 / 1e9 : 0)
         try await onEventLoop(disk) { lanes, loop in

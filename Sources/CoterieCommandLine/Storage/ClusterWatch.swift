@@ -21,6 +21,9 @@ struct ClusterWatch: Sendable {
     /// What their stores were asked to take since their starts, in bytes.
     func storedBytes() async -> Int { await sum { $0.storage["accepted_bytes"] ?? 0 } }
 
+    /// Keys that they have handed over and not removed yet.
+    func leftoverKeys() async -> Int { await sum { $0.storage["leftover_keys"] ?? 0 } }
+
     func counter(_ name: String) async -> Int { await sum { $0.counters[name] ?? 0 } }
 
     private func sum(_ figure: (NodeStatus) -> Int) async -> Int {

@@ -111,9 +111,12 @@ final class RebalanceStory: Sendable {
         }
     }
 
-    /// While nothing moves: what a move is compared with.
+    /// While nothing moves, and nothing is left to remove of an earlier move: what a move is compared with.
     @inline(never)
     private func rest(_ crew: BenchCrew, nodes: Int) async -> SteadyPhase? {
+        if let cluster = try? LocalCluster(in: directory) {
+            while await ClusterWatch(cluster: cluster).leftoverKeys() > 0 { await pause(.milliseconds(200)) }
+        }
         let phase = await measure(crew) { await pause(self.load.calm) }
         if let phase { tell(phase, "\(nodes) nodes at rest") }
         return phase

@@ -27,7 +27,7 @@ public struct NodeStatus: Codable, Hashable, Sendable {
     public var counters: [String: Int]
     /// By kind of request: `get`, `put`, `delete`.
     public var latencies: [String: LatencySummary]
-    /// Figures of the storage engine, by name.
+    /// Figures of the storage engine, by name; and `leftover_keys`: of slots that were handed over, still to be removed.
     public var storage: [String: Int]
     public var requestsInFlight: Int
     /// What went over connections since the start: `peer_bytes_in`, `peer_bytes_out`, `peer_frames_in`, `peer_frames_out`

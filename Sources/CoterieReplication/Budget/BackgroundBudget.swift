@@ -57,6 +57,8 @@ struct BackgroundBudget: Equatable {
         settings.bytesPerSecond = rate.bytesPerSecond
     }
 
+    var isYielding: Bool { yieldingSince != nil }
+
     private var least: Int64 { Int64(settings.leastPercent) * Self.full / 100 }
 
     /// At the end of each tick: whether the foreground suffers; true where the rate was cut. O(1) but for once in a tenth of

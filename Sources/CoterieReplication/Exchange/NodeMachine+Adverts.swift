@@ -23,7 +23,8 @@ extension NodeMachine {
         tendLayout(now)
         tendRounds(now, &effects)
         tendListings(now, &effects)
-        engine.tidyUp()
+        // What is copied while slots move may be given away soon.
+        if layout.moves.isEmpty { engine.tidyUp() }
         giveUpEarlyEvents(&effects)
         tendSuccession(now, &effects)
         tendRecovery(now, &effects)

@@ -32,11 +32,14 @@ public final class NodeMachine {
         public var storeIsDoubtful: Bool
         /// What the store's records say of the events that were handled: `Knowledge.replay` while it was opened.
         public var knowledge: Knowledge
+        /// By so many thousandths of its interval, 0 to 999, periodic work is first done earlier. Nodes that start together would
+        /// else fsync and scrub at the same moments for ever, and no quorum would be without one that is busy.
+        public var phase: Int
 
         public init(
             member: MemberNumber, nonce: UInt64, layout: Layout, settings: ReplicationSettings = ReplicationSettings(),
             limits: Limits = Limits(), types: TypeRegistry = .builtIn, storeIsDoubtful: Bool = false,
-            knowledge: Knowledge = Knowledge()
+            knowledge: Knowledge = Knowledge(), phase: Int = 0
         ) {
             self.member = member
             self.nonce = nonce
@@ -46,7 +49,12 @@ public final class NodeMachine {
             self.types = types
             self.storeIsDoubtful = storeIsDoubtful
             self.knowledge = knowledge
+            self.phase = phase
         }
+
+        /// A phase that lies far from those of members with numbers near by, however many there are: multiples of the golden
+        /// ratio (Knuth, The Art of Computer Programming 3, section 6.4).
+        public static func phase(of member: MemberNumber) -> Int { Int(member.rawValue) * 618 % 1_000 }
     }
 
     let me: MemberNumber
@@ -56,6 +64,7 @@ public final class NodeMachine {
     let types: TypeRegistry
     let engine: ObjectStore
     let storeIsDoubtful: Bool
+    let phase: Int
     let knowledge: Knowledge
 
     public internal(set) var layout: Layout {
@@ -206,6 +215,7 @@ public final class NodeMachine {
         self.engine = ObjectStore(
             engine, largeBytes: birth.settings.largeObjectBytes, knownBytes: birth.settings.knownObjectBytes)
         storeIsDoubtful = birth.storeIsDoubtful
+        phase = birth.phase
         knowledge = birth.knowledge
         knowledge.restore(from: engine, layout)
         minter = Minter(member: birth.member, nonce: birth.nonce)

@@ -179,8 +179,13 @@ extension NodeMachine {
         }
         if scan.attempt != 0 { isTakenOverAnew(scan, &effects) }
         guard hasWaited || mayAnswer(.scan(scan), of: member, now, &effects) else { return }
-        var keys = engine.keys(in: scan.group, from: scan.start, limit: Self.keysPerScan + 1)
-        let next = keys.count > Self.keysPerScan ? keys.popLast() : nil
+        var (scan, most) = (scan, Self.keysPerScan)
+        if background.isYielding {
+            scan.maxBytes = max(1, scan.maxBytes / UInt32(Self.smallerBesideRequests))
+            most /= Self.smallerBesideRequests
+        }
+        var keys = engine.keys(in: scan.group, from: scan.start, limit: most + 1)
+        let next = keys.count > most ? keys.popLast() : nil
         // Before anything is read: whatever is read later knows at least this.
         let vouched = scan.start.readableBytes == 0 ? knowledge[scan.group].durable : nil
         let clock = service == .serving ? vouched : PartitionClock()
@@ -193,6 +198,8 @@ extension NodeMachine {
 
     /// At most so many objects make a batch: few batches would have room for more.
     private static let keysPerScan = 256
+    /// While requests suffer a batch is so many times smaller: they wait for it, here and where it is merged.
+    private static let smallerBesideRequests = 4
 
     /// Reads objects until the batch is full, whatever the budget owes then: small ones would cost more for each object. Stops
     /// where one lies on disk, and goes on when it has come.
@@ -206,6 +213,8 @@ extension NodeMachine {
             switch engine.get(progress.scan.group, key) {
             case .pending(let ticket):
                 guard let objectKey = ObjectKey(encoded: key) else { preconditionFailure("a stored key is encoded") }
+                let room = Int(progress.scan.maxBytes) - progress.bytes
+                engine.readAhead(of: ticket, progress.keys.dropFirst(), bytes: room)
                 loads.insert(.scan(progress), progress.scan.group, objectKey, ticket)
                 return
             case let result: add(result, &progress, &effects)

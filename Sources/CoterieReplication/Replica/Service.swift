@@ -59,13 +59,13 @@ extension NodeMachine {
         if storeIsDoubtful { effects.append(.note(.quarantined)) }
         properties = PropertiesTable(restoring: engine.metadata(MetadataName.propertiesIndex))
         staging = StagingTable(restoring: engine.metadata(MetadataName.staging))
-        effects.append(.setTimer(.exchange, at: now.monotonic + settings.exchangeInterval))
-        if settings.scrubInterval > .zero {
-            effects.append(.setTimer(.scrub, at: now.monotonic + settings.scrubInterval))
+        func begin(_ timer: TimerName, every interval: TimeSpan) {
+            let first = TimeSpan(nanoseconds: interval.nanoseconds - interval.nanoseconds / 1_000 * Int64(phase))
+            effects.append(.setTimer(timer, at: now.monotonic + first))
         }
-        if case .interval(let every) = settings.durability {
-            effects.append(.setTimer(.flush, at: now.monotonic + every))
-        }
+        begin(.exchange, every: settings.exchangeInterval)
+        if settings.scrubInterval > .zero { begin(.scrub, every: settings.scrubInterval) }
+        if case .interval(let interval) = settings.durability { begin(.flush, every: interval) }
         tell(.start, now, &effects)
         resumeTransition(now, &effects)
         recordStart(&effects)

@@ -23,7 +23,9 @@ struct RememberedRequests {
     private var pieces: [[Entry]] = []
     private static let pieceCount = 256
     /// Where a request is in the ring; in many small tables for the same reason.
-    private var places = [[RequestID: Int32]](repeating: [:], count: 64)
+    private var places = [[RequestID: Int32]](repeating: [:], count: tableCount)
+    /// A prime: the sequences of a client go in steps.
+    private static let tableCount = 61
     private var begun = 0
     /// By origin, the highest sequence that fell out.
     private var forgotten: [UInt64: UInt64] = [:]
@@ -39,7 +41,7 @@ struct RememberedRequests {
 
     private func place(of id: RequestID) -> Int? { places[Self.table(of: id)][id].map { Int($0) } }
 
-    private static func table(of id: RequestID) -> Int { Int(id.sequence % 64) }
+    private static func table(of id: RequestID) -> Int { Int(id.sequence % UInt64(tableCount)) }
 
     /// Remembers a request that begins. Amortised O(1).
     mutating func begin(_ id: RequestID, slot: UInt64) { remember(id, .underWay(slot)) }

@@ -28,6 +28,9 @@ extension NodeMachine {
     private static let repairsPerTick = 8
     /// So many intervals are waited after each pass.
     private static let restAfterAPass: Int64 = 16
+    /// A handover reads as much as the scrub, and is waited for: beside it the walk is so many times slower. (Ceph does not scrub
+    /// during recovery at all; but a handover may be held up for long.)
+    private static let slowerWhileSlotsMove = 16
     /// So many of one range are looked at; the next pass finds the rest.
     private static let differingPerRange = 1_024
 
@@ -52,6 +55,8 @@ extension NodeMachine {
                 scrub.advance(to: comparing.range.end, at: now.monotonic)
             }
         case .idle:
+            scrub.turnsLeftOut = layout.moves.isEmpty ? 0 : (scrub.turnsLeftOut + 1) % Self.slowerWhileSlotsMove
+            guard scrub.turnsLeftOut == 0 else { return }
             let may = mayBegin(.scrub, now)
             scrub.waitsSince = may ? nil : scrub.waitsSince ?? now.monotonic
             if may { readNextRange(now, &effects) }
@@ -105,6 +110,8 @@ extension NodeMachine {
             guard let key = ObjectKey(encoded: bytes) else { preconditionFailure("a stored key is encoded") }
             switch engine.reread(progress.group, bytes) {
             case .pending(let ticket):
+                let room = Int(settings.scanBatchBytes) - progress.bytes
+                engine.readAhead(of: ticket, progress.keys.dropFirst(), bytes: room)
                 loads.insert(.range(progress), progress.group, key, ticket)
                 return
             case let result: add(result, key, to: &progress, now, &effects)

@@ -33,6 +33,8 @@ struct ScrubState {
     var differing: [(group: Group, found: Comparison.Entry)] = []
     /// Since when the budget has no room for the next range.
     var waitsSince: Instant?
+    /// Ticks since the last range, while slots move.
+    var turnsLeftOut = 0
     private(set) var passes = 0
     private var hasEndedAPass = false
     private(set) var lastPass: Instant?

@@ -194,6 +194,10 @@ extension ObjectStore: StorageEngine {
         return numbers.isEmpty ? engine.reread(group, key) : read(group, key, numbers) { engine.reread($0, $1) }
     }
 
+    func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) {
+        engine.readAhead(of: ticket, keys, bytes: bytes)
+    }
+
     func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
         engine.keys(in: group, from: start, limit: limit)
     }

@@ -2,7 +2,8 @@
 // not block, else by work on the read lane. Every read verifies the whole record, so rot is never an answer and never "absent".
 //
 // A load answers with the key's state at the time of its event: where the key has been written, removed or moved by
-// compaction meanwhile, it is looked up again.
+// compaction meanwhile, it is looked up again. What a scan has read ahead is found by its place, never by its key: so it is
+// an answer only while the index points there.
 
 import CoteriePrimitives
 import NIOCore
@@ -14,11 +15,17 @@ struct LoadState {
         let group: Group
         let key: ByteBuffer
         let location: Location
+        /// Whoever asks wants the disk's records, also those that memory has.
+        var passesMemory = false
+        /// What is read with it.
+        var following: [Location] = []
     }
     /// Not handed out yet, the oldest last.
     var waiting: [Load] = []
     /// By the id of their work.
     var inFlight: [UInt64: Load] = [:]
+    /// Records that were read ahead, not verified yet; for one tick.
+    var ahead: [Location: ByteBuffer] = [:]
     var nextTicket: UInt64 = 1
 }
 
@@ -27,21 +34,34 @@ extension LogEngine {
         if let value = queue.recentValue(of: key, in: group) { return .found(value) }
         guard let location = key.withUnsafeReadableBytes({ index.find(group, $0) }) else { return .absent }
         if let value = valueInMemory(location, group, key) { return .found(value) }
-        return read(location, group, key)
+        return read(location, group, key, passesMemory: false)
     }
 
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult {
         guard let location = key.withUnsafeReadableBytes({ index.find(group, $0) }) else { return .absent }
-        return read(location, group, key)
+        return read(location, group, key, passesMemory: true)
     }
 
-    private func read(_ location: Location, _ group: Group, _ key: ByteBuffer) -> ReadResult {
+    private func read(_ location: Location, _ group: Group, _ key: ByteBuffer, passesMemory: Bool) -> ReadResult {
         if let result = readNow(location, group, key) { return result }
         let ticket = LoadTicket(rawValue: loads.nextTicket)
         loads.nextTicket += 1
-        loads.waiting.insert(LoadState.Load(ticket: ticket, group: group, key: key, location: location), at: 0)
+        let load = LoadState.Load(
+            ticket: ticket, group: group, key: key, location: location, passesMemory: passesMemory)
+        loads.waiting.insert(load, at: 0)
         mayHaveWork = true
         return .pending(ticket)
+    }
+
+    public func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) {
+        guard let load = loads.waiting.first, load.ticket == ticket else { return }
+        var left = bytes - (Int(load.location.length) - LogFormat.recordHeadLength)
+        for key in keys where left > 0 {
+            guard let location = key.withUnsafeReadableBytes({ index.find(load.group, $0) }) else { continue }
+            left -= Int(location.length) - LogFormat.recordHeadLength
+            let isRecent = !load.passesMemory && queue.readRecent(location, { _ in true }) != nil
+            if !isRecent, queue.bytes(at: location) == nil { loads.waiting[0].following.append(location) }
+        }
     }
 
     /// The value of a put that was appended lately, found by its place.
@@ -56,19 +76,28 @@ extension LogEngine {
 
     func nextLoad() -> DiskWork? {
         guard let load = loads.waiting.popLast() else { return nil }
-        let location = load.location
-        let work = makeWork(
-            .read,
-            [
-                .read(
-                    file: file(of: location.segment), offset: UInt64(location.offset), count: Int(location.length))
-            ])
+        var steps = [reading(load.location)]
+        for location in load.following { steps.append(reading(location)) }
+        let work = makeWork(load.following.isEmpty ? .read : .background, steps)
         loads.inFlight[work.id] = load
         return work
     }
 
+    private func reading(_ location: Location) -> DiskWork.Step {
+        .read(file: file(of: location.segment), offset: UInt64(location.offset), count: Int(location.length))
+    }
+
     func completeLoad(_ completion: DiskCompletion, into events: inout [StorageEvent]) {
-        guard let load = loads.inFlight.removeValue(forKey: completion.id) else { return }
+        guard var load = loads.inFlight.removeValue(forKey: completion.id) else { return }
+        if !load.following.isEmpty {
+            guard case .done(let parts) = completion.outcome else {
+                // The fault may be another record's, or its segment was compacted meanwhile.
+                load.following = []
+                loads.waiting.append(load)
+                return
+            }
+            for (location, bytes) in zip(load.following, parts.dropFirst()) { loads.ahead[location] = bytes }
+        }
         guard let location = load.key.withUnsafeReadableBytes({ index.find(load.group, $0) }) else {
             events.append(.loaded(load.ticket, .absent))
             return
@@ -99,6 +128,7 @@ extension LogEngine {
             // A copy: a slice that a caller keeps would make the queue copy itself on its next append.
             return verify(bytes.withUnsafeReadableBytes(ByteBuffer.init(copying:)), location, group, key)
         }
+        if !loads.ahead.isEmpty, let bytes = loads.ahead[location] { return verify(bytes, location, group, key) }
         guard
             let bytes = disk.readNow(
                 file(of: location.segment), at: UInt64(location.offset), count: Int(location.length))

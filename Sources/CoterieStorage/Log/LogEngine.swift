@@ -107,6 +107,7 @@ public final class LogEngine: StorageEngine {
     public func nextWork() -> DiskWork? {
         guard mayHaveWork else { return nil }
         mayHaveWork = false
+        if !loads.ahead.isEmpty { loads.ahead = [:] }
         // A checkpoint may find only now that it needs a flush.
         guard let work = nextLoad() ?? nextFlush() ?? nextBackgroundWork() ?? nextFlush() else { return nil }
         mayHaveWork = true

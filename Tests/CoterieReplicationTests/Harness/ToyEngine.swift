@@ -24,6 +24,9 @@ final class ToyEngine: StorageEngine {
     private(set) var appliedBatches = 0
     /// Of keys and values.
     private(set) var appliedBytes = 0
+    private(set) var tidyings = 0
+    /// That it was advised to read ahead.
+    private(set) var keysAhead = 0
     /// Every record, as replay would meet it.
     private(set) var log: [ReplayedRecord] = []
 
@@ -145,6 +148,8 @@ final class ToyEngine: StorageEngine {
     }
 
     var statistics: StorageStatistics { StorageStatistics() }
+    func tidyUp() { tidyings += 1 }
+    func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) { keysAhead += keys.count }
     func checkInvariants() {}
 }
 
