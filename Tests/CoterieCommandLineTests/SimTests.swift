@@ -19,6 +19,7 @@ import Testing
         let seeds: Int
         let outcomes: [String: Int]
         let ranTwice: Int
+        let probes: [String: Int]
         let unreached: [String]
         let failures: [Failure]
     }
@@ -71,6 +72,14 @@ import Testing
         #expect(swarm.seeds == 10)
         #expect(swarm.ranTwice == 2)
         #expect(!swarm.unreached.isEmpty)
+    }
+
+    @Test(arguments: ["2", "7"]) func eachSeedRunsOnceHoweverManyWorkersThereAre(jobs: String) async throws {
+        let (alone, _) = try await swarm("--seeds", "11", "--jobs", "1")
+        let (together, status) = try await swarm("--seeds", "11", "--jobs", jobs)
+        #expect(status == 0, "\(together.outcomes)")
+        #expect(together.seeds == 11)
+        #expect(together.probes == alone.probes && !alone.probes.isEmpty)
     }
 
     @Test func aChangeThatCannotBeIsRefused() async throws {

@@ -92,12 +92,11 @@ import Testing
         #expect(found?.outcome == .safety(violations[0].checker))
     }
 
-    @Test func countsOfProbesSurviveTheirNames() throws {
+    @Test func probesAreToldByTheirNamesWhereTheyWereReached() throws {
         let counts = try report(.small()).probes
-        var again = ProbeCounts()
-        again.add(byName: counts.byName)
-        #expect(again == counts)
-        again.add(byName: ["no such path": 3])
-        #expect(again == counts)
+        #expect(!counts.byName.isEmpty)
+        for probe in Probe.allCases {
+            #expect(counts.byName[probe.rawValue] == (counts[probe] > 0 ? counts[probe] : nil))
+        }
     }
 }

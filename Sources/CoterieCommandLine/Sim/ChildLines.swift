@@ -1,5 +1,5 @@
-// A process of this program's own that is read line by line. Its two streams are read by threads, since it may say more
-// than a pipe holds; it is waited for when both have ended.
+// A process of this program's own that is told and read line by line. Its two streams are read by threads, since it may say
+// more than a pipe holds; it is waited for when both have ended.
 
 import CoterieServer
 import Dispatch
@@ -33,6 +33,8 @@ final class ChildLines: Sendable {
     }
 
     private let pid = Mutex<Int32?>(nil)
+    /// Its reading end stays open here too: to tell something to a child that has just died raises no signal.
+    private let input = Pipe()
 
     /// Starts this program with other arguments. `heard` is called on a thread of the child's own.
     init(arguments: [String], heard: @escaping @Sendable (Event) -> Void) throws {
@@ -40,7 +42,7 @@ final class ChildLines: Sendable {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: Bundle.main.executablePath ?? CommandLine.arguments[0])
         process.arguments = arguments
-        process.standardInput = FileHandle.nullDevice
+        process.standardInput = input.fileHandleForReading
         process.standardOutput = output
         process.standardError = errors
         do {
@@ -69,6 +71,12 @@ final class ChildLines: Sendable {
                         isSignal: child.process.terminationReason == .uncaughtSignal, errors: tail.lines)))
         }
     }
+
+    /// One line on its standard input. Waits while the pipe is full.
+    func tell(_ line: String) throws { try input.fileHandleForWriting.write(contentsOf: Data((line + "\n").utf8)) }
+
+    /// Its standard input ends.
+    func tellNoMore() throws { try input.fileHandleForWriting.close() }
 
     /// Ends it at once.
     func kill() {

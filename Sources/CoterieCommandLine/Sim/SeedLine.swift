@@ -11,7 +11,7 @@ struct SeedLine: Codable, Sendable {
     var kind: Kind
     var digest: String
     var statistics: RunStatistics
-    var probes: [String: Int]
+    var probes: ProbeCounts
     var faultsDrawn: Int
     /// Processor time of run and judging; of both runs where it ran twice.
     var nanoseconds: Int64
@@ -40,7 +40,7 @@ struct SeedLine: Codable, Sendable {
             }
         digest = DigestText.hexadecimal(report.digest)
         statistics = report.statistics
-        probes = report.probes.byName
+        probes = report.probes
         faultsDrawn = report.faultsDrawn
         self.nanoseconds = nanoseconds
         findings = report.findings
@@ -53,7 +53,7 @@ struct SeedLine: Codable, Sendable {
         kind = .crash
         digest = ""
         statistics = RunStatistics()
-        probes = [:]
+        probes = ProbeCounts()
         faultsDrawn = 0
         nanoseconds = 0
         self.findings = findings

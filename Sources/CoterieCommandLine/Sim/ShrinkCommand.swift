@@ -71,9 +71,9 @@ struct ShrinkCommand: ParsableCommand {
 
     /// One run in a process of its own.
     private func inChild(_ changes: PlanChanges) throws -> SeedLine {
-        var arguments = ["sim", "worker", "--from", "\(seed)", "--step", "1", "--count", "1"] + flags.words
+        var arguments = ["sim", "worker"] + flags.words
         if !changes.isEmpty { arguments += ["--with", "\(changes)"] }
-        let said = try Self.output(of: arguments)
+        let said = try Self.output(of: arguments, told: ["\(seed)"])
         if said.ending.isSignal {
             return SeedLine(
                 crashed: seed, ["the simulating process died of signal \(said.ending.status)"] + said.ending.errors)
@@ -96,11 +96,13 @@ struct ShrinkCommand: ParsableCommand {
         return said.lines.joined(separator: "\n")
     }
 
-    private static func output(of arguments: [String]) throws -> (lines: [String], ending: ChildLines.Ending) {
+    private static func output(
+        of arguments: [String], told input: [String] = []
+    ) throws -> (lines: [String], ending: ChildLines.Ending) {
         let said = Mutex<[String]>([])
         let ended = Mutex<ChildLines.Ending?>(nil)
         let isOver = DispatchSemaphore(value: 0)
-        _ = try ChildLines(arguments: arguments) { event in
+        let child = try ChildLines(arguments: arguments) { event in
             switch event {
             case .line(let line): said.withLock { $0.append(line) }
             case .ended(let ending):
@@ -108,6 +110,8 @@ struct ShrinkCommand: ParsableCommand {
                 isOver.signal()
             }
         }
+        for line in input { try child.tell(line) }
+        try child.tellNoMore()
         isOver.wait()
         guard let ending = ended.withLock({ $0 }) else {
             throw CommandFailure(.internalFault, "a worker of the simulator ended without an end")

@@ -1,5 +1,5 @@
-// A swarm: one worker process for each job, each with every n-th seed. One task hears them all, so nothing here
-// needs a lock.
+// A swarm: one worker process for each job. Whoever is done with a seed gets the next one: seeds differ a hundredfold in what
+// they take. One task hears them all, so nothing here needs a lock.
 
 import CoterieServer
 import CoterieSimulation
@@ -40,8 +40,8 @@ final class SwarmRun {
 
     private struct Job {
         var child: ChildLines?
-        /// The seed that it is at.
-        var seed: UInt64
+        /// Those that it was given and has not answered; it is at the first.
+        var seeds: [UInt64] = []
         var heard: ContinuousClock.Instant
         /// It was ended for taking too long.
         var hangs = false
@@ -51,6 +51,8 @@ final class SwarmRun {
     private let showsProgress: Bool
     private var outcome = SwarmOutcome()
     private var jobs: [Job] = []
+    /// How many seeds were given to jobs.
+    private var given: UInt64 = 0
     private var isEnding = false
     private let clock = ContinuousClock()
     private let started: ContinuousClock.Instant
@@ -79,10 +81,11 @@ final class SwarmRun {
             signals.cancel()
             ticks.cancel()
         }
-        for number in 0 ..< plan.jobs {
-            jobs.append(Job(child: nil, seed: plan.first &+ UInt64(number), heard: clock.now))
-            try start(number)
+        jobs = Array(repeating: Job(heard: clock.now), count: plan.jobs)
+        for _ in 0 ..< Self.seedsAhead {
+            for number in jobs.indices { _ = giveSeed(to: number) }
         }
+        for number in jobs.indices { try start(number) }
         var lines = LiveLines(.error)
         for await event in events {
             try take(event)
@@ -97,27 +100,28 @@ final class SwarmRun {
         return outcome
     }
 
-    /// Seeds of a job that are left, from the one that it is at.
-    private func left(_ job: Int) -> UInt64? {
-        guard let seeds = plan.seeds else { return nil }
-        let offset = jobs[job].seed &- plan.first
-        return offset >= seeds ? 0 : (seeds - offset + UInt64(plan.jobs) - 1) / UInt64(plan.jobs)
+    /// A worker has so many, so that it never waits for the swarm, which shares the cores with it.
+    private static let seedsAhead = 4
+
+    /// Nil where none is left.
+    private func giveSeed(to job: Int) -> UInt64? {
+        guard given < plan.seeds ?? .max, !isEnding else { return nil }
+        let seed = plan.first &+ given
+        given += 1
+        jobs[job].seeds.append(seed)
+        return seed
     }
 
     private func start(_ number: Int) throws {
-        let left = left(number)
-        guard left != 0, !isEnding else { return }
-        var arguments = [
-            "sim", "worker", "--from", "\(jobs[number].seed)", "--step", "\(plan.jobs)", "--twice", "\(plan.twice)",
-            "--checked", "\(plan.checked)",
-        ]
-        if let left { arguments += ["--count", "\(left)"] }
+        guard !jobs[number].seeds.isEmpty, !isEnding else { return }
+        var arguments = ["sim", "worker", "--twice", "\(plan.twice)", "--checked", "\(plan.checked)"]
         if !plan.changes.isEmpty { arguments += ["--with", "\(plan.changes)"] }
         jobs[number].heard = clock.now
         let continuation = continuation
         jobs[number].child = try ChildLines(arguments: arguments + plan.flags) {
             continuation.yield(.child(number, $0))
         }
+        for seed in jobs[number].seeds { try jobs[number].child?.tell("\(seed)") }
     }
 
     private func take(_ event: Event) throws {
@@ -130,8 +134,10 @@ final class SwarmRun {
                 throw CommandFailure(.internalFault, "a worker of the simulator says what nobody understands: \(text)")
             }
             jobs[number].heard = clock.now
-            jobs[number].seed = line.seed &+ UInt64(plan.jobs)
+            jobs[number].seeds.removeFirst()
             add(line)
+            if let seed = giveSeed(to: number) { try jobs[number].child?.tell("\(seed)") }
+            if jobs[number].seeds.isEmpty { try jobs[number].child?.tellNoMore() }
         case .child(let number, .ended(let ending)): try ended(number, ending)
         case .clock: lookAtTheClock()
         case .interrupted:
@@ -151,14 +157,15 @@ final class SwarmRun {
         jobs[number].child = nil
         guard !isEnding else { return }
         if ending.isSignal {
-            let seed = jobs[number].seed
+            guard !jobs[number].seeds.isEmpty else { return }
+            let seed = jobs[number].seeds.removeFirst()
             let what =
                 jobs[number].hangs
                 ? "the run had not ended after \(plan.patience)"
                 : "the simulating process died of signal \(ending.status)"
             jobs[number].hangs = false
-            jobs[number].seed = seed &+ UInt64(plan.jobs)
             add(SeedLine(crashed: seed, [what] + ending.errors))
+            _ = giveSeed(to: number)
             try start(number)
         } else if ending.status != 0 {
             end()

@@ -21,7 +21,7 @@ struct SwarmTally: Sendable {
         seeds += 1
         kinds[line.kind, default: 0] += 1
         statistics += line.statistics
-        probes.add(byName: line.probes)
+        probes += line.probes
         if line.ranTwice { ranTwice += 1 }
         simulated += line.statistics.operations * (line.ranTwice ? 2 : 1)
         nanoseconds += line.nanoseconds

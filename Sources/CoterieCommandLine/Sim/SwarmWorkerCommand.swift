@@ -1,7 +1,8 @@
 // The part of a swarm that simulates: a process of its own, so that code that traps takes one worker along, and the
-// swarm knows whose seed it was. Each seed's result is one line, in the order of the seeds.
+// swarm knows whose seed it was. Each seed is one line of its input, and its result one of its output.
 
 import ArgumentParser
+import CoterieServer
 import CoterieSimulation
 
 #if canImport(Glibc)
@@ -14,12 +15,9 @@ import CoterieSimulation
 
 struct SwarmWorkerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "worker", abstract: "Simulate every n-th seed; one JSON line for each.",
+        commandName: "worker", abstract: "Simulate the seeds on standard input; one JSON line for each.",
         shouldDisplay: false)
 
-    @Option var from: UInt64
-    @Option var step: UInt64
-    @Option var count: UInt64?
     @OptionGroup var flags: SimFlags
     @Option(transform: { try PlanChanges(parsing: $0) }) var with = PlanChanges()
     /// Every n-th seed runs twice; 0: none.
@@ -30,12 +28,11 @@ struct SwarmWorkerCommand: ParsableCommand {
     func run() throws {
         // Ctrl-C reaches the whole group of processes: when to end is the swarm's to say.
         signal(SIGINT, SIG_IGN)
-        var seed = from
-        var left = count ?? .max
-        while left > 0 {
+        while let text = readLine() {
+            guard let seed = UInt64(text) else {
+                throw CommandFailure(.usage, "'\(text)' is no seed: each line has one number from 0 to \(UInt64.max)")
+            }
             guard Self.say(try JSONText.of(line(for: seed))) else { return }
-            seed &+= step
-            left -= 1
         }
     }
 

@@ -44,7 +44,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
 }
 
 /// How often each was reached.
-public struct ProbeCounts: Hashable, Sendable {
+public struct ProbeCounts: Hashable, Sendable, Codable {
     private var counts = [Int](repeating: 0, count: Probe.allCases.count)
 
     public init() {}
@@ -54,13 +54,6 @@ public struct ProbeCounts: Hashable, Sendable {
     /// Those that were reached, by name.
     public var byName: [String: Int] {
         Dictionary(uniqueKeysWithValues: Probe.allCases.filter { self[$0] > 0 }.map { ($0.rawValue, self[$0]) })
-    }
-
-    /// Adds what `byName` gave. Unknown names count for nothing.
-    public mutating func add(byName names: [String: Int]) {
-        for (name, count) in names {
-            if let probe = Probe(rawValue: name) { reach(probe, times: count) }
-        }
     }
 
     /// Probes that were not reached, in their order.
