@@ -21,8 +21,19 @@ struct ClusterWatch: Sendable {
     /// What their stores were asked to take since their starts, in bytes.
     func storedBytes() async -> Int { await sum { $0.storage["accepted_bytes"] ?? 0 } }
 
-    /// Keys that they have handed over and not removed yet.
-    func leftoverKeys() async -> Int { await sum { $0.storage["leftover_keys"] ?? 0 } }
+    /// Returns when they have removed the keys that they have handed over; throws where none has gone for a minute.
+    func removesLeftovers() async throws {
+        let clock = ContinuousClock()
+        var (least, since) = (Int.max, clock.now)
+        while case let left = await sum({ $0.storage["leftover_keys"] ?? 0 }), left > 0 {
+            if left < least { (least, since) = (left, clock.now) }
+            guard clock.now - since < .seconds(60) else {
+                throw CommandFailure(
+                    .notAtRest, "\(grouped(left)) keys were handed over, and their removal stands still")
+            }
+            try await Task.sleep(for: .milliseconds(200))
+        }
+    }
 
     func counter(_ name: String) async -> Int { await sum { $0.counters[name] ?? 0 } }
 

@@ -114,8 +114,11 @@ final class RebalanceStory: Sendable {
     /// While nothing moves, and nothing is left to remove of an earlier move: what a move is compared with.
     @inline(never)
     private func rest(_ crew: BenchCrew, nodes: Int) async -> SteadyPhase? {
-        if let cluster = try? LocalCluster(in: directory) {
-            while await ClusterWatch(cluster: cluster).leftoverKeys() > 0 { await pause(.milliseconds(200)) }
+        do {
+            try await ClusterWatch(cluster: LocalCluster(in: directory)).removesLeftovers()
+        } catch {
+            trouble.withLock { $0 = $0 ?? error }
+            return nil
         }
         let phase = await measure(crew) { await pause(self.load.calm) }
         if let phase { tell(phase, "\(nodes) nodes at rest") }

@@ -74,7 +74,7 @@ extension NodeMachine {
 
     /// Why something waits that the budget has no room for.
     var budgetReason: String {
-        let yields = background.yieldingSince == nil ? "" : ", which yields to the foreground"
+        let yields = background.isYielding ? ", which yields to the foreground" : ""
         return "the budget for background work is used up\(yields)"
     }
 }

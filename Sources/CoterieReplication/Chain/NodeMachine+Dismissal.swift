@@ -7,7 +7,6 @@
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
-import NIOCore
 
 /// The version that leaves this member out, while too few are known to have it.
 struct Dismissal {
