@@ -103,8 +103,10 @@ OPTIMISED = -c release --product coterie $(UNWATCHED) $(STATIC) $(call if-taken,
 
 # How often each part of the program runs (`make profile`): the compiler lays what is rare out of the way (Performance.md). One that
 # cannot read this does without. What it made with an older profile is removed, as it would see no reason to do so itself.
+# The time is spread over so many places that more of them count as frequent than usual: all but the last thousandth.
 PROFILE := Tests/Benchmarks/coterie.profdata
-profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(abspath $(PROFILE)))
+profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(abspath $(PROFILE))) \
+    $(call if-taken,-Xllvm -profile-summary-cutoff-hot=999000 -Xllvm -enable-ext-tsp-block-placement)
 forget-older-profile = [ ! -e $(COTERIE) ] || [ $(COTERIE) -nt $(PROFILE) ] || { find $(PRODUCTS)/release/ -name '*.o' -delete; rm $(COTERIE); }
 
 .PHONY: help run demo release build test check lint format bench parts profile scale sim random digests scenario scenario-processes soak \

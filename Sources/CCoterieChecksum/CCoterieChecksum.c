@@ -10,6 +10,7 @@
 
 #if defined(__x86_64__)
 #include <immintrin.h>
+#include <string.h>
 
 #define FOLDING __attribute__((target("pclmul,sse4.1")))
 
@@ -34,13 +35,39 @@ FOLDING static inline __m128i fold_rest(__m128i sum, __m128i constants, const ui
     return fold(_mm_shuffle_epi8(sum, up), constants, _mm_or_si128(_mm_shuffle_epi8(sum, down), last));
 }
 
+/// From 128 bits to 64, to 32 and their remainder.
+FOLDING static inline uint32_t reduce(__m128i a) {
+    const __m128i by96 = _mm_set_epi64x(0x00ccaa009e, 0);
+    const __m128i by64 = _mm_set_epi64x(0, 0x0163cd6124);
+    const __m128i polynomial = _mm_set_epi64x(0x01f7011641, 0x01db710641);
+    const __m128i even = _mm_setr_epi32(~0, 0, ~0, 0);
+
+    a = _mm_xor_si128(_mm_srli_si128(a, 8), _mm_clmulepi64_si128(a, by96, 0x10));
+    a = _mm_xor_si128(_mm_srli_si128(a, 4), _mm_clmulepi64_si128(_mm_and_si128(a, even), by64, 0x00));
+    __m128i quotient = _mm_and_si128(_mm_clmulepi64_si128(_mm_and_si128(a, even), polynomial, 0x10), even);
+    return (uint32_t)_mm_extract_epi32(_mm_xor_si128(a, _mm_clmulepi64_si128(quotient, polynomial, 0x00)), 1);
+}
+
+/// `count`: 4 to 15, as most keys have. They are the end of one piece, whose zeros in front add nothing.
+FOLDING static uint32_t padded(uint32_t sum, const uint8_t *bytes, size_t count) {
+    // Read from both ends, which may overlap.
+    size_t half = count >= 8 ? 8 : 4;
+    uint64_t first = 0, last = 0;
+    if (half == 8) {
+        memcpy(&first, bytes, 8);
+        memcpy(&last, bytes + count - 8, 8);
+    } else {
+        memcpy(&first, bytes, 4);
+        memcpy(&last, bytes + count - 4, 4);
+    }
+    __uint128_t piece = ((first | (__uint128_t)last << 8 * (count - half)) ^ sum) << 8 * (16 - count);
+    return reduce(_mm_set_epi64x((int64_t)(piece >> 64), (int64_t)piece));
+}
+
 /// `count`: at least 16. The sum is not inverted, neither before nor after.
 FOLDING static uint32_t folded(uint32_t sum, const uint8_t *bytes, size_t count) {
     const __m128i by512 = _mm_set_epi64x(0x01c6e41596, 0x0154442bd4);
     const __m128i by128 = _mm_set_epi64x(0x00ccaa009e, 0x01751997d0);
-    const __m128i by64 = _mm_set_epi64x(0, 0x0163cd6124);
-    const __m128i polynomial = _mm_set_epi64x(0x01f7011641, 0x01db710641);
-    const __m128i even = _mm_setr_epi32(~0, 0, ~0, 0);
 
     __m128i a = _mm_xor_si128(load(bytes), _mm_cvtsi32_si128((int)sum));
     size_t at = 16;
@@ -56,17 +83,12 @@ FOLDING static uint32_t folded(uint32_t sum, const uint8_t *bytes, size_t count)
     }
     for (; at + 16 <= count; at += 16) a = fold(a, by128, load(bytes + at));
     if (at < count) a = fold_rest(a, by128, bytes + count, count - at);
-
-    // From 128 bits to 64, to 32 and their remainder.
-    a = _mm_xor_si128(_mm_srli_si128(a, 8), _mm_clmulepi64_si128(a, by128, 0x10));
-    a = _mm_xor_si128(_mm_srli_si128(a, 4), _mm_clmulepi64_si128(_mm_and_si128(a, even), by64, 0x00));
-    __m128i quotient = _mm_and_si128(_mm_clmulepi64_si128(_mm_and_si128(a, even), polynomial, 0x10), even);
-    return (uint32_t)_mm_extract_epi32(_mm_xor_si128(a, _mm_clmulepi64_si128(quotient, polynomial, 0x00)), 1);
+    return reduce(a);
 }
 
 uint32_t coterie_crc32(uint32_t seed, const uint8_t *bytes, size_t count) {
-    if (count >= 16 && __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1")) {
-        return ~folded(~seed, bytes, count);
+    if (count >= 4 && __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1")) {
+        return ~(count >= 16 ? folded(~seed, bytes, count) : padded(~seed, bytes, count));
     }
     return (uint32_t)crc32_z(seed, bytes, count);
 }

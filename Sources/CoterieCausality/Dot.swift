@@ -63,6 +63,12 @@ public struct Dot: Hashable, Comparable, Sendable, CustomStringConvertible {
     }
 
     public var description: String { "\(replica)#\(counter)" }
+
+    /// As that of an `OwnNumber`: members mint dots, strangers do not.
+    public func _rawHashValue(seed: Int) -> Int {
+        let life = UInt64(replica.incarnation.sub) << 32 | UInt64(replica.member.rawValue)
+        return fibonacciHash(counter, seed: fibonacciHash(replica.incarnation.nonce ^ life, seed: seed))
+    }
 }
 
 /// How two points of causal history lie to each other.

@@ -4,7 +4,7 @@ import CCoterieChecksum
 import NIOCore
 
 /// The CRC-32 of `bytes`, continuing from `seed` (the CRC of what came before; 0 at the start).
-public func crc32(_ bytes: UnsafeRawBufferPointer, continuing seed: UInt32 = 0) -> UInt32 {
+@inlinable public func crc32(_ bytes: UnsafeRawBufferPointer, continuing seed: UInt32 = 0) -> UInt32 {
     // zlib takes a null pointer as "begin anew" and would forget the seed.
     guard let start = bytes.bindMemory(to: UInt8.self).baseAddress else { return seed }
     return coterie_crc32(seed, start, bytes.count)

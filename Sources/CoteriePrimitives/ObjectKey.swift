@@ -186,7 +186,18 @@ extension ByteBuffer {
 
     /// Whether the readable bytes begin with those of `prefix`.
     public func starts(with prefix: ByteBuffer) -> Bool {
-        getSlice(at: readerIndex, length: prefix.readableBytes) == prefix
+        guard readableBytes >= prefix.readableBytes else { return false }
+        return withUnsafeReadableBytes { whole in
+            prefix.withUnsafeReadableBytes { prefix in
+                var place = 0
+                while place + 8 <= prefix.count {
+                    let word = whole.loadUnaligned(fromByteOffset: place, as: UInt64.self)
+                    if word != prefix.loadUnaligned(fromByteOffset: place, as: UInt64.self) { return false }
+                    place += 8
+                }
+                return (place ..< prefix.count).allSatisfy { whole[$0] == prefix[$0] }
+            }
+        }
     }
 
     /// The least bytes that come behind these.

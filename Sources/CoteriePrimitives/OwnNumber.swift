@@ -12,7 +12,7 @@ extension OwnNumber {
 }
 
 /// Knuth, The Art of Computer Programming, volume 3, section 6.4; with the high bits folded down, where tables look.
-@inlinable func fibonacciHash(_ bits: UInt64, seed: Int) -> Int {
+@inlinable package func fibonacciHash(_ bits: UInt64, seed: Int) -> Int {
     let product = (bits ^ UInt64(truncatingIfNeeded: seed)) &* 0x9e37_79b9_7f4a_7c15
     return Int(truncatingIfNeeded: product ^ product >> 32)
 }

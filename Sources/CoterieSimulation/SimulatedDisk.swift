@@ -74,10 +74,17 @@ public final class SimulatedDisk: Disk {
         private(set) var names: [String] = []
         var contents: [File] = []
 
-        /// Where the file lies; nil where there is none. From the end: most of what is done concerns the newest.
-        func place(of name: String) -> Int? { names.lastIndex(of: name) }
+        /// Most of what is done concerns the file of the call before.
+        private var last = 0
 
-        func file(_ name: String) throws(DiskError) -> Int {
+        /// Where the file lies; nil where there is none.
+        mutating func place(of name: String) -> Int? {
+            if last < names.count, names[last] == name { return last }
+            last = names.indices.partitionPoint { names[$0] < name }
+            return last < names.count && names[last] == name ? last : nil
+        }
+
+        mutating func file(_ name: String) throws(DiskError) -> Int {
             guard let place = place(of: name) else { throw .notFound(name) }
             return place
         }

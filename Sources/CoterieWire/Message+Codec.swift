@@ -65,7 +65,7 @@ extension Message {
 
     /// Reads a frame's body. Values (keys, objects, contents) share its storage. O(fields), and O(bytes) for a client
     /// request's and response's parts.
-    public static func decode(kind: MessageKind, body: ByteBuffer) throws(WireError) -> Message {
+    public static func decode(kind: MessageKind, body: consuming ByteBuffer) throws(WireError) -> Message {
         do {
             let reader = ProtobufReader(body)
             switch kind {
@@ -110,7 +110,7 @@ extension Message {
         }
     }
 
-    public static func decode(_ frame: Frame) throws(WireError) -> Message {
+    @inlinable public static func decode(_ frame: consuming Frame) throws(WireError) -> Message {
         try decode(kind: frame.kind, body: frame.body)
     }
 }

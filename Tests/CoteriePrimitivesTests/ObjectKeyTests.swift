@@ -89,6 +89,22 @@ import Testing
         }
     }
 
+    /// Eight bytes are compared at a time: each length, with a difference at each place.
+    @Test func bytesBeginWithTheirPrefixesAndWithNothingElse() {
+        var whole = buffer(Array(0 ... 20))
+        whole.moveReaderIndex(forwardBy: 1)
+        for length in 0 ... 20 {
+            let prefix = (0 ..< length).map { UInt8($0 + 1) }
+            #expect(whole.starts(with: buffer(prefix)))
+            #expect(buffer(prefix).starts(with: whole) == (length == 20))
+            for place in prefix.indices {
+                var other = prefix
+                other[place] ^= 0x80
+                #expect(!whole.starts(with: buffer(other)), "\(place) of \(length)")
+            }
+        }
+    }
+
     @Test func whatIsAppendedSortsRightBehindItsKey() {
         let keys = Self.components.map { key([0x74], [0x62], $0) }.sorted()
         for (a, b) in zip(keys, keys.dropFirst()) {

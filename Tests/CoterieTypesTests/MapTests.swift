@@ -37,6 +37,18 @@ import Testing
         #expect(cart.entries.count == 2)
     }
 
+    /// The first few are told apart in another way than the others, and each name here begins with the one before.
+    @Test mutating func eachOfManyFieldsHasItsOwnUpdates() throws {
+        let names = (1 ... 20).map { String(repeating: "n", count: $0) }
+        for name in names + names.reversed() {
+            try a.perform(.update(name, ReplicatedCounter.self, .add(Int64(name.count))))
+            try b.perform(.update(name, ReplicatedCounter.self, .add(100)))
+        }
+        a.merge(b)
+        #expect(try a.value.entries.count == names.count)
+        for name in names { #expect(try a.value.value(name, ReplicatedCounter.self) == Int64(2 * name.count + 200)) }
+    }
+
     /// Each level is looked at once: with two looks at each this would never end.
     @Test mutating func mapsWithinMapsAreRefusedAtOnceWhereTheyAreTooDeep() throws {
         var operation = MapOperation.update("n", ReplicatedCounter.self, .add(1))

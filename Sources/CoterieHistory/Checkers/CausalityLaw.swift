@@ -18,9 +18,6 @@ import CoterieRing
 struct CausalityLaw {
     let history: KeyHistory
     let writers: Writers
-    /// What all writes before a moment may have replaced: where contexts may begin anew, dots do not tell.
-    private let byTime: Dotless
-    private let discards: Discards
     private var found: Findings
 
     static func check(_ history: KeyHistory, _ writers: Writers) -> [Violation] {
@@ -35,15 +32,13 @@ struct CausalityLaw {
     private init(_ history: KeyHistory, _ writers: Writers) {
         self.history = history
         self.writers = writers
-        byTime = history.promise.reclaimsMarkers ? Dotless(history.writes, all: true) : Dotless()
-        discards = Discards(history.writes, history.lanes)
         found = Findings(.causality, history)
     }
 
     private mutating func judge(_ answer: Answer) {
         judgeContext(answer)
         guard let siblings = answer.siblings else { return }
-        let replaced = history.lanes.replaced(under: answer.context)
+        let replaced = siblings.isEmpty ? VersionVector() : history.lanes.replaced(under: answer.context)
         for sibling in siblings {
             judgeValue(sibling, answer)
             if !answer.context.covers(sibling.dot) {
@@ -89,7 +84,7 @@ struct CausalityLaw {
         var closed = VersionVector()
         let lanes = history.lanes.lanes
         history.lanes.reached(by: answer.context) { lane, end in
-            closed.merge(lanes[lane].replaced[end - 1])
+            if !history.promise.reclaimsMarkers { closed.merge(lanes[lane].replaced[end - 1]) }
             if future == nil, lanes[lane].latestCall[end - 1] >= answer.returned {
                 future = lanes[lane].writes[..<end].first { history.writes[$0].record.called.order >= answer.returned }
             }
@@ -118,7 +113,7 @@ struct CausalityLaw {
     /// Nothing is missing that is seen and was not replaced.
     private mutating func judgeMissing(_ siblings: [SeenValue], _ answer: Answer) {
         guard let replaced = whatMayBeReplaced(answer) else { return }
-        let shown = siblings.map { history.lanes.order(of: $0.dot) }.max()
+        let shown = history.rule.kind == .lww ? siblings.map { history.lanes.order(of: $0.dot) }.max() : nil
         let lanes = history.lanes.lanes
         var missing: Int?
         history.lanes.reached(by: answer.context) { lane, _ in
@@ -143,12 +138,13 @@ struct CausalityLaw {
         let order = history.lanes.order(of: dot)
         if let shown, order < shown { return false }
         if shown != nil, history.lanes.times[dot] == nil { return false }
-        return !discards.mayDiscard(order, before: answer.returned)
+        return !history.discards.mayDiscard(order, before: answer.returned)
     }
 
     /// What the absence of may be explained by a write; nil where that is everything.
     private func whatMayBeReplaced(_ answer: Answer) -> VersionVector? {
-        if history.promise.reclaimsMarkers { return byTime.mayBeReplaced(before: answer.returned) }
+        // Where contexts may begin anew, dots do not tell.
+        if history.promise.reclaimsMarkers { return history.byTime.mayBeReplaced(before: answer.returned) }
         guard var known = history.lanes.mayBeReplaced(under: answer.context),
             let unknown = history.dotless.mayBeReplaced(before: answer.returned)
         else { return nil }

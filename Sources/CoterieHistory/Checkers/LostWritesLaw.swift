@@ -14,7 +14,6 @@ struct LostWritesLaw {
     private let shown: Set<Dot>
     /// What may be missing in the end; nil for everything.
     private let mayBeReplaced: VersionVector?
-    private let discards: Discards
     private let mayHaveDeletes: Bool
     /// The latest value that any answer showed, by hybrid time.
     private let latestShown: LastWriterOrder?
@@ -31,13 +30,11 @@ struct LostWritesLaw {
         self.history = history
         self.end = end
         shown = Set((end.siblings ?? []).map(\.dot))
-        discards = Discards(history.writes, history.lanes)
         mayHaveDeletes = history.writes.contains { $0.value == nil }
         latestShown = history.lanes.times.keys.map { history.lanes.order(of: $0) }.max()
         found = Findings(.lostWrites, history)
-        let all = Dotless(history.writes, all: true).mayBeReplaced(before: .max)
         if history.promise.reclaimsMarkers {
-            mayBeReplaced = all
+            mayBeReplaced = history.byTime.mayBeReplaced(before: .max)
         } else if let known = history.lanes.mayBeReplaced(under: end.context),
             let unknown = history.dotless.mayBeReplaced(before: .max)
         {
@@ -81,7 +78,7 @@ struct LostWritesLaw {
         guard history.rule.kind == .lww else { return false }
         // What a value was discarded for, or what replaced that, is still there, and was shown at least in the end.
         if !mayHaveDeletes { return latestShown.map { history.lanes.order(of: dot) < $0 } ?? true }
-        return discards.mayDiscard(history.lanes.order(of: dot), before: .max)
+        return history.discards.mayDiscard(history.lanes.order(of: dot), before: .max)
     }
 
     private mutating func add(_ write: WriteEvent, _ why: String) {

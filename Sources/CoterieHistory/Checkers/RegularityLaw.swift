@@ -10,8 +10,9 @@ import CoteriePrimitives
 enum RegularityLaw {
     static func check(_ history: KeyHistory) -> [Violation] {
         var found = Findings(.regularity, history)
-        QuorumSweep.run(history) { answer, owed in
-            guard answer.record != nil, !found.isFull, !answer.context.descends(owed.seen) else { return }
+        for (place, owed) in history.obligations where !history.answers[place].context.descends(owed.seen) {
+            let answer = history.answers[place]
+            guard answer.record != nil, !found.isFull else { continue }
             let missed = history.acknowledged(before: answer) { write in
                 write.dot.map { owed.seen.covers($0) && !answer.context.covers($0) } ?? false
             }

@@ -10,7 +10,8 @@ import CoteriePrimitives
 enum ResurrectionLaw {
     static func check(_ history: KeyHistory) -> [Violation] {
         var found = Findings(.resurrection, history)
-        QuorumSweep.run(history) { answer, owed in
+        for (place, owed) in history.obligations where !owed.replaced.isEmpty {
+            let answer = history.answers[place]
             for sibling in answer.siblings ?? [] where owed.replaced.covers(sibling.dot) && !found.isFull {
                 let replacer = history.acknowledged(before: answer) { $0.replaces?.covers(sibling.dot) ?? false }
                 let writer = sibling.value.flatMap { history.writers[$0] }.map { history.writes[$0].record.id }

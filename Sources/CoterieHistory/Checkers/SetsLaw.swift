@@ -30,6 +30,9 @@ public struct SetSummary: Hashable, Sendable {
 }
 
 struct SetsLaw {
+    /// An element as a key of tables: the workload numbers them.
+    private struct Value: OwnNumber { let rawValue: UInt64 }
+
     private struct Element {
         let value: UInt64
         let add: SharedRecord
@@ -62,7 +65,7 @@ struct SetsLaw {
     private let history: KeyHistory
     private var elements: [Element] = []
     /// Where each value is in `elements`.
-    private var places: [UInt64: Int] = [:]
+    private var places: [Value: Int] = [:]
     private var looks = 0
     /// What may have removed an element.
     private var removes: [UInt64: [SharedRecord]] = [:]
@@ -99,18 +102,20 @@ struct SetsLaw {
                         elements: seen))
             }
         }
-        for place in removes.keys.compactMap({ places[$0] }) { elements[place].isRemoved = true }
+        for place in removes.keys.compactMap(place) { elements[place].isRemoved = true }
         if let seen = end?.elements {
             reads.append(
                 Read(record: nil, called: .max, returned: .max, strength: history.rule.n, elements: seen))
         }
     }
 
+    private func place(of value: UInt64) -> Int? { places[Value(rawValue: value)] }
+
     private mutating func add(_ element: Element) {
-        if let place = places[element.value] {
+        if let place = place(of: element.value) {
             elements[place] = element
         } else {
-            places[element.value] = elements.count
+            places[Value(rawValue: element.value)] = elements.count
             elements.append(element)
         }
     }
@@ -120,7 +125,7 @@ struct SetsLaw {
         for read in reads.sorted(by: { $0.returned < $1.returned }) {
             looks += 1
             for value in read.elements {
-                guard let place = places[value] else {
+                guard let place = place(of: value) else {
                     found.add(read.ids, "\(read.name) has \(value), which nobody has added")
                     continue
                 }
@@ -145,7 +150,7 @@ struct SetsLaw {
     /// What was removed with all that was ever added of it stays away.
     private mutating func judgeRemoves() {
         for (value, records) in removes.sorted(by: { $0.key < $1.key }) {
-            guard let add = places[value].map({ elements[$0].add }), let dot = add.receipt?.written else {
+            guard let add = place(of: value).map({ elements[$0].add }), let dot = add.receipt?.written else {
                 continue
             }
             for remove in records where remove.outcome == .ok && remove.context?.covers(dot) == true {
@@ -166,7 +171,7 @@ struct SetsLaw {
         for read in reads {
             looks += 1
             for value in read.elements {
-                guard let place = places[value], elements[place].lastLook != looks else { continue }
+                guard let place = place(of: value), elements[place].lastLook != looks else { continue }
                 elements[place].lastLook = looks
                 guard let known = elements[place].known, read.called > known else { continue }
                 elements[place].present += 1

@@ -49,8 +49,8 @@ struct Answer {
     var name: String { record.map { "\($0.id)" } ?? "the final state" }
 }
 
-/// One key's part of a history.
-struct KeyHistory {
+/// One key's part of a history. A class, since all laws hold it, and what several of them need is worked out once.
+final class KeyHistory {
     let key: ObjectKey
     let rule: BucketRule
     let promise: Promise
@@ -65,7 +65,12 @@ struct KeyHistory {
     /// By value.
     private(set) var writers: [ValueID: Int] = [:]
     private(set) var lanes = Lanes()
-    private(set) var dotless = Dotless()
+    private(set) lazy var dotless = Dotless(writes)
+    /// The same of all writes, whether their dots were seen or not.
+    private(set) lazy var byTime = Dotless(writes, all: true)
+    private(set) lazy var discards = Discards(writes, lanes)
+    /// Each read and the end of the run, by its place among the answers, with what it must have seen; in the order of their calls.
+    private(set) lazy var obligations = QuorumSweep.obligations(self)
 
     /// O(records × log records), times the entries of a context.
     init(key: ObjectKey, rule: BucketRule, promise: Promise, records: [SharedRecord], end: Reply?) {
@@ -79,23 +84,25 @@ struct KeyHistory {
         learnDotsFromValues()
         learnDotsFromReceipts()
         lanes = Lanes(writes, isLastWriterWins: rule.kind == .lww, times: seenTimes())
-        dotless = Dotless(writes)
     }
 
-    private mutating func collectAnswers(_ end: Reply?) {
+    private func collectAnswers(_ end: Reply?) {
         answers.reserveCapacity(records.count + 1)
-        for record in records {
-            guard let returned = record.returned, let reply = record.reply, let context = reply.context
-            else {
-                continue
-            }
+        // Places are sorted: answers are large.
+        var order: [(returned: Int, place: Int)] = []
+        for place in records.indices {
+            if let returned = records[place].returned { order.append((returned.order, place)) }
+        }
+        order.sort { $0.returned < $1.returned }
+        for (returned, place) in order {
+            let record = records[place]
+            guard let context = record.reply?.context else { continue }
             let isRead = !record.action.isWrite || record.outcome == .nothingToDelete
             answers.append(
                 Answer(
-                    record: record, called: record.called.order, returned: returned.order, context: context,
-                    siblings: reply.siblings, strength: isRead ? record.value.strength(promise, rule) : 0))
+                    record: record, called: record.called.order, returned: returned, context: context,
+                    siblings: record.reply?.siblings, strength: isRead ? record.value.strength(promise, rule) : 0))
         }
-        answers.sort { $0.returned < $1.returned }
         if let end, let context = end.context {
             answers.append(
                 Answer(
@@ -104,7 +111,7 @@ struct KeyHistory {
         }
     }
 
-    private mutating func collectWrites() {
+    private func collectWrites() {
         for record in records where record.outcome.mayHaveApplied {
             let value: ValueID?
             switch record.action {
@@ -123,9 +130,9 @@ struct KeyHistory {
         }
     }
 
-    private mutating func learnDotsFromValues() {
-        for answer in answers {
-            for sibling in answer.siblings ?? [] {
+    private func learnDotsFromValues() {
+        for place in answers.indices {
+            for sibling in answers[place].siblings ?? [] {
                 guard let value = sibling.value, let writer = writers[value], writes[writer].dot == nil else {
                     continue
                 }
@@ -134,7 +141,7 @@ struct KeyHistory {
         }
     }
 
-    private mutating func learnDotsFromReceipts() {
+    private func learnDotsFromReceipts() {
         for index in writes.indices {
             if writes[index].dot == nil { writes[index].dot = writes[index].record.receipt?.written }
             narrowWhatItMayReplace(index)
@@ -142,11 +149,10 @@ struct KeyHistory {
     }
 
     /// A write does not replace itself.
-    private mutating func narrowWhatItMayReplace(_ index: Int) {
-        let write = writes[index]
-        guard write.replaces == nil, write.value != nil, let upper = write.mayReplace, let dot = write.dot else {
-            return
-        }
+    private func narrowWhatItMayReplace(_ index: Int) {
+        guard writes[index].replaces == nil, writes[index].value != nil, let upper = writes[index].mayReplace,
+            let dot = writes[index].dot
+        else { return }
         let others = upper.lastDots.compactMap { last -> Dot? in
             guard last.replica == dot.replica else { return last }
             let counter = min(last.counter, dot.counter - 1)

@@ -138,8 +138,6 @@ struct Dotless {
     private var mayBeReplaced: [VersionVector] = []
     private var mayReplaceAll: [Bool] = []
 
-    init() {}
-
     init(_ writes: [WriteEvent], all: Bool = false) {
         for write in writes where all || write.dot == nil {
             var joined = mayBeReplaced.last ?? VersionVector()

@@ -35,10 +35,14 @@ struct QuorumSweep {
     /// With reclaiming: the deletes in the order of their calls, each with what it may have replaced; nil for everything.
     private let deletes: [(called: Int, deleted: VersionVector?)]
 
-    /// Calls `body` with each read and the end of the run, in the order of their calls. O((writes + reads) × log).
-    static func run(_ history: KeyHistory, _ body: (Answer, Obligation) -> Void) {
+    private var obligations: [(answer: Int, owed: Obligation)] = []
+
+    /// Of each read and the end of the run, in the order of their calls. O((writes + reads) × log).
+    static func obligations(_ history: KeyHistory) -> [(answer: Int, owed: Obligation)] {
         var sweep = QuorumSweep(history)
-        for event in sweep.events() { sweep.step(event, body) }
+        sweep.obligations.reserveCapacity(history.answers.count)
+        for (_, event) in sweep.events() { sweep.step(event) }
+        return sweep.obligations
     }
 
     private init(_ history: KeyHistory) {
@@ -53,7 +57,7 @@ struct QuorumSweep {
         self.deletes = deletes
     }
 
-    private func events() -> [Event] {
+    private func events() -> [(order: Int, event: Event)] {
         var events: [(order: Int, event: Event)] = []
         events.reserveCapacity(history.records.count * 2)
         for (index, write) in history.writes.enumerated() {
@@ -62,14 +66,14 @@ struct QuorumSweep {
             if write.value == nil, history.promise.reclaimsMarkers { events.append((called, .deletes(write: index))) }
             if write.strength > 0 { events.append((write.record.returnOrder, .acknowledged(write: index))) }
         }
-        for (index, answer) in history.answers.enumerated() where answer.strength > 0 {
-            events.append((answer.called, .reads(answer: index)))
+        for index in history.answers.indices where history.answers[index].strength > 0 {
+            events.append((history.answers[index].called, .reads(answer: index)))
         }
         events.sort { $0.order < $1.order }
-        return events.map(\.event)
+        return events
     }
 
-    private mutating func step(_ event: Event, _ body: (Answer, Obligation) -> Void) {
+    private mutating func step(_ event: Event) {
         switch event {
         case .acknowledged(let index): acknowledge(index)
         case .chooses(let index):
@@ -77,7 +81,7 @@ struct QuorumSweep {
         case .deletes(let index): forget(history.writes[index].mayReplace)
         case .reads(let index):
             let answer = history.answers[index]
-            body(answer, withoutForgotten(obligation(ofStrength: answer.strength), by: answer))
+            obligations.append((index, withoutForgotten(obligation(ofStrength: answer.strength), by: answer)))
         }
     }
 
@@ -103,9 +107,9 @@ struct QuorumSweep {
     }
 
     /// What a delete that ran beside the read may have made forgotten before the read was answered.
-    private func withoutForgotten(_ obligation: Obligation, by answer: Answer) -> Obligation {
+    private func withoutForgotten(_ obligation: consuming Obligation, by answer: Answer) -> Obligation {
         var result = obligation
-        for index in deletes.indices where deletes[index].called > answer.called {
+        for index in deletes.indices.partitionPoint({ deletes[$0].called <= answer.called }) ..< deletes.count {
             guard deletes[index].called < answer.returned else { break }
             guard let deleted = deletes[index].deleted else {
                 result.seen = VersionVector()

@@ -82,7 +82,9 @@ public struct History: Sendable {
     }
 
     /// The rule of a key's bucket type.
-    public func rule(of key: ObjectKey) -> BucketRule { rules[String(buffer: key.type)] ?? BucketRule() }
+    public func rule(of key: ObjectKey) -> BucketRule {
+        rules[key.withTypeBytes { String(decoding: $0, as: UTF8.self) }] ?? BucketRule()
+    }
 
     /// An operation begins. Amortised O(1).
     @discardableResult

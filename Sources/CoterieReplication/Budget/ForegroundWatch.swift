@@ -67,30 +67,30 @@ struct ForegroundWatch: Equatable {
         let count = reads.histogram.count + writes.histogram.count
         guard count >= Self.requestsPerWindow || span >= Self.longestWindow else { return nil }
         self.began = now
-        let verdicts = [judge(\.reads, span), judge(\.writes, span)]
+        let verdicts = [Self.judge(&reads, span, slowPercent), Self.judge(&writes, span, slowPercent)]
         defer { hasRefused = false }
         if hasRefused || verdicts.contains(.slow) { return (.slow, span) }
         return (verdicts.contains(.calm) ? .calm : .quiet, span)
     }
 
     /// Of too few requests nothing is said yet: they count in the next window, unless that would be long ago.
-    private mutating func judge(_ track: WritableKeyPath<Self, Track>, _ span: TimeSpan) -> Verdict {
-        let histogram = self[keyPath: track].histogram
+    private static func judge(_ track: inout Track, _ span: TimeSpan, _ slowPercent: Int) -> Verdict {
+        let histogram = track.histogram
         guard histogram.count >= Self.leastRequests || (histogram.count > 0 && span >= Self.longestWindow) else {
             return .quiet
         }
-        self[keyPath: track].histogram = LatencyHistogram()
+        track.histogram = LatencyHistogram()
         guard histogram.count >= Self.leastRequests else { return .quiet }
         let latency = histogram.percentile(Self.quantile)
-        self[keyPath: track].latency = latency
+        track.latency = latency
         let thousandths = latency * 1_000
-        guard let calm = self[keyPath: track].calmThousandths else {
-            self[keyPath: track].calmThousandths = thousandths
+        guard let calm = track.calmThousandths else {
+            track.calmThousandths = thousandths
             return .calm
         }
         // A quarter of the way down; up so slowly that it takes minutes.
         let step = thousandths < calm ? (thousandths - calm) / 4 : (thousandths - calm) / 4_096
-        self[keyPath: track].calmThousandths = calm + step
+        track.calmThousandths = calm + step
         let most = max(calm / 1_000 * slowPercent / 100, calm / 1_000 + Self.unnoticed)
         return latency > most ? .slow : .calm
     }

@@ -140,7 +140,7 @@ extension NodeMachine {
     }
 
     private func spread(_ updates: [StagedUpdate], _ effects: inout Effects) {
-        for member in peers.keys.sorted() where isConnected(member) {
+        for member in peers.keys where isConnected(member) {
             for update in updates { effects.append(.send(.stagedUpdate(update), to: member)) }
         }
     }

@@ -35,7 +35,7 @@ extension NodeMachine {
         if knowledge.hasJournal { barriers.await(.told, .durable) }
         let grown = knowledge.unadvertised
         for group in grown { knowledge.update(group) { $0.isUnadvertised = false } }
-        for member in peers.keys.sorted() where isConnected(member) { advertise(grown, to: member, &effects) }
+        for member in peers.keys where isConnected(member) { advertise(grown, to: member, &effects) }
         for group in grown { forget(group) }
         lookForLacking(now, &effects)
         tendMarkers(now, &effects)

@@ -67,9 +67,7 @@ extension NodeMachine {
     func watchExchange(_ now: Now) {
         var lacked: Set<MemberNumber> = []
         for clocks in exchanges.settled.values { lacked.formUnion(clocks.keys) }
-        let members = peers.keys.sorted().map { member in
-            (member, peers[member].map { $0.isConnected && $0.isAlive } ?? false)
-        }
+        let members = zip(peers.keys, peers.values).map { (member: $0, isThere: $1.isConnected && $1.isAlive) }
         watch.look(at: members, lacked: lacked, now.monotonic)
         watch.look(
             deletesWait: !markers.waiting.isEmpty, roundWaits: roundWaits, recordsAreLost: !corruptKeys.isEmpty,

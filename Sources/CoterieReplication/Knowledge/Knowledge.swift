@@ -53,7 +53,14 @@ public final class Knowledge {
     var known: [Group] { groups.keys.sorted() }
 
     /// Groups whose durable clock has grown since it was last told, ascending.
-    var unadvertised: [Group] { groups.lazy.filter { $0.value.isUnadvertised }.map(\.key).sorted() }
+    var unadvertised: [Group] { known { $0.isUnadvertised } }
+
+    private func known(where isWanted: (borrowing GroupKnowledge) -> Bool) -> [Group] {
+        var wanted: [Group] = []
+        for place in groups.indices where isWanted(groups.values[place]) { wanted.append(groups.keys[place]) }
+        wanted.sort()
+        return wanted
+    }
 
     func unhandled(_ dots: some Sequence<Dot>, in group: Group) -> [Dot] {
         groups[group]?.unhandled(dots) ?? GroupKnowledge().unhandled(dots)
@@ -77,7 +84,8 @@ public final class Knowledge {
             if named.isEmpty { return [event] }
             named.insert(event, at: 0)
         }
-        return Array(named.prefix(KnowledgeNote.maxDots))
+        if named.count > KnowledgeNote.maxDots { named.removeSubrange(KnowledgeNote.maxDots...) }
+        return named
     }
 
     /// Events of a key are handled: a record that names them has just been applied.
@@ -222,7 +230,7 @@ public final class Knowledge {
     /// For `LogEngine.beforeCheckpoint`: has the summary of each group recorded that has changed. Each by itself: while an owner is away
     /// they grow with every write, and together they would be too large for one batch.
     public func summarise(_ record: (MetadataChange) throws(StorageFailure) -> Void) throws(StorageFailure) {
-        for group in groups.keys.sorted() where groups[group]?.isUnsummarised == true {
+        for group in known(where: { $0.isUnsummarised }) {
             try record(summary(of: group))
             groups[group]?.isUnsummarised = false
         }
@@ -275,7 +283,12 @@ extension GroupKnowledge {
 extension Layout {
     /// Every partition with every n that a bucket type has, ascending.
     var groups: [Group] {
-        let counts = Set(bucketTypes.map { UInt8($0.n) }).sorted()
-        return partitions.flatMap { partition in counts.map { Group(partition: partition, n: $0) } }
+        let counts = (1 ... replicas).filter { n in bucketTypes.contains { $0.n == n } }
+        var groups: [Group] = []
+        groups.reserveCapacity(partitionCount * counts.count)
+        for partition in partitions {
+            for n in counts { groups.append(Group(partition: partition, n: UInt8(n))) }
+        }
+        return groups
     }
 }

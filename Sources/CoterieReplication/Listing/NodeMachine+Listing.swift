@@ -30,9 +30,12 @@ extension NodeMachine {
             effects.append(.listed(token, .refused(.badRequest)))
             return
         }
-        let owners = layout.preferenceList(for: page.group).primaries.filter { $0 == me || isReachable($0) }
+        let owners = layout.preferenceList(for: page.group).primaries
         // Asked from the end: this node, then those that nobody doubts.
-        var order = owners.filter { $0 != me && !isWell($0) } + owners.filter { $0 != me && isWell($0) }.reversed()
+        var order: [MemberNumber] = []
+        order.reserveCapacity(owners.count)
+        for owner in owners where owner != me && isReachable(owner) && !isWell(owner) { order.append(owner) }
+        for owner in owners.reversed() where owner != me && isReachable(owner) && isWell(owner) { order.append(owner) }
         if owners.contains(me) { order.append(me) }
         if settings.omitted.contains(.readsFromOwners), let underWay = layout.handover(in: page.group) {
             order.append(underWay.to)
@@ -40,7 +43,7 @@ extension NodeMachine {
         askNext(Listing(token: token, page: page, owner: me, others: order, since: now.monotonic), now, &effects)
     }
 
-    private func askNext(_ listing: Listing, _ now: Now, _ effects: inout Effects) {
+    private func askNext(_ listing: consuming Listing, _ now: Now, _ effects: inout Effects) {
         var listing = listing
         guard let owner = listing.others.popLast() else {
             effects.append(.listed(listing.token, .refused(listing.refusal)))
@@ -60,8 +63,10 @@ extension NodeMachine {
 
     /// An owner's answer.
     func receive(_ listed: ListedPage, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
-        guard var listing = listings[listed.exchange], listing.owner == member else { return }
-        listings[listed.exchange] = nil
+        guard let place = listings.index(forKey: listed.exchange), listings.values[place].owner == member else {
+            return
+        }
+        var listing = listings.remove(at: place).value
         noteEpoch(listed.epoch, of: member, &effects)
         guard case .refused(let code) = listed.status else {
             effects.append(.listed(listing.token, listed.status))

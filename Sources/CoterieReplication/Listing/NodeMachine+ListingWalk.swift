@@ -18,21 +18,25 @@ struct ListingWalk {
     let from: MemberNumber
     /// When it was asked for: what has ended by then is left out.
     let asked: Now
+    /// What all keys of the listing begin with.
+    let prefix: ByteBuffer
     var items: [ListedPage.Item] = []
     /// Those to be read next, in order.
     var keys: ArraySlice<ByteBuffer> = []
-    /// Where the next keys begin.
+    /// Where the next keys begin, once those are read.
     var position: ByteBuffer
     /// Keys that were read, and the bytes of their records: a page ends after so many, whatever it found.
     var read = 0
     var bytes = 0
 
-    /// What all keys of the listing begin with.
-    var prefix: ByteBuffer {
-        switch page.question {
-        case .buckets(let type): ObjectKey.typePrefix(type)
-        case .keys(let bucket), .terms(let bucket, _): bucket
-        }
+    init(_ page: ListPage, from: MemberNumber, asked: Now) {
+        (self.page, self.from, self.asked) = (page, from, asked)
+        prefix =
+            switch page.question {
+            case .buckets(let type): ObjectKey.typePrefix(type)
+            case .keys(let bucket), .terms(let bucket, _): bucket
+            }
+        position = page.start.isOrderedBefore(prefix) ? prefix : page.start
     }
 
     static let keysPerPage = 4_096
@@ -57,8 +61,7 @@ extension NodeMachine {
         } else if service != .serving {
             answer(page, .refused(.notInSync), member, now, &effects)
         } else {
-            var walk = ListingWalk(page: page, from: member, asked: now, position: page.start)
-            if walk.position.isOrderedBefore(walk.prefix) { walk.position = walk.prefix }
+            var walk = ListingWalk(page, from: member, asked: now)
             go(&walk, now, &effects)
         }
     }
@@ -117,7 +120,7 @@ extension NodeMachine {
         _ result: ReadResult, of key: ObjectKey, _ walk: inout ListingWalk, _ effects: inout Effects
     ) -> Bool {
         walk.keys.removeFirst()
-        walk.position = key.bytes.next
+        if walk.keys.isEmpty { walk.position = key.bytes.next }
         walk.read += 1
         walk.bytes += result.size
         let object: CausalObject

@@ -214,7 +214,7 @@ extension NodeMachine {
             service = .serving
             effects.append(.note(.serving))
             openVotes(now, &effects)
-            for member in peers.keys.sorted() where isConnected(member) { advertiseAll(to: member, &effects) }
+            for member in peers.keys where isConnected(member) { advertiseAll(to: member, &effects) }
             askForSlots(now, &effects)
             scheduleHandover(now, &effects)
         case .vote(let answer, let member): voted(answer, to: member, now, &effects)

@@ -21,7 +21,7 @@ extension NodeMachine {
         isRetrySet = false
         guard !hasStopped else { return }
         retries += 1
-        for member in peers.keys.sorted() { greet(member, &effects) }
+        for member in peers.keys { greet(member, &effects) }
         retryMark(&effects)
         retryAdoptions(&effects)
         retryRefill(&effects)

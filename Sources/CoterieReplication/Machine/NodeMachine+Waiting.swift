@@ -85,7 +85,7 @@ extension NodeMachine {
         let here =
             service != .serving
             ? "this node does not serve: \(service)" : isReadOnly ? Self.readOnlyReason : "they are being fetched"
-        return peers.keys.sorted().compactMap { member in
+        return peers.keys.compactMap { member in
             watch.lacking[member].map {
                 Waiting(
                     what: "events", why: obstacle(member, at: now) ?? here, span: max(.zero, now - $0), member: member)

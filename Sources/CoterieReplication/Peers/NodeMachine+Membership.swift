@@ -43,7 +43,7 @@ extension NodeMachine {
     /// Passes on what requests have noticed of peers.
     private func tellOfRequests(_ now: Now, _ wishes: inout [MembershipEffect]) {
         hasUntold = false
-        for member in peers.keys.sorted() {
+        for member in peers.keys {
             guard let peer = peers[member] else { continue }
             if let at = peer.answeredAt {
                 peers[member]?.answeredAt = nil

@@ -87,7 +87,7 @@ extension NodeMachine {
         let before = properties
         if learn(update, &effects) {
             barriers.await(.properties(token), .durable)
-            for member in peers.keys.sorted() where isConnected(member) {
+            for member in peers.keys where isConnected(member) {
                 effects.append(.send(.properties(update), to: member))
             }
         } else {

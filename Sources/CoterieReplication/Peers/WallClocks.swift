@@ -56,8 +56,9 @@ public struct WallClocks {
     func uncorrected(_ now: Now) -> WallTime { now.wall + -correction }
 
     private func correction(of lead: Int64) -> Int64 {
-        guard let others, readings.count > 1 else { return 0 }
-        return min(max(lead, others.lowerBound - most), others.upperBound + most) - lead
+        guard let others else { return 0 }
+        let correction = min(max(lead, others.lowerBound - most), others.upperBound + most) - lead
+        return correction != 0 && readings.count > 1 ? correction : 0
     }
 
     // MARK: The others

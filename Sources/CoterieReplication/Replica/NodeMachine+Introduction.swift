@@ -54,7 +54,7 @@ extension NodeMachine {
     func reintroduce(_ effects: inout Effects) {
         guard service == .introducing || service == .refilling else { return }
         acquainted = []
-        for member in peers.keys.sorted() { greet(member, &effects) }
+        for member in peers.keys { greet(member, &effects) }
     }
 
     /// Another member asks whether it is known.

@@ -34,7 +34,7 @@ extension NodeMachine {
         if !layout.isFirst { isVouchingAnew() }
         refill = Refill(layout: layout, me: me)
         sweepWhatIsAlone(&effects)
-        for member in peers.keys.sorted() { greet(member, &effects) }
+        for member in peers.keys { greet(member, &effects) }
         askForMore(&effects)
     }
 

@@ -122,13 +122,13 @@ extension NodeMachine {
                 quarantine(&effects)
                 return
             }
-            for member in peers.keys.sorted() where isConnected(member) { advertiseAll(to: member, &effects) }
+            for member in peers.keys where isConnected(member) { advertiseAll(to: member, &effects) }
         case "refilling":
             openVotes(now, &effects)
             beginRefill(&effects)
         default:
             service = .introducing
-            for member in peers.keys.sorted() { greet(member, &effects) }
+            for member in peers.keys { greet(member, &effects) }
             if isAcquainted { serve(&effects) }
         }
     }

@@ -57,9 +57,11 @@ struct RememberedRequests {
     }
 
     private mutating func remember(_ id: RequestID, _ memory: Memory) {
-        let place = place(of: id) ?? nextPlace()
+        // Nearly all are new: one look at the table finds that out, and notes their place.
+        let known = places[Self.table(of: id)].updateValue(Int32(begun % limit), forKey: id)
+        if let known { places[Self.table(of: id)][id] = known }
+        let place = known.map { Int($0) } ?? nextPlace()
         let (piece, index) = (place / Self.pieceCount, place % Self.pieceCount)
-        places[Self.table(of: id)][id] = Int32(place)
         if index < pieces[piece].count {
             pieces[piece][index] = Entry(id: id, memory: memory)
         } else {

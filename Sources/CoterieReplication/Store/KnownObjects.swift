@@ -65,11 +65,16 @@ struct KnownObjects {
         return old.removeValue(forKey: place)
     }
 
-    /// `key` must lie in memory of its own.
+    /// In the place of what was known of it. `key` must lie in memory of its own.
     mutating func put(_ known: KnownObject, _ group: Group, _ key: ByteBuffer) {
         guard limit > 0 else { return }
+        let place = Place(group: group, key: key)
         youngBytes += known.memory
-        young[Place(group: group, key: key)] = known
+        if let before = young.updateValue(known, forKey: place) {
+            youngBytes -= before.memory
+        } else if !old.isEmpty {
+            old[place] = nil
+        }
         guard youngBytes > limit / 2, young.count > 1 else { return }
         old = young
         young = [:]

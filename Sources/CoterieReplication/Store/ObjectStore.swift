@@ -130,7 +130,6 @@ final class ObjectStore {
     private static func rank(_ bytes: Int) -> Int { (Int.bitWidth - bytes.leadingZeroBitCount) / 4 }
 
     func remember(_ object: KnownObject, _ group: Group, _ key: ByteBuffer) {
-        _ = known.take(group, key)
         known.put(object, group, key.withUnsafeReadableBytes(ByteBuffer.init(copying:)))
     }
 

@@ -51,7 +51,7 @@ extension World {
         guard stage == .safety else { return }
         scheduleListings()
         guard let node = listingDraws.pick(members), node.state == .up, let key = listingDraws.pick(keys),
-            let layout = node.machine?.layout, let type = layout.bucketType(named: key.type)
+            let layout = node.machine?.layout, let type = layout.bucketType(of: key)
         else { return }
         let question: ListingQuestion =
             listingDraws.chance(1, in: 4)
@@ -100,10 +100,10 @@ extension World {
             let place: ByteBuffer
             switch page.question {
             case .buckets(let type):
-                guard keys.contains(where: { $0.type == type && $0.bucket == item.name }) else {
+                place = ObjectKey.bucketPrefix(type: type, bucket: item.name)
+                guard keys.contains(where: { $0.isIn(place) }) else {
                     return "\(String(buffer: item.name)) is no bucket"
                 }
-                place = ObjectKey.bucketPrefix(type: type, bucket: item.name)
             case .keys(let bucket), .terms(let bucket, _):
                 // Its type need not be in the newest layout: a forced one lacks what only the lost members knew then.
                 let key = ObjectKey(in: bucket, key: item.name)

@@ -29,7 +29,7 @@ enum Departure {
 /// One direction of a connection, by its receiving side.
 struct Direction {
     /// Written, not flushed yet.
-    var outbox = ByteBuffer()
+    var outbox: ByteBuffer?
     var departure = Departure.none
     /// On their way, the first to arrive first.
     private var segments: [Segment] = []
@@ -50,16 +50,14 @@ struct Direction {
     var nextArrival: Int64? { first < segments.count ? segments[first].arrival : nil }
 
     /// Hands over what was written in this tick.
-    mutating func takeOutbox() -> ByteBuffer {
-        var bytes = ByteBuffer()
-        swap(&bytes, &outbox)
+    mutating func takeOutbox() -> ByteBuffer? {
         departure = .none
-        return bytes
+        return outbox.take()
     }
 
-    mutating func append(_ segment: Segment) {
-        segments.append(segment)
+    mutating func append(_ segment: consuming Segment) {
         bytesUnderWay += segment.bytes.readableBytes
+        segments.append(segment)
     }
 
     /// Puts a datagram among those that arrive later: only where each segment is a whole frame.
@@ -93,14 +91,18 @@ struct Direction {
         segments = []
         first = 0
         bytesUnderWay = 0
-        outbox = ByteBuffer()
+        outbox = nil
         departure = .none
     }
 }
 
 /// One end of a connection. A class, so that a look at it copies nothing.
 final class ConnectionSide {
+    /// 0 dialled, 1 accepted.
+    let side: Int
     let process: Int
+    /// The process at the other end.
+    let peer: Int
     /// The life of the process to which it belongs.
     let life: UInt32
     /// The process holds it.
@@ -110,10 +112,9 @@ final class ConnectionSide {
     /// What comes in here.
     @exclusivity(unchecked) var inbound: Direction
 
-    init(process: Int, life: UInt32, inbound: Direction) {
-        self.process = process
-        self.life = life
-        self.inbound = inbound
+    init(_ side: Int, of own: (process: Int, life: UInt32), peer: Int, maxFrameBytes: Int) {
+        (self.side, process, life, self.peer) = (side, own.process, own.life, peer)
+        inbound = Direction(maxFrameBytes: maxFrameBytes)
     }
 }
 
@@ -136,8 +137,8 @@ final class Connection {
         self.serial = serial
         self.kind = kind
         sides = (
-            ConnectionSide(process: from.process, life: from.life, inbound: Direction(maxFrameBytes: frame)),
-            ConnectionSide(process: to.process, life: to.life, inbound: Direction(maxFrameBytes: frame))
+            ConnectionSide(0, of: from, peer: to.process, maxFrameBytes: frame),
+            ConnectionSide(1, of: to, peer: from.process, maxFrameBytes: frame)
         )
     }
 

@@ -10,10 +10,10 @@ import CoterieWire
 import NIOCore
 
 extension World {
-    /// A message as the canary sends it.
+    /// A message as the canary sends it; nil: as it is.
     @inline(__always)
-    func spoiled(_ message: Message) -> Message {
-        guard let canary = plan.canary else { return message }
+    func spoiled(_ message: Message) -> Message? {
+        guard let canary = plan.canary else { return nil }
         switch (canary, message) {
         case (.droppedSibling, .store(let store)): return .store(withoutSibling(store))
         case (.heedlessVoter, .promised(var promise)):
@@ -24,7 +24,7 @@ extension World {
             accepted.refused = nil
             statistics.canaries += 1
             return .accepted(accepted)
-        default: return message
+        default: return nil
         }
     }
 
@@ -51,7 +51,7 @@ extension World {
 
     /// Disk work as the canary performs it.
     @inline(__always)
-    func broken(_ work: DiskWork) -> DiskWork {
+    func broken(_ work: consuming DiskWork) -> DiskWork {
         guard plan.canary == .skippedFsync, work.lane == .write || work.lane == .sync else { return work }
         let kept = work.steps.filter { if case .fsync = $0 { false } else { true } }
         statistics.canaries += work.steps.count - kept.count

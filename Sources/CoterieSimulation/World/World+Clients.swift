@@ -80,11 +80,10 @@ extension World {
         handleOne(client, input)
         while !client.pending.isEmpty { handleOne(client, client.pending.removeFirst()) }
         client.isHandling = false
-        for serial in client.dirty {
-            guard let connection = connections[serial] else { continue }
-            flush(connection, from: client.index)
+        for place in client.dirty.indices {
+            if let connection = connections[client.dirty[place]] { flush(connection, from: client.index) }
         }
-        client.dirty.removeAll(keepingCapacity: true)
+        if !client.dirty.isEmpty { client.dirty.removeAll(keepingCapacity: true) }
         if plan.checkEvery > 0, statistics.events % plan.checkEvery == 0 { client.machine.checkInvariants() }
     }
 
@@ -99,8 +98,8 @@ extension World {
         swap(&effects, &client.performed)
     }
 
-    private func perform(_ effect: ClientEffect, of client: SimulatedClient) {
-        switch effect {
+    private func perform(_ effect: consuming ClientEffect, of client: SimulatedClient) {
+        switch consume effect {
         case .connect(let link, let endpoint, let hello): connect(client, link, endpoint, hello)
         case .disconnect(let link):
             guard let place = client.links.firstIndex(where: { $0.link == link }) else { return }
@@ -139,7 +138,7 @@ extension World {
             client.pending.append(.notSent(link, request.id))
             return
         }
-        write(message, from: client.index, to: connection, side: 1, dirty: &client.dirty)
+        write(message, to: connection[1], of: connection, dirty: &client.dirty)
     }
 
     /// A connection of the client's is no more.

@@ -54,8 +54,7 @@ extension World {
     /// Says hello over a connection.
     func greet(_ connection: Connection, from process: Int, _ hello: Hello) {
         var dirty: [Int] = []
-        let side = 1 - connection.side(of: process)
-        write(.hello(hello), from: process, to: connection, side: side, dirty: &dirty)
+        write(.hello(hello), to: connection[1 - connection.side(of: process)], of: connection, dirty: &dirty)
         flush(connection, from: process)
     }
 

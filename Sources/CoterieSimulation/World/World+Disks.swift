@@ -10,16 +10,16 @@ extension World {
     /// No piece of work takes longer, however slow the disk: it ends within the time that a run gives to healing.
     private static let longestDiskWork: Int64 = 20_000_000_000
 
-    func submit(_ work: DiskWork, of node: SimulatedNode) {
+    func submit(_ work: consuming DiskWork, of node: SimulatedNode) {
         let lane = work.lane.index
         if node.lanes[lane].isFree { start(work, node) } else { node.lanes[lane].waiting.append(work) }
     }
 
-    private func start(_ work: DiskWork, _ node: SimulatedNode) {
+    private func start(_ work: consuming DiskWork, _ node: SimulatedNode) {
         let lane = work.lane.index
         workSerial += 1
-        node.lanes[lane].running.append(SimulatedLane.Running(serial: workSerial, work: work))
         queue.push(.disk, node.index, detail: workSerial << 2 | UInt64(lane), at: now + duration(of: work, node))
+        node.lanes[lane].running.append(SimulatedLane.Running(serial: workSerial, work: work))
     }
 
     private func duration(of work: DiskWork, _ node: SimulatedNode) -> Int64 {

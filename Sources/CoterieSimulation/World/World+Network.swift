@@ -18,10 +18,13 @@ extension World {
         else { return false }
         let side = connection.side(of: node.index)
         guard connection[side].isUp else { return false }
-        if connection[1 - side].inbound.bytesUnderWay >= plan.limits.maxPeerBacklogBytes { return false }
-        write(
-            spoiled(message), from: node.index, to: connection, side: 1 - side, patiently: patiently, dirty: &node.dirty
-        )
+        let end = connection[1 - side]
+        if end.inbound.bytesUnderWay >= plan.limits.maxPeerBacklogBytes { return false }
+        if let spoiled = spoiled(message) {
+            write(spoiled, to: end, of: connection, patiently: patiently, dirty: &node.dirty)
+        } else {
+            write(message, to: end, of: connection, patiently: patiently, dirty: &node.dirty)
+        }
         return true
     }
 
@@ -30,32 +33,30 @@ extension World {
         guard let connection = connections[Int(token.rawValue)], connection[1].isOpen,
             connection[1].life == node.life, connection[1].process == node.index
         else { return }
-        write(message, from: node.index, to: connection, side: 0, dirty: &node.dirty)
+        write(message, to: connection[0], of: connection, dirty: &node.dirty)
     }
 
     /// Appends a frame to what a tick sends in one direction.
     func write(
-        _ message: Message, from process: Int, to connection: Connection, side: Int, patiently: Bool = false,
+        _ message: Message, to end: ConnectionSide, of connection: Connection, patiently: Bool = false,
         dirty: inout [Int]
     ) {
-        let end = connection[side]
-        if end.inbound.departure == .none {
-            end.inbound.outbox = spareBuffers.popLast() ?? ByteBuffer(capacity: Self.usualSegment)
-            end.inbound.outbox.clear()
-        }
-        let start = end.inbound.outbox.writerIndex
+        let (process, side) = (end.peer, end.side)
+        var outbox = end.inbound.outbox.take() ?? emptySegment()
+        let start = outbox.writerIndex
         // Half of the pairs are taken to be far from each other.
         let isFar = (process + end.process) % 2 == 0
-        let length = message.encode(into: &end.inbound.outbox, packing: isFar)
+        let length = message.encode(into: &outbox, packing: isFar)
         // The length and the checksum of the frame stand for its content.
-        let head: UInt64 = end.inbound.outbox.getInteger(at: start) ?? 0
+        let head: UInt64 = outbox.getInteger(at: start) ?? 0
+        end.inbound.outbox = consume outbox
         digest.mix(head ^ UInt64(process) << 56)
         statistics.messages += 1
         statistics.bytes += length
         traffic?[message.kind, default: SentMessages()].add(bytes: length)
         note("send", process, "\(message.kind) to \(name(end.process)), \(length) bytes: \(message.line)")
         if let datagrams = links[process, end.process].datagrams, end.isUp {
-            sendDatagram(connection, side, from: process, datagrams)
+            sendDatagram(to: end, of: connection, datagrams)
         } else if patiently, plan.network.patience > .zero {
             guard end.inbound.departure == .none else { return }
             end.inbound.departure = .soon
@@ -68,6 +69,12 @@ extension World {
 
     /// Bytes: most ticks send less to one process.
     private static let usualSegment = 1_024
+
+    private func emptySegment() -> ByteBuffer {
+        guard var spare = spareBuffers.popLast() else { return ByteBuffer(capacity: Self.usualSegment) }
+        spare.clear()
+        return spare
+    }
 
     /// What was in no hurry has found nothing to leave with.
     func endPatience(_ serial: Int, to side: Int) {
@@ -82,31 +89,27 @@ extension World {
 
     /// What was written in a tick leaves.
     func flush(_ node: SimulatedNode) {
-        for serial in node.dirty {
-            guard let connection = connections[serial] else { continue }
-            flush(connection, from: node.index)
+        guard !node.dirty.isEmpty else { return }
+        for place in node.dirty.indices {
+            if let connection = connections[node.dirty[place]] { flush(connection, from: node.index) }
         }
-        if !node.dirty.isEmpty { node.dirty.removeAll(keepingCapacity: true) }
+        node.dirty.removeAll(keepingCapacity: true)
     }
 
     func flush(_ connection: Connection, from process: Int) {
-        let side = 1 - connection.side(of: process)
-        let end = connection[side]
-        guard end.inbound.outbox.readableBytes > 0 else { return }
-        let bytes = end.inbound.takeOutbox()
-        guard canCarry(connection, to: side, from: process) else { return }
+        let end = connection[1 - connection.side(of: process)]
+        guard let bytes = end.inbound.takeOutbox(), canCarry(connection, to: end) else { return }
         let left = departure(of: bytes.readableBytes, from: process, to: end.process)
         let arrival = max(left + delay(from: process, to: end.process), end.inbound.lastArrival)
         end.inbound.lastArrival = arrival
         end.inbound.append(Segment(arrival: arrival, bytes: bytes))
-        scheduleDelivery(connection, side)
+        scheduleDelivery(to: end, of: connection)
     }
 
     /// Each frame on its own: lost, repeated, overtaken.
-    private func sendDatagram(_ connection: Connection, _ side: Int, from process: Int, _ plan: DatagramPlan) {
-        let bytes = connection[side].inbound.takeOutbox()
-        guard canCarry(connection, to: side, from: process) else { return }
-        let target = connection[side].process
+    private func sendDatagram(to end: ConnectionSide, of connection: Connection, _ plan: DatagramPlan) {
+        guard let bytes = end.inbound.takeOutbox(), canCarry(connection, to: end) else { return }
+        let (process, target) = (end.peer, end.process)
         if networkDraws.chance(plan.lost, in: 1000) {
             probes.reach(.datagramLost)
             note("lost", process, "\(bytes.readableBytes) bytes to \(name(target))")
@@ -121,24 +124,24 @@ extension World {
                 arrival += Int64(networkDraws.below(20_000_000))
                 probes.reach(.datagramOvertaken)
             } else {
-                arrival = max(arrival, connection[side].inbound.lastArrival)
-                connection[side].inbound.lastArrival = arrival
+                arrival = max(arrival, end.inbound.lastArrival)
+                end.inbound.lastArrival = arrival
             }
-            connection[side].inbound.insert(Segment(arrival: arrival, bytes: bytes))
+            end.inbound.insert(Segment(arrival: arrival, bytes: bytes))
         }
         if isRepeated { probes.reach(.datagramRepeated) }
-        scheduleDelivery(connection, side)
+        scheduleDelivery(to: end, of: connection)
     }
 
     /// Whether bytes have a chance; a process that writes to a machine that has forgotten the connection is told so.
-    private func canCarry(_ connection: Connection, to side: Int, from process: Int) -> Bool {
+    private func canCarry(_ connection: Connection, to end: ConnectionSide) -> Bool {
         if connection.isBroken { return false }
-        if connection[side].isOpen { return true }
-        let target = connection[side].process
+        if end.isOpen { return true }
+        let (process, target) = (end.peer, end.process)
         let isMachineUp = target >= plan.machines || nodes[target].state != .down
         if isMachineUp, !links.isCut(process, target), !links.isCut(target, process) {
             let reset = now + delay(from: process, to: target) + delay(from: target, to: process)
-            queue.push(.notice, connection.serial, detail: UInt64(1 - side), at: reset)
+            queue.push(.notice, connection.serial, detail: UInt64(1 - end.side), at: reset)
         }
         return false
     }
@@ -168,13 +171,12 @@ extension World {
 
     // MARK: Receiving
 
-    func scheduleDelivery(_ connection: Connection, _ side: Int) {
-        let end = connection[side]
+    private func scheduleDelivery(to end: ConnectionSide, of connection: Connection) {
         guard let arrival = end.inbound.nextArrival, !end.inbound.isStalled else { return }
         let at = max(now, arrival)
         guard at < end.inbound.scheduledAt else { return }
         end.inbound.scheduledAt = at
-        queue.push(.deliver, connection.serial, detail: UInt64(side), at: at)
+        queue.push(.deliver, connection.serial, detail: UInt64(end.side), at: at)
     }
 
     func deliver(_ serial: Int, to side: Int, dueAt: Int64) {
@@ -183,28 +185,27 @@ extension World {
         guard end.inbound.scheduledAt == dueAt else { return }
         end.inbound.scheduledAt = .max
         guard !connection.isBroken, end.isOpen else { return }
-        if links.isCut(connection[1 - side].process, end.process) || isHalted(end.process) {
+        if links.isCut(end.peer, end.process) || isHalted(end.process) {
             end.inbound.isStalled = true
             return
         }
         var last: ByteBuffer?
         while let arrival = end.inbound.nextArrival, arrival <= now, let bytes = end.inbound.popFirst() {
             end.inbound.decoder.append(bytes)
-            decode(connection, side, end)
+            decode(at: end, of: connection)
             last = bytes
             guard end.isOpen, !connection.isBroken else { break }
         }
-        scheduleDelivery(connection, side)
+        scheduleDelivery(to: end, of: connection)
         settle(process: end.process)
         if let last, last.capacity == Self.usualSegment { spareBuffers.append(last) }
     }
 
-    private func decode(_ connection: Connection, _ side: Int, _ end: ConnectionSide) {
+    private func decode(at end: ConnectionSide, of connection: Connection) {
         do {
             while end.isOpen, let frame = try end.inbound.decoder.next() {
-                let message = try Message.decode(frame)
                 digest.mix(UInt64(bitPattern: now) ^ UInt64(connection.serial) << 40 ^ UInt64(frame.body.readableBytes))
-                receive(message, connection, side)
+                receive(try Message.decode(frame), at: end, of: connection)
             }
         } catch {
             preconditionFailure("what the codec wrote it cannot read: \(error)")
@@ -217,14 +218,13 @@ extension World {
         if process < plan.machines { settle(nodes[process]) }
     }
 
-    private func receive(_ message: consuming Message, _ connection: Connection, _ side: Int) {
-        let process = connection[side].process
-        if trace.isOn { noteReceived(message, process, from: connection[1 - side].process) }
+    private func receive(_ message: consuming Message, at end: ConnectionSide, of connection: Connection) {
+        let (process, side) = (end.process, end.side)
+        if trace.isOn { noteReceived(message, process, from: end.peer) }
         if case .hello(let hello) = message { return greeted(connection, side, hello) }
         switch connection.kind {
         case .members:
-            let from = nodes[connection[1 - side].process].member.number
-            receive(message, from: from, at: nodes[process])
+            receive(message, from: memberNumber(end.peer), at: nodes[process])
         case .client(let link):
             if side == 0 {
                 handle(clients[process - plan.machines], .received(link, message))
@@ -244,7 +244,7 @@ extension World {
             for side in 0 ..< 2 where connection[side].inbound.isStalled {
                 guard isConcerned(connection[1 - side].process, connection[side].process) else { continue }
                 connection[side].inbound.isStalled = false
-                scheduleDelivery(connection, side)
+                scheduleDelivery(to: connection[side], of: connection)
             }
         }
     }

@@ -191,6 +191,7 @@ extension World {
 
     /// One tick of the event loop: all inputs, then the tick's end, then every connection is flushed once.
     private func tick(_ node: SimulatedNode) {
+        guard let machine = node.machine else { return }
         node.isTicking = true
         defer { node.isTicking = false }
         // Moved out one by one from the end, since a copy of an input retains whatever its message holds.
@@ -202,12 +203,12 @@ extension World {
         let time = node.clock.now(at: now)
         while node.state == .up, let input = inputs.popLast() {
             weight += input.weight
-            handle(node, input, at: time)
+            handle(input, by: machine, of: node, at: time)
         }
         if !inputs.isEmpty { inputs.removeAll(keepingCapacity: true) }
         swap(&inputs, &node.handling)
         guard node.state == .up else { return }
-        handle(node, .tickEnded, at: time)
+        handle(.tickEnded, by: machine, of: node, at: time)
         flush(node)
         node.busyUntil = now + plan.process.inputCost * Int64(weight)
         node.ticks += 1
@@ -220,24 +221,24 @@ extension World {
         if !node.inbox.isEmpty { scheduleTick(node) }
     }
 
-    private func handle(_ node: SimulatedNode, _ input: Input, at time: Now) {
-        handleOne(node, input, at: time)
+    private func handle(_ input: Input, by machine: NodeMachine, of node: SimulatedNode, at time: Now) {
+        handleOne(input, by: machine, of: node, at: time)
         while !node.unsent.isEmpty {
             let inputs = node.unsent
             node.unsent = []
-            for input in inputs { handleOne(node, input, at: time) }
+            for input in inputs { handleOne(input, by: machine, of: node, at: time) }
         }
     }
 
-    private func handleOne(_ node: SimulatedNode, _ input: Input, at time: Now) {
+    private func handleOne(_ input: Input, by machine: NodeMachine, of node: SimulatedNode, at time: Now) {
         guard node.state == .up else { return }
-        node.machine?.handle(input, at: time, into: &node.effects)
+        machine.handle(input, at: time, into: &node.effects)
         // A process that has ended says nothing more.
         while let effect = node.effects.next() { if node.state == .up { perform(effect, of: node) } }
     }
 
-    private func perform(_ effect: Effect, of node: SimulatedNode) {
-        switch effect {
+    private func perform(_ effect: consuming Effect, of node: SimulatedNode) {
+        switch consume effect {
         case .send(let message, let member): send(message, from: node, to: member)
         case .sendPatiently(let message, let member): send(message, from: node, to: member, patiently: true)
         case .answer(let message, let token): answer(message, from: node, over: token)
@@ -265,6 +266,9 @@ extension World {
     /// Members are numbered from 1 on.
     @inline(__always)
     func memberIndex(_ member: MemberNumber) -> Int { Int(member.rawValue) - 1 }
+
+    @inline(__always)
+    func memberNumber(_ index: Int) -> MemberNumber { MemberNumber(UInt32(index + 1)) }
 
     private func hasStopped(_ node: SimulatedNode) {
         probes.reach(.gracefulStop)

@@ -8,23 +8,25 @@ extension GroupIndex {
     /// limit).
     func keys(from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
         guard limit > 0, count > 0 else { return [] }
-        var ends: [Int] = []
-        ends.reserveCapacity(min(limit, count))
-        var all = ByteBuffer(capacity: 64)
+        // Each behind its length.
+        var all = ByteBuffer()
+        var found = 0
         start.withUnsafeReadableBytes { start in
             forEach(from: start) { prefix, suffix, _ in
-                all.write(atMost: prefix.count + suffix.count) {
+                let size = 4 + prefix.count + suffix.count
+                if found == 0 { all = ByteBuffer(capacity: size * min(limit, count, 16)) }
+                all.write(atMost: size) {
+                    $0.integer(UInt32(prefix.count + suffix.count))
                     $0.raw(prefix)
                     $0.raw(suffix)
                 }
-                ends.append(all.writerIndex)
-                return ends.count < limit
+                found += 1
+                return found < limit
             }
         }
         var keys: [ByteBuffer] = []
-        keys.reserveCapacity(ends.count)
-        for end in ends {
-            guard let key = all.readSlice(length: end - all.readerIndex) else { break }
+        if found > 0 { keys.reserveCapacity(found) }
+        while let length = all.readInteger(as: UInt32.self), let key = all.readSlice(length: Int(length)) {
             keys.append(key)
         }
         return keys

@@ -71,13 +71,16 @@ extension LogEngine {
                 let nothing = UnsafeRawBufferPointer(start: nil, count: 0)
                 let location = append(kind, flags, RecordHead.noGroup, key, nothing, value)
                 counters.acceptedBytes += key.count + value.count
-                if let old = metadataRecords.removeValue(forKey: change.name) { segments.becameDead(old.location) }
-                guard kind == .metadataPut else {
+                let old: MetadataRecord?
+                if kind == .metadataPut {
+                    let record = MetadataRecord(value: ByteBuffer(copying: value), location: location)
+                    old = metadataRecords.updateValue(record, forKey: change.name)
+                    segments.becameLive(location)
+                } else {
+                    old = metadataRecords.removeValue(forKey: change.name)
                     segments.update(location.segment) { $0.removalBytes += Int(location.length) }
-                    return
                 }
-                segments.becameLive(location)
-                metadataRecords[change.name] = MetadataRecord(value: ByteBuffer(bytes: value), location: location)
+                if let old { segments.becameDead(old.location) }
             }
         }
     }

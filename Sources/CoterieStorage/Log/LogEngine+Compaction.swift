@@ -106,7 +106,7 @@ extension LogEngine {
     /// The segment that is most worth compacting; nil where none is.
     private var compactionCandidate: UInt32? {
         var best: (number: UInt32, share: Int)?
-        var small: [UInt32] = []
+        var small: (first: UInt32?, count: Int) = (nil, 0)
         let oldest = segments.oldest
         var removals = 0
         var total = 0
@@ -121,7 +121,7 @@ extension LogEngine {
             let dead = segment.length - LogFormat.segmentHeaderLength - needed
             let share = dead * 100 / max(segment.length, 1)
             if share >= settings.compactionDeadPercent, share > (best?.share ?? -1) { best = (segment.number, share) }
-            if segment.length < settings.segmentBytes / 8 { small.append(segment.number) }
+            if segment.length < settings.segmentBytes / 8 { small = (small.first ?? segment.number, small.count + 1) }
         }
         let isWorthIt = total - live >= settings.compactionSpareBytes
         if let best, isWorthIt { return best.number }

@@ -8,6 +8,7 @@ extension Opening {
     private struct Walk {
         let number: UInt32
         let file: String
+        let bytes: ByteBuffer
         let isLast: Bool
         var place: Int
         /// Records of a batch whose last record has not come yet, each with whether its body is intact.
@@ -17,6 +18,12 @@ extension Opening {
         var hasLookedAhead = false
 
         var reader: RecordReader { RecordReader(segment: number, base: 0) }
+
+        /// A part of the segment's bytes, without a copy.
+        func slice(_ part: UnsafeRawBufferPointer, of raw: UnsafeRawBufferPointer) -> ByteBuffer {
+            guard let start = part.baseAddress, let base = raw.baseAddress else { return ByteBuffer() }
+            return bytes.getSlice(at: bytes.readerIndex + (start - base), length: part.count) ?? ByteBuffer()
+        }
 
         /// Whether what lies before `end` was fsynced once. Marks lie behind what they prove: looks ahead where needed.
         mutating func isProven(_ end: Int, _ raw: UnsafeRawBufferPointer) -> Bool {
@@ -55,7 +62,7 @@ extension Opening {
     private func beginsWhole(_ number: UInt32, _ bytes: ByteBuffer) -> Bool {
         bytes.withUnsafeReadableBytes { raw in
             var walk = Walk(
-                number: number, file: "", isLast: true, place: LogFormat.segmentHeaderLength, proven: 0)
+                number: number, file: "", bytes: bytes, isLast: true, place: LogFormat.segmentHeaderLength, proven: 0)
             switch SegmentHeader.parse(raw, expecting: number) {
             case .newer: return true
             case .broken: return walk.isProven(1, raw)
@@ -93,7 +100,7 @@ extension Opening {
             return
         }
         if segments[number] == nil { segments.insert(Segment(number: number, length: size, state: .sealed)) }
-        var walk = Walk(number: number, file: file, isLast: isLast, place: start, proven: start)
+        var walk = Walk(number: number, file: file, bytes: bytes, isLast: isLast, place: start, proven: start)
         let end = try bytes.withUnsafeReadableBytes { raw throws(StorageOpenError) -> Int in
             try replayHeader(raw, &walk)
             replayRecords(raw, &walk)
@@ -264,29 +271,30 @@ extension Opening {
         }
         replay?(
             ReplayedRecord(
-                group: record.head.group, key: ByteBuffer(copying: key), isRemoval: record.head.kind == .remove,
-                note: ByteBuffer(copying: record.note(in: raw))))
+                group: record.head.group, key: walk.slice(key, of: raw), isRemoval: record.head.kind == .remove,
+                note: walk.slice(record.note(in: raw), of: raw)))
     }
 
     private mutating func applyMetadata(
         _ record: ParsedRecord, _ raw: UnsafeRawBufferPointer, _ location: Location, isIntact: Bool, _ walk: Walk
     ) {
         let name = String(decoding: record.key(in: raw), as: UTF8.self)
-        if let old = metadata.removeValue(forKey: name) { segments.becameDead(old.location) }
         if !brokenMetadata.isEmpty { brokenMetadata[name] = nil }
+        if record.head.kind == .metadataPut, isIntact {
+            let new = MetadataRecord(value: ByteBuffer(copying: record.value(in: raw)), location: location)
+            if let old = metadata.updateValue(new, forKey: name) { segments.becameDead(old.location) }
+            segments.becameLive(location)
+            return
+        }
+        if let old = metadata.removeValue(forKey: name) { segments.becameDead(old.location) }
         guard record.head.kind == .metadataPut else {
             segments.update(walk.number) { $0.removalBytes += record.head.length }
             return
         }
-        guard isIntact else {
-            let fault = RecordFault(
-                file: walk.file, offset: UInt64(record.start),
-                reason: "the value of metadata record “\(name)” does not match its checksum")
-            report.faults.append(fault)
-            brokenMetadata[name] = fault
-            return
-        }
-        segments.becameLive(location)
-        metadata[name] = MetadataRecord(value: ByteBuffer(copying: record.value(in: raw)), location: location)
+        let fault = RecordFault(
+            file: walk.file, offset: UInt64(record.start),
+            reason: "the value of metadata record “\(name)” does not match its checksum")
+        report.faults.append(fault)
+        brokenMetadata[name] = fault
     }
 }

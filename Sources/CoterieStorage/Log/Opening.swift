@@ -24,7 +24,7 @@
 import CoteriePrimitives
 import NIOCore
 
-/// A change as replay meets it.
+/// A change as replay meets it. Key and note share the memory of their whole segment: whoever keeps them copies them.
 public struct ReplayedRecord: Equatable, Sendable {
     public let group: Group
     public let key: ByteBuffer

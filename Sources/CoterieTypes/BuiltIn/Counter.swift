@@ -65,6 +65,8 @@ public enum ReplicatedCounter: ReplicatedType {
     /// A reset leaves the names that it took, and nothing else.
     public static func isThere(_ object: CausalObject) -> Bool {
         guard let entries = try? CounterEntries(object) else { return !object.siblings.isEmpty }
+        // Where nothing was taken, the first addition counts.
+        if entries.taken.isEmpty, entries.all.contains(where: \.entry.isAddition) { return true }
         return !entries.counted(in: object).isEmpty
     }
 
@@ -108,7 +110,9 @@ struct CounterEntries {
 
     init(_ object: CausalObject) throws(TypeFault) {
         all.reserveCapacity(object.siblings.count)
-        for sibling in object.siblings { all.append(Entry(dot: sibling.dot, entry: try CounterEntry(sibling))) }
+        for place in object.siblings.indices {
+            all.append(Entry(dot: object.siblings[place].dot, entry: try CounterEntry(object.siblings[place])))
+        }
     }
 
     /// Named operations that resets took.
@@ -146,6 +150,8 @@ extension CounterEntry {
         case .fold, .closing: []
         }
     }
+
+    fileprivate var isAddition: Bool { if case .addition = self { true } else { false } }
 
     func isOf(_ id: OperationID) -> Bool {
         switch self {

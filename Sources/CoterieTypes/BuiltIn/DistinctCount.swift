@@ -43,14 +43,16 @@ public struct DistinctSketch: Canonical, Hashable, Sendable {
     private static let maximumRank = UInt8(64 - precision + 1)
     private static let key = HashKey(0x636f_7465_7269_6521, 0x6469_7374_696e_6374)
 
-    private var ranks: [UInt16: UInt8] = [:]
+    private struct Register: OwnNumber { let rawValue: UInt16 }
+
+    private var ranks: [Register: UInt8] = [:]
 
     public init() {}
 
     /// Takes an element in; one that was taken in before changes nothing.
     public mutating func insert(_ element: ByteBuffer) {
         let hash = element.withUnsafeReadableBytes { stableHash($0, key: Self.key) }
-        let register = UInt16(hash >> UInt64(64 - Self.precision))
+        let register = Register(rawValue: UInt16(hash >> UInt64(64 - Self.precision)))
         let rank = min(Self.maximumRank, UInt8((hash << UInt64(Self.precision)).leadingZeroBitCount + 1))
         raise(register, to: rank)
     }
@@ -59,7 +61,7 @@ public struct DistinctSketch: Canonical, Hashable, Sendable {
         for (register, rank) in other.ranks { raise(register, to: rank) }
     }
 
-    private mutating func raise(_ register: UInt16, to rank: UInt8) {
+    private mutating func raise(_ register: Register, to rank: UInt8) {
         if ranks[register, default: 0] < rank { ranks[register] = rank }
     }
 
@@ -108,12 +110,12 @@ public struct DistinctSketch: Canonical, Hashable, Sendable {
         out.writeInteger(1 as UInt8)
         out.writeVarint(UInt64(ranks.count))
         if ranks.count * 3 < Self.registers {
-            for (register, rank) in ranks.sorted(by: { $0.key < $1.key }) {
-                out.writeInteger(register)
+            for (register, rank) in ranks.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
+                out.writeInteger(register.rawValue)
                 out.writeInteger(rank)
             }
         } else {
-            for register in 0 ..< UInt16(Self.registers) { out.writeInteger(ranks[register] ?? 0) }
+            for register in 0 ..< UInt16(Self.registers) { out.writeInteger(ranks[Register(rawValue: register)] ?? 0) }
         }
     }
 
@@ -134,7 +136,7 @@ public struct DistinctSketch: Canonical, Hashable, Sendable {
                 throw reader.fault("register \(register) with rank \(rank) is out of order or out of range")
             }
             next = register + 1
-            if rank > 0 { ranks[UInt16(register)] = rank }
+            if rank > 0 { ranks[Register(rawValue: UInt16(register))] = rank }
         }
         guard ranks.count == count else { throw reader.fault("\(ranks.count) registers where \(count) were said") }
     }

@@ -50,17 +50,17 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
     }
 
     public static func value(of object: CausalObject) throws(TypeFault) -> MapValue {
-        try value(of: try MapLeaf.leaves(of: object, name)[...], at: 0, in: object)
+        try value(of: try MapLeaf.all(of: object, name)[...], at: 0, in: object)
     }
 
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
-        guard let leaves = try? MapLeaf.leaves(of: object, name) else { return 0 }
+        guard let leaves = try? MapLeaf.all(of: object, name) else { return 0 }
         var discarded = 0
         var superfluous: Set<Dot> = []
-        for field in MapLeaf.fields(of: leaves[...], at: .max) {
-            guard let first = field.first, let type = try? type(of: first.path, nested: false) else { continue }
-            let before = MapLeaf.object(field, in: object)
+        for leaf in leaves {
+            guard let type = try? type(of: leaf.path, nested: false) else { continue }
+            let before = object.part(leaf.siblings)
             var after = before
             discarded += type.settle(&after)
             if after.siblings.count == before.siblings.count { continue }
@@ -74,29 +74,26 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
 
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
         var whole = TypeChange()
-        for field in MapLeaf.fields(of: try MapLeaf.leaves(of: object, name)[...], at: .max) {
-            guard let path = field.first?.path else { continue }
-            let part = MapLeaf.object(field, in: object)
-            guard let change = try type(of: path, nested: false).fold(part, occasion) else { continue }
+        for leaf in try MapLeaf.all(of: object, name) {
+            let part = object.part(leaf.siblings)
+            guard let change = try type(of: leaf.path, nested: false).fold(part, occasion) else { continue }
             whole.drops += change.drops
-            whole.payloads += change.payloads.map { MapLeaf.payload($0, at: path) }
+            whole.payloads += change.payloads.map { MapLeaf.payload($0, at: leaf.path) }
             if whole.payloads.count >= FoldOccasion.entriesAtOnce { break }
         }
         return whole.drops.isEmpty && whole.payloads.isEmpty ? nil : whole
     }
 
     public static func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool {
-        guard let leaves = try? MapLeaf.leaves(of: object, name) else { return true }
-        return seesFolds(observed, of: leaves[...], in: object)
+        guard let leaves = try? MapLeaf.all(of: object, name) else { return true }
+        return seesFolds(observed, of: leaves, in: object)
     }
 
-    /// Of all fields that these leaves belong to.
-    fileprivate static func seesFolds(
-        _ observed: VersionVector, of leaves: ArraySlice<MapLeaf>, in object: CausalObject
-    ) -> Bool {
-        MapLeaf.fields(of: leaves, at: .max).allSatisfy { field in
-            guard let path = field.first?.path, let type = try? type(of: path, nested: false) else { return true }
-            return type.seesFolds(observed, of: MapLeaf.object(field, in: object))
+    fileprivate static func seesFolds(_ observed: VersionVector, of leaves: [MapLeaf], in object: CausalObject) -> Bool
+    {
+        leaves.allSatisfy { leaf in
+            guard let type = try? type(of: leaf.path, nested: false) else { return true }
+            return type.seesFolds(observed, of: object.part(leaf.siblings))
         }
     }
 
@@ -110,14 +107,15 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
         of leaves: ArraySlice<MapLeaf>, at depth: Int, in object: CausalObject
     ) throws(TypeFault) -> MapValue {
         var entries: [MapValue.Entry] = []
-        for field in MapLeaf.fields(of: leaves, at: depth) {
-            guard let path = field.first?.path else { continue }
+        for field in leaves.parts({ $0.path[depth] == $1.path[depth] }) {
+            guard let leaf = field.first else { continue }
+            let path = leaf.path
             if path[depth].type == name {
                 let fields = try value(of: field, at: depth + 1, in: object)
                 if !fields.entries.isEmpty { entries.append(MapValue.Entry(path[depth], fields.canonicalBytes())) }
                 continue
             }
-            let (type, part) = (try type(of: path, nested: false), MapLeaf.object(field, in: object))
+            let (type, part) = (try type(of: path, nested: false), object.part(leaf.siblings))
             if type.isThere(part) { entries.append(MapValue.Entry(path[depth], try type.value(of: part))) }
         }
         return MapValue(entries)
@@ -149,16 +147,16 @@ private struct MapWriter<Fields: FieldTypes> {
     init(_ object: CausalObject, _ occasion: Occasion) throws(TypeFault) {
         self.object = object
         self.occasion = occasion
-        leaves = try MapLeaf.leaves(of: object, MapOf<Fields>.name)
+        leaves = try MapLeaf.all(of: object, MapOf<Fields>.name)
     }
 
     mutating func perform(_ operation: MapOperation, at path: [Field]) throws(TypeFault) {
         for field in operation.removes {
             let below = live(below: path + [field])
-            if let observed = occasion.observed, !MapOf<Fields>.seesFolds(observed, of: below[...], in: object) {
+            if let observed = occasion.observed, !MapOf<Fields>.seesFolds(observed, of: below, in: object) {
                 throw .refused(FoldOccasion.refusal)
             }
-            drop(below.map(\.dot).filter(occasion.acts))
+            drop(below.flatMap { $0.siblings.map(\.dot) }.filter(occasion.acts))
         }
         for update in operation.updates where !change.isRepeat {
             let updated = path + [update.field]
@@ -177,7 +175,7 @@ private struct MapWriter<Fields: FieldTypes> {
     private mutating func perform(
         _ operation: ByteBuffer, of type: AnyReplicatedType, at path: [Field]
     ) throws(TypeFault) {
-        let part = MapLeaf.object(live(below: path)[...], in: object)
+        let part = object.part(live(below: path).first?.siblings ?? [])
         let change = try type.apply(operation, to: part, occasion)
         // A part that was applied before was applied with all the others.
         if change.isRepeat {
@@ -191,89 +189,15 @@ private struct MapWriter<Fields: FieldTypes> {
     /// What is still live of a field; of a map all that is in it. O(log leaves + what is found): paths ascend.
     private func live(below path: [Field]) -> [MapLeaf] {
         let start = leaves.indices.partitionPoint { leaves[$0].path.lexicographicallyPrecedes(path) }
-        return leaves[start...].prefix { $0.path.starts(with: path) }.filter { !dropped.contains($0.dot) }
+        return leaves[start...].prefix { $0.path.starts(with: path) }.compactMap { leaf in
+            let live = dropped.isEmpty ? leaf.siblings : leaf.siblings.filter { !dropped.contains($0.dot) }
+            return live.isEmpty ? nil : MapLeaf(path: leaf.path, siblings: live)
+        }
     }
 
     private mutating func drop(_ dots: [Dot]) {
         change.drops += dots
         dropped.formUnion(dots)
-    }
-}
-
-/// One live dot of a map: where it leads, and the payload of the type there.
-private struct MapLeaf {
-    let dot: Dot
-    let path: [Field]
-    let payload: ByteBuffer
-
-    /// All leaves, by path, then by dot. `mapName` is the type of all fields on the way.
-    ///
-    /// Few fields have many dots: a path is read once, and then known by its bytes; only paths are sorted, since the dots of an
-    /// object ascend.
-    static func leaves(of object: CausalObject, _ mapName: String) throws(TypeFault) -> [MapLeaf] {
-        var fields: [(path: [Field], leaves: [MapLeaf])] = []
-        var byBytes: [ByteBuffer: Int] = [:]
-        var byPath: [[Field]: Int] = [:]
-        for sibling in object.siblings {
-            var reader = TypeReader(sibling.payload, of: "a payload of the type map")
-            try reader.version(newest: 1)
-            var behind = reader
-            let bytes = behind.take(pathBytes)
-            let place: Int
-            if let bytes, let known = byBytes[bytes] {
-                place = known
-                reader = behind
-            } else {
-                let path = try path(from: &reader, mapName)
-                place = byPath[path] ?? fields.count
-                if place == fields.count { fields.append((path, [])) }
-                byPath[path] = place
-                if let bytes { byBytes[bytes] = place }
-            }
-            let leaf = MapLeaf(dot: sibling.dot, path: fields[place].path, payload: reader.rest())
-            fields[place].leaves.append(leaf)
-        }
-        if fields.count > 1 { fields.sort { $0.path.lexicographicallyPrecedes($1.path) } }
-        return fields.count == 1 ? fields[0].leaves : fields.flatMap { $0.leaves }
-    }
-
-    /// Maps on the way, and something else at its end.
-    private static func path(from reader: inout TypeReader, _ mapName: String) throws(TypeFault) -> [Field] {
-        let path = try [Field](from: &reader)
-        guard let end = path.last, end.type != mapName, path.dropLast().allSatisfy({ $0.type == mapName }) else {
-            throw reader.fault("the path does not lead through maps to something else")
-        }
-        return path
-    }
-
-    /// The bytes of a path at the front, not looked into: a count, and for each field a name and a type. Nil where they are cut
-    /// off.
-    private static func pathBytes(_ bytes: inout ByteBuffer) -> ByteBuffer? {
-        let (whole, start) = (bytes, bytes.readerIndex)
-        guard let count = bytes.readVarint(), count <= UInt64(bytes.readableBytes) else { return nil }
-        for _ in 0 ..< 2 * count {
-            guard let length = bytes.readVarint(), length <= UInt64(bytes.readableBytes) else { return nil }
-            bytes.moveReaderIndex(forwardBy: Int(length))
-        }
-        return whole.getSlice(at: start, length: bytes.readerIndex - start)
-    }
-
-    static func payload(_ payload: ByteBuffer, at path: [Field]) -> ByteBuffer {
-        var out = ByteBuffer(integer: 1 as UInt8)
-        path.append(to: &out)
-        out.writeImmutableBuffer(payload)
-        return out
-    }
-
-    /// Sorted leaves in parts with equal fields up to and with the one at `depth`; with all fields equal where paths are
-    /// not as long as that.
-    static func fields(of leaves: ArraySlice<MapLeaf>, at depth: Int) -> [ArraySlice<MapLeaf>] {
-        leaves.parts { depth == .max ? $0.path == $1.path : $0.path[depth] == $1.path[depth] }
-    }
-
-    /// What the type at the end of these leaves' path sees.
-    static func object(_ leaves: ArraySlice<MapLeaf>, in object: CausalObject) -> CausalObject {
-        object.part(leaves.map { Sibling(dot: $0.dot, payload: $0.payload) })
     }
 }
 

@@ -118,9 +118,8 @@ public struct TypeReader {
 
     /// All that is left.
     public mutating func rest() -> ByteBuffer {
-        let rest = bytes
-        bytes.moveReaderIndex(to: bytes.writerIndex)
-        return rest.slice()
+        defer { bytes.moveReaderIndex(to: bytes.writerIndex) }
+        return bytes.slice()
     }
 
     public func expectEnd() throws(TypeFault) {

@@ -15,10 +15,10 @@ extension Expectations {
         by history: History, except steps: Set<ProcessNumber>, probes: ProbeCounts?,
         final: (ScenarioKey) -> ObservedAnswer?
     ) -> [UnmetExpectation] {
-        let counts = WorkloadCounts(history, except: steps)
+        lazy var counts = WorkloadCounts(history, except: steps)
         var unmet: [UnmetExpectation] = []
-        func check(_ expected: Count?, _ found: Int, _ what: String) {
-            guard let expected, !expected.bound.allows(found) else { return }
+        func check(_ expected: Count?, _ count: @autoclosure () -> Int, _ what: String) {
+            guard let expected, case let found = count(), !expected.bound.allows(found) else { return }
             unmet.append(
                 UnmetExpectation("expected \(what): \(expected.bound), but it was \(found)", at: expected.place))
         }
