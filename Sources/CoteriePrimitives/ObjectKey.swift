@@ -163,43 +163,6 @@ extension ObjectKey: CustomStringConvertible {
 }
 
 extension ByteBuffer {
-    /// Whether the readable bytes come before those of `other`, byte by byte, a prefix first.
-    public func isOrderedBefore(_ other: ByteBuffer) -> Bool {
-        withUnsafeReadableBytes { a in
-            other.withUnsafeReadableBytes { b in
-                let common = min(a.count, b.count)
-                var place = 0
-                while place + 8 <= common {
-                    let x = a.loadUnaligned(fromByteOffset: place, as: UInt64.self)
-                    let y = b.loadUnaligned(fromByteOffset: place, as: UInt64.self)
-                    if x != y { return UInt64(bigEndian: x) < UInt64(bigEndian: y) }
-                    place += 8
-                }
-                while place < common {
-                    if a[place] != b[place] { return a[place] < b[place] }
-                    place += 1
-                }
-                return a.count < b.count
-            }
-        }
-    }
-
-    /// Whether the readable bytes begin with those of `prefix`.
-    public func starts(with prefix: ByteBuffer) -> Bool {
-        guard readableBytes >= prefix.readableBytes else { return false }
-        return withUnsafeReadableBytes { whole in
-            prefix.withUnsafeReadableBytes { prefix in
-                var place = 0
-                while place + 8 <= prefix.count {
-                    let word = whole.loadUnaligned(fromByteOffset: place, as: UInt64.self)
-                    if word != prefix.loadUnaligned(fromByteOffset: place, as: UInt64.self) { return false }
-                    place += 8
-                }
-                return (place ..< prefix.count).allSatisfy { whole[$0] == prefix[$0] }
-            }
-        }
-    }
-
     /// The least bytes that come behind these.
     public var next: ByteBuffer {
         ByteBuffer(atMost: readableBytes + 1) {

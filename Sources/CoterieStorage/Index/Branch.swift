@@ -1,6 +1,8 @@
 // A run of up to 128 pages, with the heads of their first keys side by side, so that the right page is found without
 // touching the others. The pages themselves are the truth; the heads are derived from them.
 
+import CoteriePrimitives
+
 /// Consecutive pages of a group.
 struct Branch: Sendable {
     static let limit = 128

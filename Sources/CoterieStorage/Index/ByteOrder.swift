@@ -1,26 +1,4 @@
-// Comparison of keys and little-endian access to raw bytes: what index pages and records are built of.
-// `memcmp` lives in the C library, which pure modules do not import; eight bytes at a time is as fast for short keys.
-
-/// Negative, zero or positive as `a` sorts before, equals or sorts behind `b`, byte by byte, a prefix first.
-@inline(__always)
-func compareBytes(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
-    let common = min(a.count, b.count)
-    guard common > 0, let left = a.baseAddress, let right = b.baseAddress else { return a.count - b.count }
-    var i = 0
-    while i &+ 8 <= common {
-        let x = left.loadUnaligned(fromByteOffset: i, as: UInt64.self)
-        let y = right.loadUnaligned(fromByteOffset: i, as: UInt64.self)
-        if x != y { return UInt64(bigEndian: x) < UInt64(bigEndian: y) ? -1 : 1 }
-        i &+= 8
-    }
-    while i < common {
-        let x = left.load(fromByteOffset: i, as: UInt8.self)
-        let y = right.load(fromByteOffset: i, as: UInt8.self)
-        if x != y { return x < y ? -1 : 1 }
-        i &+= 1
-    }
-    return a.count - b.count
-}
+// Little-endian access to raw bytes: what index pages and records are built of.
 
 extension UnsafeRawBufferPointer {
     /// The little-endian integer at `offset`; traps outside of the bytes.

@@ -26,9 +26,7 @@ extension GroupIndex {
         }
         var keys: [ByteBuffer] = []
         if found > 0 { keys.reserveCapacity(found) }
-        while let length = all.readInteger(as: UInt32.self), let key = all.readSlice(length: Int(length)) {
-            keys.append(key)
-        }
+        while let key = all.readLengthPrefixedSlice(as: UInt32.self) { keys.append(key) }
         return keys
     }
 

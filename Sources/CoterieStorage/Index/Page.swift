@@ -20,6 +20,8 @@
 // content needs (in steps), which keeps memory near the content though pages are on average two thirds full.
 // As an array it is copied on write, which is what makes a frozen snapshot of the index for a checkpoint cheap.
 
+import CoteriePrimitives
+
 /// One page of keys in order. Equal keys do not occur.
 struct Page: Sendable {
     /// What a page may hold before it is split, in bytes. One very long key may make a page larger.
@@ -231,13 +233,4 @@ struct Page: Sendable {
         raw.store(UInt16(range.count), at: 0)
         raw.store(UInt16(end), at: 2)
     }
-}
-
-/// How many bytes two keys begin with in common.
-@inline(__always)
-func commonPrefix(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
-    let limit = min(a.count, b.count)
-    var length = 0
-    while length < limit, a[length] == b[length] { length += 1 }
-    return length
 }

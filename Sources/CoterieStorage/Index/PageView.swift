@@ -1,5 +1,7 @@
 // Looking into a page's bytes. The layout stands in `Page`.
 
+import CoteriePrimitives
+
 /// A page's bytes, read.
 struct PageView {
     let raw: UnsafeRawBufferPointer

@@ -22,7 +22,10 @@ extension Opening {
         /// A part of the segment's bytes, without a copy.
         func slice(_ part: UnsafeRawBufferPointer, of raw: UnsafeRawBufferPointer) -> ByteBuffer {
             guard let start = part.baseAddress, let base = raw.baseAddress else { return ByteBuffer() }
-            return bytes.getSlice(at: bytes.readerIndex + (start - base), length: part.count) ?? ByteBuffer()
+            guard let slice = bytes.getSlice(at: bytes.readerIndex + (start - base), length: part.count) else {
+                preconditionFailure("\(part.count) bytes at \(start - base) are no part of \(file)")
+            }
+            return slice
         }
 
         /// Whether what lies before `end` was fsynced once. Marks lie behind what they prove: looks ahead where needed.
@@ -280,15 +283,14 @@ extension Opening {
     ) {
         let name = String(decoding: record.key(in: raw), as: UTF8.self)
         if !brokenMetadata.isEmpty { brokenMetadata[name] = nil }
-        if record.head.kind == .metadataPut, isIntact {
-            let new = MetadataRecord(value: ByteBuffer(copying: record.value(in: raw)), location: location)
-            if let old = metadata.updateValue(new, forKey: name) { segments.becameDead(old.location) }
-            segments.becameLive(location)
-            return
-        }
         if let old = metadata.removeValue(forKey: name) { segments.becameDead(old.location) }
         guard record.head.kind == .metadataPut else {
             segments.update(walk.number) { $0.removalBytes += record.head.length }
+            return
+        }
+        if isIntact {
+            metadata[name] = MetadataRecord(value: ByteBuffer(copying: record.value(in: raw)), location: location)
+            segments.becameLive(location)
             return
         }
         let fault = RecordFault(
