@@ -57,10 +57,7 @@ struct RememberedRequests {
     }
 
     private mutating func remember(_ id: RequestID, _ memory: Memory) {
-        // Nearly all are new: one look at the table finds that out, and notes their place.
-        let known = places[Self.table(of: id)].updateValue(Int32(begun % limit), forKey: id)
-        if let known { places[Self.table(of: id)][id] = known }
-        let place = known.map { Int($0) } ?? nextPlace()
+        let place = place(of: id) ?? nextPlace(for: id)
         let (piece, index) = (place / Self.pieceCount, place % Self.pieceCount)
         if index < pieces[piece].count {
             pieces[piece][index] = Entry(id: id, memory: memory)
@@ -70,7 +67,7 @@ struct RememberedRequests {
     }
 
     /// The place for one more; who has it is forgotten.
-    private mutating func nextPlace() -> Int {
+    private mutating func nextPlace(for id: RequestID) -> Int {
         let place = begun % limit
         let (piece, index) = (place / Self.pieceCount, place % Self.pieceCount)
         if begun >= limit {
@@ -82,6 +79,7 @@ struct RememberedRequests {
             pieces[piece].reserveCapacity(min(Self.pieceCount, limit))
         }
         begun += 1
+        places[Self.table(of: id)][id] = Int32(place)
         return place
     }
 

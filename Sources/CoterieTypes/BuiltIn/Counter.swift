@@ -65,9 +65,14 @@ public enum ReplicatedCounter: ReplicatedType {
     /// A reset leaves the names that it took, and nothing else.
     public static func isThere(_ object: CausalObject) -> Bool {
         guard let entries = try? CounterEntries(object) else { return !object.siblings.isEmpty }
-        // Where nothing was taken, the first addition counts.
-        if entries.taken.isEmpty, entries.all.contains(where: \.entry.isAddition) { return true }
-        return !entries.counted(in: object).isEmpty
+        let taken = entries.taken
+        return entries.all.contains { entry in
+            switch entry.entry {
+            case .addition(_, let id): id.map { !taken.contains($0) } ?? true
+            case .fold(_, let anchor): object.holds(anchor)
+            case .closing, .taken: false
+            }
+        }
     }
 
     /// Drops folds whose anchor was taken away by a reset or a delete, and closings behind which nothing is left: neither can
@@ -150,8 +155,6 @@ extension CounterEntry {
         case .fold, .closing: []
         }
     }
-
-    fileprivate var isAddition: Bool { if case .addition = self { true } else { false } }
 
     func isOf(_ id: OperationID) -> Bool {
         switch self {
