@@ -11,6 +11,7 @@ let strict: [SwiftSetting] = [
 
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
+let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let tracing: Target.Dependency = .product(name: "Tracing", package: "swift-distributed-tracing")
 let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", package: "swift-distributed-tracing")
@@ -78,10 +79,10 @@ let package = Package(
         module("Storage", uses: ["Primitives", "C_CZlib"], [nioCore]),
         module(
             "Replication", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"],
-            [nioCore, .product(name: "DequeModule", package: "swift-collections")]),
+            [nioCore, deque]),
         module(
             "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
-            [nioCore, .product(name: "DequeModule", package: "swift-collections")]),
+            [nioCore, deque]),
 
         // What clients saw, and judges of it.
         module("History", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
@@ -91,7 +92,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
                 "ClientMachine", "History",
-            ], [nioCore]),
+            ], [nioCore, deque]),
 
         // What quorums cost and give: models, papers, advice.
         module("Lab", uses: ["Primitives", "Ring"]),
@@ -107,11 +108,11 @@ let package = Package(
             ]),
         module(
             "Riak", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "HTTP"],
-            [nioCore, nioPosix, logging, .product(name: "DequeModule", package: "swift-collections")],
+            [nioCore, nioPosix, logging, deque],
             exclude: ["riak.proto"]),
         module(
             "RESP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
-            [nioCore, nioPosix, logging, .product(name: "DequeModule", package: "swift-collections")]),
+            [nioCore, nioPosix, logging, deque]),
         module(
             "Server",
             uses: [
@@ -119,13 +120,13 @@ let package = Package(
                 "FileDisk", "Transport", "HTTP", "Riak", "RESP", "C_CCoterieSystem",
             ],
             [
-                nioCore, nioPosix, logging, tracing, .product(name: "DequeModule", package: "swift-collections"),
+                nioCore, nioPosix, logging, tracing, deque,
                 .product(name: "Yams", package: "Yams"),
             ]),
         module(
             "Client", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Transport"],
             [
-                nioCore, nioPosix, logging, tracing, .product(name: "DequeModule", package: "swift-collections"),
+                nioCore, nioPosix, logging, tracing, deque,
                 .product(name: "Metrics", package: "swift-metrics"),
             ]),
         module(
@@ -200,7 +201,7 @@ let package = Package(
             "CommandLine",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "History", "HTTP", "RESP", "Server", "Client",
-                "CommandLine", "Lab",
+                "CommandLine", "Lab", "Simulation",
             ],
             [
                 nioCore, nioPosix, logging, tracing, inMemoryTracing, .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -218,7 +219,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
                 "ClientMachine", "History", "Simulation", "Lab",
-            ], [nioCore], resources: [.copy("digests.txt")]),
+            ], [nioCore, deque], resources: [.copy("digests.txt")]),
         tests(
             "Scenario",
             uses: [

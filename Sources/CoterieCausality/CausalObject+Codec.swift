@@ -119,8 +119,9 @@ extension CausalObject {
         siblings.reserveCapacity(count)
         let start = buffer.readerIndex
         try readHeads(count, at: &cursor, context) { (dot, offset, length) in
-            // The bytes are there: the head was checked against them.
-            let payload = buffer.getSlice(at: start + offset, length: length) ?? ByteBuffer()
+            guard let payload = buffer.getSlice(at: start + offset, length: length) else {
+                preconditionFailure("a payload lies outside of the bytes that its head was checked against")
+            }
             siblings.append(Sibling(dot: dot, payload: payload))
         }
         return CausalObject(context: context, siblings: siblings)

@@ -27,7 +27,7 @@ public struct Frame: Hashable, Sendable {
     /// Shares the storage of the inbound bytes: whoever keeps a part of it for long copies that part.
     public let body: ByteBuffer
 
-    public init(kind: MessageKind, body: ByteBuffer) {
+    @inlinable public init(kind: MessageKind, body: ByteBuffer) {
         self.kind = kind
         self.body = body
     }

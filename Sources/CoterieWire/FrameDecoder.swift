@@ -8,8 +8,8 @@ import NIOCore
 
 /// An incremental decoder of one connection's inbound bytes: `append` each read, then take `next` until it is nil.
 public struct FrameDecoder: Sendable {
-    /// What was appended and not looked at yet.
-    private var inbound = ByteBuffer()
+    /// What was appended and not looked at yet; never empty.
+    private var inbound: ByteBuffer?
     /// The beginning of a frame whose end has not arrived.
     private var partial = ByteBuffer()
     private var failure: FrameError?
@@ -23,14 +23,14 @@ public struct FrameDecoder: Sendable {
     }
 
     /// Bytes held that belong to no frame yet.
-    public var bufferedBytes: Int { inbound.readableBytes + partial.readableBytes }
+    public var bufferedBytes: Int { (inbound?.readableBytes ?? 0) + partial.readableBytes }
 
     /// Takes bytes as they arrived. Nothing is copied where all before was consumed.
-    public mutating func append(_ bytes: ByteBuffer) {
-        if inbound.readableBytes == 0 {
+    public mutating func append(_ bytes: consuming ByteBuffer) {
+        if inbound != nil {
+            inbound?.writeImmutableBuffer(bytes)
+        } else if bytes.readableBytes > 0 {
             inbound = bytes
-        } else {
-            inbound.writeImmutableBuffer(bytes)
         }
     }
 
@@ -42,22 +42,24 @@ public struct FrameDecoder: Sendable {
             return partial.readableBytes > 0 ? try nextFromPartial() : try nextFromInbound()
         } catch {
             failure = error
-            inbound = ByteBuffer()
+            inbound = nil
             partial = ByteBuffer()
             throw error
         }
     }
 
     private mutating func nextFromInbound() throws(FrameError) -> Frame? {
-        guard let header = try inbound.frameHeader(maxFrameBytes: maxFrameBytes) else {
-            keepRest()
+        guard let available = inbound?.readableBytes else { return nil }
+        guard let header = try inbound?.frameHeader(maxFrameBytes: maxFrameBytes), available >= header.frameLength
+        else {
+            // Put aside, so that the next read need not be copied behind it.
+            move(upTo: .max)
             return nil
         }
-        guard inbound.readableBytes >= header.frameLength else {
-            keepRest()
-            return nil
-        }
-        return try inbound.readFrame(header)
+        if available > header.frameLength { return try inbound?.readFrame(header) }
+        guard var body = inbound.take() else { return nil }
+        try body.passHeader(header)
+        return Frame(kind: header.kind, body: body)
     }
 
     private mutating func nextFromPartial() throws(FrameError) -> Frame? {
@@ -72,17 +74,12 @@ public struct FrameDecoder: Sendable {
         return frame
     }
 
-    /// Puts the rest of the inbound bytes aside, so that the next read need not be copied behind it.
-    private mutating func keepRest() {
-        if inbound.readableBytes > 0 { move(upTo: .max) }
-        inbound = ByteBuffer()
-    }
-
     /// Moves inbound bytes to the partial frame until it has `count` or there are no more.
     private mutating func move(upTo count: Int) {
-        let wanted = min(count - partial.readableBytes, inbound.readableBytes)
-        guard wanted > 0, let bytes = inbound.readSlice(length: wanted) else { return }
+        let wanted = min(count - partial.readableBytes, inbound?.readableBytes ?? 0)
+        guard wanted > 0, let bytes = inbound?.readSlice(length: wanted) else { return }
         partial.writeImmutableBuffer(bytes)
+        if inbound?.readableBytes == 0 { inbound = nil }
     }
 }
 
@@ -97,6 +94,15 @@ extension ByteBuffer {
 
     /// Takes the frame at the front, all of which must be there, and checks it.
     fileprivate mutating func readFrame(_ header: FrameHeader) throws(FrameError) -> Frame {
+        try passHeader(header)
+        guard let body = readSlice(length: header.bodyLength) else {
+            preconditionFailure("a frame of \(header.frameLength) bytes was promised")
+        }
+        return Frame(kind: header.kind, body: body)
+    }
+
+    /// Checks the frame at the front, all of which must be there, and goes on to its body.
+    fileprivate mutating func passHeader(_ header: FrameHeader) throws(FrameError) {
         let computed = withUnsafeReadableBytes { bytes in
             CoteriePrimitives.crc32(UnsafeRawBufferPointer(rebasing: bytes[8 ..< header.frameLength]))
         }
@@ -104,9 +110,5 @@ extension ByteBuffer {
             throw .badChecksum(stated: header.checksum, computed: computed)
         }
         moveReaderIndex(forwardBy: Frame.headerBytes)
-        guard let body = readSlice(length: header.bodyLength) else {
-            preconditionFailure("a frame of \(header.frameLength) bytes was promised")
-        }
-        return Frame(kind: header.kind, body: body)
     }
 }

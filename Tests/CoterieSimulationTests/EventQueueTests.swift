@@ -14,7 +14,7 @@ import Testing
         var last = (time: Int64.min, sequence: UInt64(0))
         for number in 0 ..< 500 {
             let time = Int64(generator.below(50))
-            queue.push(.tick, number, at: time)
+            queue.push(generator.chance(1, in: 3) ? .nodeTimer : .tick, number, at: time)
             expected.append((time, number))
         }
         expected.sort { $0.time != $1.time ? $0.time < $1.time : $0.number < $1.number }

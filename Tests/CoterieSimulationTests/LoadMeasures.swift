@@ -4,6 +4,7 @@
 import CoterieHistory
 import CoteriePrimitives
 import CoterieReplication
+import DequeModule
 
 @testable import CoterieSimulation
 

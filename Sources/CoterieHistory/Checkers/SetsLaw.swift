@@ -244,9 +244,11 @@ struct SetsLaw {
 public enum Sets {
     /// What became of the elements of one key, as reads show it. Only gets that answered elements count.
     public static func summary(of key: ObjectKey, in history: History, end: Reply? = nil) -> SetSummary {
-        let records = history.records.filter { $0.key == key }.map(SharedRecord.init)
-        let part = KeyHistory(
-            key: key, rule: history.rule(of: key), promise: Promise(), records: records, end: nil)
-        return SetsLaw.check(part, end: end).summary
+        SharedRecord.withAll(of: history) { records in
+            let part = KeyHistory(
+                key: key, rule: history.rule(of: key), promise: Promise(), records: records.filter { $0.key == key },
+                end: nil)
+            return SetsLaw.check(part, end: end).summary
+        }
     }
 }

@@ -21,7 +21,10 @@ public struct Judge: Sendable {
     /// All violations, key by key in the order in which the keys were first used. Takes about a second for 100,000
     /// operations.
     public func judge(_ history: History, final: FinalState? = nil) -> [Violation] {
-        let records = history.records.map(SharedRecord.init)
+        SharedRecord.withAll(of: history) { judge($0, of: history, final) }
+    }
+
+    private func judge(_ records: [SharedRecord], of history: History, _ final: FinalState?) -> [Violation] {
         let writers = Writers(records)
         var found: [Violation] = []
         for (key, records) in Self.byKey(records) {

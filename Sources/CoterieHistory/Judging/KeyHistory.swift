@@ -7,15 +7,22 @@ import CoterieRing
 import CoterieTypes
 import CoterieWire
 
-/// A record that many hold: handing it on copies nothing.
+/// A record where it lies in its history: handing it on copies nothing, and counts no reference.
 @dynamicMemberLookup
-final class SharedRecord: Sendable {
-    let value: Record
+struct SharedRecord {
+    private let place: UnsafePointer<Record>
 
-    init(_ value: Record) { self.value = value }
+    var value: Record { unsafeAddress { place } }
 
     @inline(__always)
-    subscript<Part>(dynamicMember part: KeyPath<Record, Part>) -> Part { value[keyPath: part] }
+    subscript<Part>(dynamicMember part: KeyPath<Record, Part>) -> Part { place.pointee[keyPath: part] }
+
+    /// Lends all records of a history, in their order. None may outlive `body`.
+    static func withAll<Result>(of history: History, _ body: ([SharedRecord]) -> Result) -> Result {
+        history.records.withUnsafeBufferPointer { records in
+            body(records.baseAddress.map { first in records.indices.map { Self(place: first + $0) } } ?? [])
+        }
+    }
 }
 
 /// One write or delete of a key that may have been applied.

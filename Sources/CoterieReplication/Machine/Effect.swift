@@ -6,6 +6,7 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
 import CoterieWire
+import DequeModule
 
 /// One wish. What is large is boxed, since every effect is as large as the largest.
 public enum Effect: Equatable, Sendable {
@@ -71,28 +72,13 @@ public enum Note: Equatable, Sendable {
 }
 
 /// The wishes of one or more inputs, in order. Reused, so that nothing is allocated for them.
-public struct Effects: Sendable {
-    @usableFromInline var list: [Effect] = []
-    /// They are being taken: the next one is the last of the list.
-    @usableFromInline var isReversed = false
+public struct Effects: ~Copyable, Sendable {
+    @usableFromInline var list = UniqueDeque<Effect>(minimumCapacity: 64)
 
-    public init() { list.reserveCapacity(64) }
+    public init() {}
 
-    /// Traps while others are being taken.
-    public mutating func append(_ effect: consuming Effect) {
-        precondition(!isReversed, "effects are added while others are performed")
-        list.append(effect)
-    }
+    public mutating func append(_ effect: consuming Effect) { list.append(effect) }
 
-    /// Moves the first one out, since a copy of one would retain whatever its message holds. All are to be taken before others are
-    /// added.
-    @inlinable public mutating func next() -> Effect? {
-        if !isReversed, list.count > 1 {
-            list.withUnsafeMutableBufferPointer { $0.reverse() }
-            isReversed = true
-        }
-        let next = list.popLast()
-        if list.isEmpty { isReversed = false }
-        return next
-    }
+    /// Moves the first one out, since a copy of one would retain whatever its message holds.
+    @inlinable public mutating func next() -> Effect? { list.popFirst() }
 }

@@ -12,9 +12,10 @@ import NIOCore
 extension NodeMachine {
     /// All other members: each has a say, also those without a group in common.
     var otherMembers: [MemberNumber] {
+        let members = layout.members
         var others: [MemberNumber] = []
-        others.reserveCapacity(layout.members.count)
-        for member in layout.members where member.number != me { others.append(member.number) }
+        others.reserveCapacity(members.count)
+        for place in members.indices where members[place].number != me { others.append(members[place].number) }
         return others
     }
 

@@ -109,10 +109,7 @@ extension World {
             state.attempts += 1
             convergence = state
             for key in state.pending where isExchanged || needsReading(key) {
-                state.asked.insert(key)
-                convergence = state
                 askConverging(key, attempt: state.attempts)
-                state = convergence ?? state
             }
         } else if now > stageBegan + plan.bounds.liveness.nanoseconds {
             finish(stuck: true)
@@ -124,10 +121,8 @@ extension World {
         request.options.r = .all
         request.options.timeout = plan.bounds.convergenceRead
         let node = members[(key + attempt) % members.count]
-        guard node.state == .up else {
-            convergence?.asked.remove(key)
-            return
-        }
+        guard node.state == .up else { return }
+        convergence?.asked.insert(key)
         nextDoorCall += 1
         doorCalls[nextDoorCall] = .convergence(key: key, node: node.index)
         feed(node, .client(ReplyToken(rawValue: nextDoorCall), request))

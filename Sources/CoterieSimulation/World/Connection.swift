@@ -9,6 +9,7 @@
 import CoterieClientMachine
 import CoteriePrimitives
 import CoterieWire
+import DequeModule
 import NIOCore
 
 /// Bytes on their way.
@@ -27,13 +28,12 @@ enum Departure {
 }
 
 /// One direction of a connection, by its receiving side.
-struct Direction {
+struct Direction: ~Copyable {
     /// Written, not flushed yet.
     var outbox: ByteBuffer?
     var departure = Departure.none
     /// On their way, the first to arrive first.
-    private var segments: [Segment] = []
-    private var first = 0
+    private var segments = UniqueDeque<Segment>()
     /// Bytes of all segments.
     private(set) var bytesUnderWay = 0
     /// When the last one arrives.
@@ -47,7 +47,7 @@ struct Direction {
     init(maxFrameBytes: Int) { decoder = FrameDecoder(maxFrameBytes: maxFrameBytes) }
 
     /// When the first of them arrives.
-    var nextArrival: Int64? { first < segments.count ? segments[first].arrival : nil }
+    var nextArrival: Int64? { segments.isEmpty ? nil : segments[0].arrival }
 
     /// Hands over what was written in this tick.
     mutating func takeOutbox() -> ByteBuffer? {
@@ -63,33 +63,19 @@ struct Direction {
     /// Puts a datagram among those that arrive later: only where each segment is a whole frame.
     mutating func insert(_ segment: Segment) {
         var place = segments.count
-        while place > first, segments[place - 1].arrival > segment.arrival { place -= 1 }
+        while place > 0, segments[place - 1].arrival > segment.arrival { place -= 1 }
         segments.insert(segment, at: place)
         bytesUnderWay += segment.bytes.readableBytes
     }
 
     mutating func popFirst() -> ByteBuffer? {
-        guard first < segments.count else { return nil }
-        if segments.count == 1 {
-            bytesUnderWay = 0
-            return segments.removeLast().bytes
-        }
-        let bytes = segments[first].bytes
-        first += 1
+        guard let bytes = segments.popFirst()?.bytes else { return nil }
         bytesUnderWay -= bytes.readableBytes
-        if first == segments.count {
-            segments.removeAll(keepingCapacity: true)
-            first = 0
-        } else if first > 64, first * 2 > segments.count {
-            segments.removeFirst(first)
-            first = 0
-        }
         return bytes
     }
 
     mutating func clear() {
-        segments = []
-        first = 0
+        segments.removeAll()
         bytesUnderWay = 0
         outbox = nil
         departure = .none

@@ -5,6 +5,8 @@
 // Events are never taken out before their time. Each carries what its subject needs to see that it is out of date (the
 // life of a process, the serial number of a timer), and then nothing happens.
 
+import DequeModule
+
 /// One thing that will happen at a virtual time.
 struct Event {
     enum Kind: UInt8 {
@@ -63,17 +65,20 @@ struct Event {
 }
 
 /// The events that are due, the earliest first.
-struct EventQueue {
-    /// Most events that wait are timers, and most that happen are none: apart, these pass through a heap of a few.
-    private var timers = EventHeap()
-    private var others = EventHeap()
+struct EventQueue: ~Copyable {
+    /// Most events that wait are timers, and most that happen are none: these pass through a short list, the earliest first.
+    private var soon = UniqueDeque<Event>(minimumCapacity: mostSoon)
+    /// Timers, and what the list has no room for.
+    private var later = EventHeap()
     /// How many were ever inserted.
     private(set) var inserted: UInt64 = 0
 
-    var count: Int { timers.count + others.count }
-    var earliest: Int64? { (isTimerNext ? timers.first : others.first)?.time }
+    private static var mostSoon: Int { 32 }
 
-    private var isTimerNext: Bool { timers.first?.rank ?? .max < others.first?.rank ?? .max }
+    var count: Int { soon.count + later.count }
+    var earliest: Int64? { isSoonNext ? soon[0].time : later.first?.time }
+
+    private var isSoonNext: Bool { !soon.isEmpty && soon[0].rank < later.first?.rank ?? .max }
 
     /// O(log n).
     mutating func push(_ kind: Event.Kind, _ subject: Int, detail: UInt64 = 0, at time: Int64) {
@@ -81,13 +86,22 @@ struct EventQueue {
         let event = Event(
             time: time, sequence: inserted, kind: kind, subject: UInt32(truncatingIfNeeded: subject), detail: detail)
         switch kind {
-        case .tick, .disk, .deliver, .session, .phase, .listing: others.push(event)
-        default: timers.push(event)
+        case .tick, .disk, .deliver, .session, .phase, .listing:
+            guard soon.count < Self.mostSoon else { return later.push(event) }
+            // Behind all of its time: they were inserted before.
+            soon.prepend(event)
+            var place = 0
+            while place + 1 < soon.count, soon[place + 1].time <= time {
+                soon[place] = soon[place + 1]
+                place += 1
+            }
+            soon[place] = event
+        default: later.push(event)
         }
     }
 
     /// O(log n).
-    mutating func pop() -> Event? { isTimerNext ? timers.pop() : others.pop() }
+    mutating func pop() -> Event? { isSoonNext ? soon.popFirst() : later.pop() }
 }
 
 private struct EventHeap {

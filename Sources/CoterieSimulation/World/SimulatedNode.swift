@@ -6,6 +6,7 @@ import CoterieReplication
 import CoterieRing
 import CoterieStorage
 import CoterieWire
+import DequeModule
 
 /// Work of one lane: what waits, and what the disk is doing.
 struct SimulatedLane {
@@ -56,9 +57,9 @@ final class SimulatedNode {
     @exclusivity(unchecked) var lastLayout: Layout?
 
     /// What came in and is not handled yet.
-    @exclusivity(unchecked) var inbox: [Input] = []
-    @exclusivity(unchecked) var handling: [Input] = []
-    @exclusivity(unchecked) var unsent: [Input] = []
+    @exclusivity(unchecked) var inbox = UniqueDeque<Input>()
+    /// What the machine is told as soon as it is done with its input.
+    @exclusivity(unchecked) var unsent = UniqueDeque<Input>()
     @exclusivity(unchecked) var effects = Effects()
     @exclusivity(unchecked) var isTickScheduled = false
     @exclusivity(unchecked) var isTicking = false
@@ -73,7 +74,7 @@ final class SimulatedNode {
     /// The connection with each other process, by index: -1 for none.
     @exclusivity(unchecked) var connections: [Int] = []
     /// Connections that were written to in this tick.
-    @exclusivity(unchecked) var dirty: [Int] = []
+    @exclusivity(unchecked) var dirty = UniqueDeque<Int>()
     /// Failed attempts to reach each member in a row.
     @exclusivity(unchecked) var dialFailures: [Int] = []
     /// When each member is dialled, or the hello of the attempt under way must have come.

@@ -6,6 +6,7 @@ import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
 import CoterieWire
+import DequeModule
 import NIOCore
 
 /// A client's process.
@@ -24,12 +25,12 @@ final class SimulatedClient {
     /// Room for the effects that are being performed; empty between two inputs.
     @exclusivity(unchecked) var performed: [ClientEffect] = []
     /// What has come while another input was handled.
-    @exclusivity(unchecked) var pending: [ClientInput] = []
+    @exclusivity(unchecked) var pending = UniqueDeque<ClientInput>()
     @exclusivity(unchecked) var isHandling = false
     /// The machine's names for its connections.
     @exclusivity(unchecked) var links: [(link: LinkID, serial: Int)] = []
     @exclusivity(unchecked) var timers: [Timer] = []
-    @exclusivity(unchecked) var dirty: [Int] = []
+    @exclusivity(unchecked) var dirty = UniqueDeque<Int>()
 
     init(index: Int, clock: ProcessClock, machine: ClientMachine) {
         self.index = index
@@ -63,7 +64,7 @@ extension World {
         closeAll(of: client.index, hard: false)
         client.links = []
         client.timers = []
-        client.dirty = []
+        client.dirty.removeAll()
         client.life += 1
         client.machine = newMachine()
         note("up", client.index, "life \(client.life)")
@@ -78,12 +79,9 @@ extension World {
         }
         client.isHandling = true
         handleOne(client, input)
-        while !client.pending.isEmpty { handleOne(client, client.pending.removeFirst()) }
+        while let input = client.pending.popFirst() { handleOne(client, input) }
         client.isHandling = false
-        for place in client.dirty.indices {
-            if let connection = connections[client.dirty[place]] { flush(connection, from: client.index) }
-        }
-        if !client.dirty.isEmpty { client.dirty.removeAll(keepingCapacity: true) }
+        flush(&client.dirty, from: client.index)
         if plan.checkEvery > 0, statistics.events % plan.checkEvery == 0 { client.machine.checkInvariants() }
     }
 
@@ -138,7 +136,7 @@ extension World {
             client.pending.append(.notSent(link, request.id))
             return
         }
-        write(message, to: connection[1], of: connection, dirty: &client.dirty)
+        if write(message, to: connection[1], of: connection) { client.dirty.append(connection.serial) }
     }
 
     /// A connection of the client's is no more.

@@ -7,6 +7,7 @@ import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
 import CoterieWire
+import DequeModule
 import NIOCore
 
 extension World {
@@ -53,8 +54,7 @@ extension World {
 
     /// Says hello over a connection.
     func greet(_ connection: Connection, from process: Int, _ hello: Hello) {
-        var dirty: [Int] = []
-        write(.hello(hello), to: connection[1 - connection.side(of: process)], of: connection, dirty: &dirty)
+        _ = write(.hello(hello), to: connection[1 - connection.side(of: process)], of: connection)
         flush(connection, from: process)
     }
 
@@ -65,7 +65,7 @@ extension World {
         switch connection.kind {
         case .members:
             let node = nodes[process]
-            let peer = connection[1 - side].process
+            let peer = connection[side].peer
             guard knows(node, nodes[peer]) else { return refuse(connection, side, at: node, from: peer) }
             connection[side].isUp = true
             if side == 1 { accept(connection, at: node, from: peer) }
@@ -201,7 +201,7 @@ extension World {
         if connection.isGone { connections[serial] = nil }
         digest.mix(UInt64(bitPattern: now) ^ UInt64(serial) << 40 ^ 0x6e)
         switch connection.kind {
-        case .members: lost(connection, at: nodes[process], peer: connection[1 - side].process, wasUp: isUp)
+        case .members: lost(connection, at: nodes[process], peer: connection[side].peer, wasUp: isUp)
         case .client(let link):
             if side == 0 {
                 lost(link, at: clients[process - plan.machines], wasUp: isUp)

@@ -6,6 +6,7 @@ import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
 import CoterieWire
+import DequeModule
 import NIOCore
 
 extension World {
@@ -20,11 +21,13 @@ extension World {
         guard connection[side].isUp else { return false }
         let end = connection[1 - side]
         if end.inbound.bytesUnderWay >= plan.limits.maxPeerBacklogBytes { return false }
-        if let spoiled = spoiled(message) {
-            write(spoiled, to: end, of: connection, patiently: patiently, dirty: &node.dirty)
-        } else {
-            write(message, to: end, of: connection, patiently: patiently, dirty: &node.dirty)
-        }
+        let isFirst =
+            if let spoiled = spoiled(message) {
+                write(spoiled, to: end, of: connection, patiently: patiently)
+            } else {
+                write(message, to: end, of: connection, patiently: patiently)
+            }
+        if isFirst { node.dirty.append(connection.serial) }
         return true
     }
 
@@ -33,14 +36,13 @@ extension World {
         guard let connection = connections[Int(token.rawValue)], connection[1].isOpen,
             connection[1].life == node.life, connection[1].process == node.index
         else { return }
-        write(message, to: connection[0], of: connection, dirty: &node.dirty)
+        if write(message, to: connection[0], of: connection) { node.dirty.append(connection.serial) }
     }
 
     /// Appends a frame to what a tick sends in one direction.
-    func write(
-        _ message: Message, to end: ConnectionSide, of connection: Connection, patiently: Bool = false,
-        dirty: inout [Int]
-    ) {
+    ///
+    /// - Returns: whether it is the first for which the tick's end has to flush the connection.
+    func write(_ message: Message, to end: ConnectionSide, of connection: Connection, patiently: Bool = false) -> Bool {
         let (process, side) = (end.peer, end.side)
         var outbox = end.inbound.outbox.take() ?? emptySegment()
         let start = outbox.writerIndex
@@ -58,13 +60,14 @@ extension World {
         if let datagrams = links[process, end.process].datagrams, end.isUp {
             sendDatagram(to: end, of: connection, datagrams)
         } else if patiently, plan.network.patience > .zero {
-            guard end.inbound.departure == .none else { return }
+            guard end.inbound.departure == .none else { return false }
             end.inbound.departure = .soon
             queue.push(.patience, connection.serial, detail: UInt64(side), at: now + plan.network.patience.nanoseconds)
         } else if end.inbound.departure != .atEndOfTick {
             end.inbound.departure = .atEndOfTick
-            dirty.append(connection.serial)
+            return true
         }
+        return false
     }
 
     /// Bytes: most ticks send less to one process.
@@ -88,12 +91,12 @@ extension World {
     }
 
     /// What was written in a tick leaves.
-    func flush(_ node: SimulatedNode) {
-        guard !node.dirty.isEmpty else { return }
-        for place in node.dirty.indices {
-            if let connection = connections[node.dirty[place]] { flush(connection, from: node.index) }
+    func flush(_ node: SimulatedNode) { flush(&node.dirty, from: node.index) }
+
+    func flush(_ dirty: inout UniqueDeque<Int>, from process: Int) {
+        while let serial = dirty.popFirst() {
+            if let connection = connections[serial] { flush(connection, from: process) }
         }
-        node.dirty.removeAll(keepingCapacity: true)
     }
 
     func flush(_ connection: Connection, from process: Int) {
@@ -191,14 +194,14 @@ extension World {
         }
         var last: ByteBuffer?
         while let arrival = end.inbound.nextArrival, arrival <= now, let bytes = end.inbound.popFirst() {
+            last = bytes
             end.inbound.decoder.append(bytes)
             decode(at: end, of: connection)
-            last = bytes
             guard end.isOpen, !connection.isBroken else { break }
         }
         scheduleDelivery(to: end, of: connection)
         settle(process: end.process)
-        if let last, last.capacity == Self.usualSegment { spareBuffers.append(last) }
+        if let last = consume last, last.capacity == Self.usualSegment { spareBuffers.append(last) }
     }
 
     private func decode(at end: ConnectionSide, of connection: Connection) {
@@ -224,7 +227,7 @@ extension World {
         if case .hello(let hello) = message { return greeted(connection, side, hello) }
         switch connection.kind {
         case .members:
-            receive(message, from: memberNumber(end.peer), at: nodes[process])
+            receive(message, from: nodes[end.peer].member.number, at: nodes[process])
         case .client(let link):
             if side == 0 {
                 handle(clients[process - plan.machines], .received(link, message))
@@ -242,7 +245,7 @@ extension World {
     func resumeDeliveries(where isConcerned: (_ from: Int, _ to: Int) -> Bool) {
         for connection in standingConnections() where !connection.isBroken {
             for side in 0 ..< 2 where connection[side].inbound.isStalled {
-                guard isConcerned(connection[1 - side].process, connection[side].process) else { continue }
+                guard isConcerned(connection[side].peer, connection[side].process) else { continue }
                 connection[side].inbound.isStalled = false
                 scheduleDelivery(to: connection[side], of: connection)
             }

@@ -5,6 +5,7 @@ import CoterieReplication
 import CoterieRing
 import CoterieStorage
 import CoterieWire
+import DequeModule
 import NIOCore
 
 extension World {
@@ -120,8 +121,8 @@ extension World {
         node.lastLayout = node.machine?.layout
         node.machine = nil
         node.engine = nil
-        node.inbox.removeAll(keepingCapacity: true)
-        node.unsent.removeAll(keepingCapacity: true)
+        node.inbox.removeAll()
+        node.unsent.removeAll()
         node.isTickScheduled = false
         node.isStopping = false
         node.needsRestart = false
@@ -194,19 +195,14 @@ extension World {
         guard let machine = node.machine else { return }
         node.isTicking = true
         defer { node.isTicking = false }
-        // Moved out one by one from the end, since a copy of an input retains whatever its message holds.
-        var inputs: [Input] = []
-        swap(&inputs, &node.handling)
-        swap(&inputs, &node.inbox)
-        if inputs.count > 1 { inputs.withUnsafeMutableBufferPointer { $0.reverse() } }
         var weight = 0
         let time = node.clock.now(at: now)
-        while node.state == .up, let input = inputs.popLast() {
+        // What comes meanwhile waits for the next tick.
+        for _ in 0 ..< node.inbox.count {
+            guard node.state == .up, let input = node.inbox.popFirst() else { break }
             weight += input.weight
             handle(input, by: machine, of: node, at: time)
         }
-        if !inputs.isEmpty { inputs.removeAll(keepingCapacity: true) }
-        swap(&inputs, &node.handling)
         guard node.state == .up else { return }
         handle(.tickEnded, by: machine, of: node, at: time)
         flush(node)
@@ -223,11 +219,7 @@ extension World {
 
     private func handle(_ input: Input, by machine: NodeMachine, of node: SimulatedNode, at time: Now) {
         handleOne(input, by: machine, of: node, at: time)
-        while !node.unsent.isEmpty {
-            let inputs = node.unsent
-            node.unsent = []
-            for input in inputs { handleOne(input, by: machine, of: node, at: time) }
-        }
+        while let input = node.unsent.popFirst() { handleOne(input, by: machine, of: node, at: time) }
     }
 
     private func handleOne(_ input: Input, by machine: NodeMachine, of node: SimulatedNode, at time: Now) {
@@ -266,9 +258,6 @@ extension World {
     /// Members are numbered from 1 on.
     @inline(__always)
     func memberIndex(_ member: MemberNumber) -> Int { Int(member.rawValue) - 1 }
-
-    @inline(__always)
-    func memberNumber(_ index: Int) -> MemberNumber { MemberNumber(UInt32(index + 1)) }
 
     private func hasStopped(_ node: SimulatedNode) {
         probes.reach(.gracefulStop)

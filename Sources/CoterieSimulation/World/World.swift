@@ -11,6 +11,7 @@ import CoterieReplication
 import CoterieRing
 import CoterieStorage
 import CoterieWire
+import DequeModule
 import NIOCore
 
 /// One simulated cluster. Deterministic: a plan decides everything that happens.
@@ -48,7 +49,7 @@ public final class World {
     @exclusivity(unchecked) var standing: [Int] = []
     @exclusivity(unchecked) var links: Links
     /// Segments that have arrived; kept for their memory.
-    @exclusivity(unchecked) var spareBuffers: [ByteBuffer] = []
+    @exclusivity(unchecked) var spareBuffers = UniqueDeque<ByteBuffer>()
     @exclusivity(unchecked) var timerSerial: UInt64 = 0
     @exclusivity(unchecked) var workSerial: UInt64 = 0
 
