@@ -1,10 +1,10 @@
-// What a worker of a swarm says about one seed: one line of JSON on its standard output.
+// What a worker of a swarm says about one seed: one line on its standard output.
 
 import CoterieHistory
 import CoterieSimulation
 
 /// One seed's result.
-struct SeedLine: Codable, Sendable {
+struct SeedLine: Equatable, Sendable {
     var seed: UInt64
     /// As `RunOutcome` describes it, or `determinism`, `crash`.
     var outcome: String
@@ -20,7 +20,7 @@ struct SeedLine: Codable, Sendable {
     var findings: [String]
 
     /// How a seed ended, with the gravity of a swarm's exit code.
-    enum Kind: String, Codable, Sendable, CaseIterable {
+    enum Kind: String, Sendable, CaseIterable {
         case ok, waiting, liveness, determinism, safety, crash
 
         var isFailure: Bool { self != .ok && self != .waiting }

@@ -82,7 +82,7 @@ struct ShrinkCommand: ParsableCommand {
             throw CommandFailure(
                 ExitStatus(rawValue: said.ending.status) ?? .internalFault, said.ending.errors.joined(separator: "\n"))
         }
-        return try JSONDecoder().decode(SeedLine.self, from: Data(line.utf8))
+        return try SeedLine(text: line)
     }
 
     /// What shrinking a swarm's seed says: in a process of its own, which a candidate that traps ends.

@@ -3,7 +3,6 @@
 
 import CoterieServer
 import CoterieSimulation
-import Foundation
 
 /// What a swarm shall do.
 struct SwarmPlan: Sendable {
@@ -127,12 +126,7 @@ final class SwarmRun {
     private func take(_ event: Event) throws {
         switch event {
         case .child(let number, .line(let text)):
-            let line: SeedLine
-            do {
-                line = try JSONDecoder().decode(SeedLine.self, from: Data(text.utf8))
-            } catch {
-                throw CommandFailure(.internalFault, "a worker of the simulator says what nobody understands: \(text)")
-            }
+            let line = try SeedLine(text: text)
             jobs[number].heard = clock.now
             jobs[number].seeds.removeFirst()
             add(line)
@@ -157,7 +151,11 @@ final class SwarmRun {
         jobs[number].child = nil
         guard !isEnding else { return }
         if ending.isSignal {
-            guard !jobs[number].seeds.isEmpty else { return }
+            guard !jobs[number].seeds.isEmpty else {
+                end()
+                let what = "a worker of the simulator died of signal \(ending.status) after its last seed"
+                throw CommandFailure(.internalFault, ([what] + ending.errors).joined(separator: "\n"))
+            }
             let seed = jobs[number].seeds.removeFirst()
             let what =
                 jobs[number].hangs

@@ -15,7 +15,7 @@ import CoterieSimulation
 
 struct SwarmWorkerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "worker", abstract: "Simulate the seeds on standard input; one JSON line for each.",
+        commandName: "worker", abstract: "Simulate the seeds on standard input; one line for each.",
         shouldDisplay: false)
 
     @OptionGroup var flags: SimFlags
@@ -32,7 +32,7 @@ struct SwarmWorkerCommand: ParsableCommand {
             guard let seed = UInt64(text) else {
                 throw CommandFailure(.usage, "'\(text)' is no seed: each line has one number from 0 to \(UInt64.max)")
             }
-            guard Self.say(try JSONText.of(line(for: seed))) else { return }
+            guard Self.say(try line(for: seed).text()) else { return }
         }
     }
 

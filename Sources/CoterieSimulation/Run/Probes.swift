@@ -44,10 +44,17 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
 }
 
 /// How often each was reached.
-public struct ProbeCounts: Hashable, Sendable, Codable {
-    private var counts = [Int](repeating: 0, count: Probe.allCases.count)
+public struct ProbeCounts: Hashable, Sendable {
+    /// In the order of the probes.
+    public private(set) var counts = [Int](repeating: 0, count: Probe.allCases.count)
 
     public init() {}
+
+    /// Nil unless there is one for each probe.
+    public init?(counts: [Int]) {
+        guard counts.count == self.counts.count else { return nil }
+        self.counts = counts
+    }
 
     public subscript(_ probe: Probe) -> Int { counts[probe.place] }
 

@@ -30,22 +30,14 @@ public struct RunStatistics: Hashable, Sendable, Codable {
 
     public init() {}
 
+    /// All that counts something, but for the faults.
+    public static let counters: [any WritableKeyPath<Self, Int> & Sendable] = [
+        \.operations, \.succeeded, \.failed, \.unknown, \.events, \.messages, \.bytes, \.ticks, \.diskWork,
+        \.diskFailures, \.connections, \.breaks, \.starts, \.disksLost, \.canaries,
+    ]
+
     public static func += (a: inout Self, b: Self) {
-        a.operations += b.operations
-        a.succeeded += b.succeeded
-        a.failed += b.failed
-        a.unknown += b.unknown
-        a.events += b.events
-        a.messages += b.messages
-        a.bytes += b.bytes
-        a.ticks += b.ticks
-        a.diskWork += b.diskWork
-        a.diskFailures += b.diskFailures
-        a.connections += b.connections
-        a.breaks += b.breaks
-        a.starts += b.starts
-        a.disksLost += b.disksLost
-        a.canaries += b.canaries
+        for counter in counters { a[keyPath: counter] += b[keyPath: counter] }
         a.faults.merge(b.faults, uniquingKeysWith: +)
         a.safetyTime += b.safetyTime
         a.virtualTime += b.virtualTime
