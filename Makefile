@@ -1,6 +1,6 @@
 # make run        five nodes in the foreground, until Ctrl-C (release build)
 # make demo       two tours on real clusters, every claim checked; exit code 0 only if all held
-# make release    the optimised binary: .build/release/coterie
+# make release    the optimised binary: .build/release/coterie (PROCESSOR= for one that runs on x86 without AVX2)
 # make build      the debug build
 # make test       all tests, in two passes, then make sim; a few minutes after the builds
 # make check      lint, import check, rules of the house, links: what a review would ask for
@@ -99,15 +99,26 @@ endef
 # file (Performance.md). What is private to a module then has its object file in the name under which it is counted: without the path.
 DIRECT := -Xfrontend -disable-type-layout -Xfrontend -enable-single-module-llvm-emission \
     -Xllvm -static-func-full-module-prefix=false
-OPTIMISED = -c release --product coterie $(UNWATCHED) $(STATIC) $(call if-taken,$(DIRECT))
+# The optimiser follows each field of a struct by itself, however many there are: else it copies the whole to look at one.
+FIELDWISE := -Xllvm -enable-expand-all
+# The instructions of x86 processors since 2015 (AVX2, BMI), where this one has them. For a binary that runs on older ones: PROCESSOR=
+PROCESSOR ?= $(shell /lib64/ld-linux-x86-64.so.2 --help 2>/dev/null | sed -n 's/^ *\(x86-64-v3\) .supported.*/\1/p')
+OPTIMISED = -c release --product coterie $(UNWATCHED) $(STATIC) $(call if-taken,$(DIRECT)) $(call if-taken,$(FIELDWISE)) \
+    $(if $(PROCESSOR),-Xcc -march=$(PROCESSOR))
+
+# Removes what was compiled in this folder with other options or another profile: SwiftPM would see no reason to.
+define forget-other-builds
+made="$(UNWATCHED) $(DIRECT) $(FIELDWISE) $(PROCESSOR) $(2)"; mkdir -p $(1); \
+	if [ "$$made" != "$$(cat $(1)/made-with 2>/dev/null)" ]; then \
+	    [ ! -e $(1)/release ] || find $(1)/release/ -name '*.o' -delete; echo "$$made" > $(1)/made-with; fi
+endef
 
 # How often each part of the program runs (`make profile`): the compiler lays what is rare out of the way (Performance.md). One that
-# cannot read this does without. What it made with an older profile is removed, as it would see no reason to do so itself.
+# cannot read this does without.
 # The time is spread over so many places that more of them count as frequent than usual: all but the last thousandth.
 PROFILE := Tests/Benchmarks/coterie.profdata
 profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(abspath $(PROFILE))) \
     $(call if-taken,-Xllvm -profile-summary-cutoff-hot=999000 -Xllvm -enable-ext-tsp-block-placement)
-forget-older-profile = [ ! -e $(COTERIE) ] || [ $(COTERIE) -nt $(PROFILE) ] || { find $(PRODUCTS)/release/ -name '*.o' -delete; rm $(COTERIE); }
 
 .PHONY: help run demo release build test check lint format bench parts profile scale sim random digests scenario scenario-processes soak \
     deletes trouble rebalance catch-up lab collections clients riak-client redis-tools connections python deps browser \
@@ -125,7 +136,7 @@ demo: release
 
 release: deps
 	@$(merge-jemalloc)
-	@$(forget-older-profile)
+	@$(call forget-other-builds,$(PRODUCTS),$$(cksum < $(PROFILE)))
 	$(SWIFT) build $(BUILD) $(OPTIMISED) $(profile-guided) $(link-small) $$($(link-jemalloc))
 
 build: deps
@@ -185,6 +196,7 @@ profile: COTERIE := $(COUNTING)/release/coterie
 profile: deps
 	$(call needs,redis-benchmark,redis-tools)
 	$(call needs,redis-server,redis-server)
+	@$(call forget-other-builds,$(COUNTING))
 	$(SWIFT) build --scratch-path $(COUNTING) $(OPTIMISED) \
 	    -Xswiftc -Xfrontend -Xswiftc -ir-profile-generate -Xswiftc -Xclang-linker -Xswiftc -fprofile-generate
 	rm -f $(COUNTING)/*.profraw
