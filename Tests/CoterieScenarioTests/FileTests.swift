@@ -15,6 +15,13 @@ import Testing
         }
     }
 
+    /// Under these seeds a node that has come back is connected while another still takes it for dead: a read of all was refused.
+    @Test(arguments: [50, 299] as [UInt64])
+    func whoIsTakenForDeadIsNotConnectedYet(_ seed: UInt64) throws {
+        let report = try play(Repository.scenario("Lab/WhatW1Loses.yaml"), seed: seed)
+        #expect(report.isGood, "\(report.whatIsWrong)")
+    }
+
     @Test func thereAreEnoughOfThemAndEachHasATitleOfItsOwn() throws {
         let scenarios = try Repository.scenarios.map(Repository.scenario)
         #expect(scenarios.count >= 30)

@@ -229,13 +229,15 @@ final class ProcessPlay: Sendable {
             }
     }
 
+    /// So that requests count on them: who was taken for dead is connected a moment before it has refuted that.
     private func upMembersAreConnected() async -> Bool {
         let status = await cluster.status(timeout: .milliseconds(500))
         let up = status.nodes.filter { $0.pid != nil }
         let names = Set(up.map(\.name))
         return up.allSatisfy { node in
             guard let own = node.status else { return false }
-            return Set(own.peers.filter(\.connected).map(\.name)).isSuperset(of: names.subtracting([node.name]))
+            let reached = own.peers.filter { $0.connected && $0.state != .dead }.map(\.name)
+            return Set(reached).isSuperset(of: names.subtracting([node.name]))
         }
     }
 

@@ -1,6 +1,8 @@
 // Plays a scenario's timeline in virtual time: each step when the one before it is done and its time has come.
 
+import CoterieMembership
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 
 extension World {
@@ -153,11 +155,14 @@ extension World {
         }
     }
 
+    /// So that requests count on them: who was taken for dead is connected a moment before it has refuted that.
     private var upMembersAreConnected: Bool {
         let up = nodes.filter { $0.state != .down }
         return up.allSatisfy { node in
-            up.allSatisfy { other in
+            let dead = (node.machine?.standings ?? []).filter { $0.status == .dead }.map(\.member)
+            return up.allSatisfy { other in
                 guard other !== node else { return true }
+                if dead.contains(other.member.number) { return false }
                 let serial = node.connections[other.index]
                 guard serial >= 0, let connection = connections[serial] else { return false }
                 return connection[0].isUp && connection[1].isUp && connection[0].isOpen && connection[1].isOpen
