@@ -101,7 +101,7 @@ DIRECT := -Xfrontend -disable-type-layout -Xfrontend -enable-single-module-llvm-
     -Xllvm -static-func-full-module-prefix=false
 # The optimiser follows each field of a struct by itself, however many there are: else it copies the whole to look at one.
 FIELDWISE := -Xllvm -enable-expand-all
-# The instructions of x86 processors since 2015 (AVX2, BMI), where this one has them. For a binary that runs on older ones: PROCESSOR=
+# The instructions of most x86 processors (AVX2, BMI), where this one has them. For a binary that runs on all: PROCESSOR=
 PROCESSOR ?= $(shell /lib64/ld-linux-x86-64.so.2 --help 2>/dev/null | sed -n 's/^ *\(x86-64-v3\) .supported.*/\1/p')
 OPTIMISED = -c release --product coterie $(UNWATCHED) $(STATIC) $(call if-taken,$(DIRECT)) $(call if-taken,$(FIELDWISE)) \
     $(if $(PROCESSOR),-Xcc -march=$(PROCESSOR))
