@@ -118,9 +118,9 @@ extension CausalObject {
         var siblings: [Sibling] = []
         siblings.reserveCapacity(count)
         let start = buffer.readerIndex
-        try readHeads(count, at: &cursor, context) { (dot, offset, length) in
+        try readHeads(count, at: &cursor, context) { (dot, offset, length) throws(EncodingFault) in
             guard let payload = buffer.getSlice(at: start + offset, length: length) else {
-                preconditionFailure("a payload lies outside of the bytes that its head was checked against")
+                throw .truncated(.payload, offset: offset)
             }
             siblings.append(Sibling(dot: dot, payload: payload))
         }
@@ -182,7 +182,7 @@ extension CausalObject {
     @inline(__always)
     private static func readHeads(
         _ count: Int, at cursor: inout ByteCursor, _ context: VersionVector,
-        _ body: (_ dot: Dot, _ offset: Int, _ length: Int) -> Void
+        _ body: (_ dot: Dot, _ offset: Int, _ length: Int) throws(EncodingFault) -> Void
     ) throws(EncodingFault) {
         if count == 0 { return }
         // Where heads are missing, reading them says so below.
@@ -201,7 +201,7 @@ extension CausalObject {
                 throw .truncated(.payload, offset: cursor.position)
             }
             previous = counter
-            body(Dot(last.replica, counter), payload, Int(length))
+            try body(Dot(last.replica, counter), payload, Int(length))
             payload += Int(length)
         }
         cursor.skip(payload - cursor.position)

@@ -2,6 +2,7 @@
 
 import CoterieFakeNode
 import CoterieCausality
+import CoteriePrimitives
 import CoterieTypes
 import HTTPTypes
 import NIOCore
@@ -22,7 +23,7 @@ private enum LongestText: ReplicatedType {
 
     static func value(of object: CausalObject) throws(TypeFault) -> ByteBuffer {
         object.siblings.map(\.payload).max { a, b in
-            a.readableBytes != b.readableBytes ? a.readableBytes < b.readableBytes : b.precedes(a)
+            a.readableBytes != b.readableBytes ? a.readableBytes < b.readableBytes : b.isOrderedBefore(a)
         } ?? ByteBuffer()
     }
 }

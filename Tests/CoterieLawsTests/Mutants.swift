@@ -123,7 +123,7 @@ enum NeedsItsNeighbour: SetMutant {
         // An element is superfluous beside a lesser one of another replica.
         let siblings = object.siblings
         return object.retain { mine in
-            !siblings.contains { $0.dot.replica != mine.dot.replica && $0.payload.precedes(mine.payload) }
+            !siblings.contains { $0.dot.replica != mine.dot.replica && $0.payload.isOrderedBefore(mine.payload) }
         }.count
     }
 

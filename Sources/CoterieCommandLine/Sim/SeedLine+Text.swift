@@ -23,7 +23,6 @@ extension SeedLine {
 
     /// Throws where it is no such line, or one of another build.
     init(text: String) throws {
-        let fault = CommandFailure(.internalFault, "a worker of the simulator says what nobody understands: \(text)")
         let fields = text.utf8.split(separator: UInt8(ascii: "\t"), omittingEmptySubsequences: false).map(
             Substring.init)
         guard fields.count == 10, let seed = UInt64(fields[0]), let kind = Kind(rawValue: String(fields[1])),
@@ -32,13 +31,15 @@ extension SeedLine {
             case let names = Self.words(of: fields[6]), let faults = Self.numbers(in: fields[7]),
             faults.count == names.count, let probes = Self.numbers(in: fields[8]).flatMap(ProbeCounts.init(counts:)),
             let findings = fields[9].isEmpty ? [] : try? JSONDecoder().decode([String].self, from: Data(fields[9].utf8))
-        else { throw fault }
-        self.init(crashed: seed, findings)
-        (self.kind, outcome, digest, self.probes) = (kind, String(fields[2]), String(fields[3]), probes)
-        (faultsDrawn, nanoseconds, ranTwice) = (figures[0], Int64(figures[1]), figures[2] == 1)
+        else { throw CommandFailure(.internalFault, "a worker of the simulator says what nobody understands: \(text)") }
+        var statistics = RunStatistics()
         (statistics.safetyTime, statistics.virtualTime) = (Int64(figures[3]), Int64(figures[4]))
         for (counter, count) in zip(RunStatistics.counters, counters) { statistics[keyPath: counter] = count }
         for (name, count) in zip(names, faults) { statistics.faults[String(name)] = count }
+        self.init(
+            seed: seed, outcome: String(fields[2]), kind: kind, digest: String(fields[3]), statistics: statistics,
+            probes: probes, faultsDrawn: figures[0], nanoseconds: Int64(figures[1]), ranTwice: figures[2] == 1,
+            findings: findings)
     }
 
     private static func text(of numbers: some Sequence<Int>) -> String {

@@ -27,7 +27,9 @@ struct SeedLine: Equatable, Sendable {
         /// The greater, the graver.
         var gravity: Int { Self.allCases.firstIndex(of: self) ?? 0 }
     }
+}
 
+extension SeedLine {
     init(_ report: RunReport, nanoseconds: Int64) {
         seed = report.plan.seed
         outcome = "\(report.outcome)"

@@ -117,7 +117,7 @@ private struct RedisModel {
     var content: RedisValue.Content {
         guard let family = live.map(\.place.family).min() else { return .nothing }
         let parts = live.filter { $0.place.family == family }
-        let names = Set(parts.map(\.place.name)).sorted { $0.precedes($1) }
+        let names = Set(parts.map(\.place.name)).sorted { $0.isOrderedBefore($1) }
         func cell(_ name: ByteBuffer) -> [RedisPart] { parts.filter { $0.place.name == name } }
         switch family {
         case .string: return .string(text(parts))

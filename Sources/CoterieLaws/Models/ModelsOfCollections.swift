@@ -31,7 +31,7 @@ extension ReplicatedSet: Lawful {
                 if !isRemoved { elements.insert(element) }
             }
         }
-        return elements.sorted { $0.precedes($1) }
+        return elements.sorted { $0.isOrderedBefore($1) }
     }
 }
 
@@ -43,7 +43,7 @@ extension GrowOnlySet: Lawful {
     /// All that was added and not deleted.
     public static func expected(after past: Past<ElementList>) throws -> [ByteBuffer]? {
         let added = past.operations.filter { !past.isDeleted($0.event) }.flatMap(\.operation.elements)
-        return Set(added).sorted { $0.precedes($1) }
+        return Set(added).sorted { $0.isOrderedBefore($1) }
     }
 }
 
@@ -95,7 +95,7 @@ extension DistinctCount: Lawful {
     public static func expected(after past: Past<ElementList>) throws -> UInt64? {
         let elements = past.restated(from: Set(), { Set($0.elements) }, { $0.union($1) })
         var sketch = DistinctSketch()
-        for element in elements.sorted(by: { $0.precedes($1) }) { sketch.insert(element) }
+        for element in elements.sorted(by: { $0.isOrderedBefore($1) }) { sketch.insert(element) }
         return sketch.estimate
     }
 }

@@ -9,7 +9,7 @@ import NIOCore
 extension RESPClient {
     /// Takes what a quorum has, and what else the owner has by then.
     func del(_ arguments: Arguments) throws(RESPError) -> Step {
-        let names = Set(arguments.dropFirst(1)).sorted { $0.precedes($1) }
+        let names = Set(arguments.dropFirst(1)).sorted { $0.isOrderedBefore($1) }
         return readAll(names) { (found) throws(RESPError) in
             let there = zip(names, found).filter { $1.isThere }
             guard !there.isEmpty else { return .answer(.count(0)) }

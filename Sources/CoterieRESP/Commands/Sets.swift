@@ -173,7 +173,7 @@ extension RESPClient {
             let members = Set(try members(each.content))
             result = result.map { combination($0, members) } ?? members
         }
-        return (result ?? []).sorted { $0.precedes($1) }
+        return (result ?? []).sorted { $0.isOrderedBefore($1) }
     }
 
     /// In place of whatever the first key was.

@@ -66,13 +66,7 @@ public enum ReplicatedCounter: ReplicatedType {
     public static func isThere(_ object: CausalObject) -> Bool {
         guard let entries = try? CounterEntries(object) else { return !object.siblings.isEmpty }
         let taken = entries.taken
-        return entries.all.contains { entry in
-            switch entry.entry {
-            case .addition(_, let id): id.map { !taken.contains($0) } ?? true
-            case .fold(_, let anchor): object.holds(anchor)
-            case .closing, .taken: false
-            }
-        }
+        return entries.all.contains { $0.entry.amount(in: object, isNew: { !taken.contains($0) }) != nil }
     }
 
     /// Drops folds whose anchor was taken away by a reset or a delete, and closings behind which nothing is left: neither can
@@ -133,13 +127,10 @@ struct CounterEntries {
         counted.reserveCapacity(all.count)
         var amounts: [Int64] = []
         amounts.reserveCapacity(all.count)
+        // They ascend by dot: of equal ids the least dot counts.
         for entry in all {
-            switch entry.entry {
-            // They ascend by dot: of equal ids the least dot counts.
-            case .addition(let amount, let id):
-                if id.map({ counted.insert($0).inserted }) ?? true { amounts.append(amount) }
-            case .fold(let sum, let anchor): if object.holds(anchor) { amounts.append(sum) }
-            case .closing, .taken: break
+            if let amount = entry.entry.amount(in: object, isNew: { counted.insert($0).inserted }) {
+                amounts.append(amount)
             }
         }
         return amounts

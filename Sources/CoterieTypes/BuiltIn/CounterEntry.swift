@@ -24,6 +24,16 @@ enum CounterEntry: Hashable {
     /// The named operations that a reset took, ascending: made again, they do not count.
     case taken([OperationID])
 
+    /// What it adds to the value; nil where it does not count. `isNew`: whether an addition of that name still does.
+    @inline(__always)
+    func amount(in object: CausalObject, isNew: (OperationID) -> Bool) -> Int64? {
+        switch self {
+        case .addition(let amount, let id): id.map(isNew) ?? true ? amount : nil
+        case .fold(let sum, let anchor): object.holds(anchor) ? sum : nil
+        case .closing, .taken: nil
+        }
+    }
+
     init(_ sibling: Sibling) throws(TypeFault) {
         var reader = TypeReader(sibling.payload, of: "a payload of the type counter")
         try reader.version(newest: 1)

@@ -20,7 +20,7 @@ public struct Field: Canonical, Hashable, Comparable, Sendable, CustomStringConv
     }
 
     public static func < (a: Self, b: Self) -> Bool {
-        a.name != b.name ? a.name.precedes(b.name) : a.type < b.type
+        a.name != b.name ? a.name.isOrderedBefore(b.name) : a.type < b.type
     }
 
     public func append(to out: inout ByteBuffer) {

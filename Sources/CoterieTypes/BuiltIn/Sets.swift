@@ -5,6 +5,7 @@
 // a remove that had seen only that one would take the element away here, and leave it where the others are (INV 7).
 
 import CoterieCausality
+import CoteriePrimitives
 import NIOCore
 
 /// Elements to add and to remove, in one event.
@@ -130,7 +131,7 @@ extension [ByteBuffer] {
         heads.sort { a, b in
             if let isFirst = a.precedes(b) { return isFirst }
             let (x, y) = (self[a.place], self[b.place])
-            return x == y ? a.place < b.place : x.precedes(y)
+            return x == y ? a.place < b.place : x.isOrderedBefore(y)
         }
         return heads
     }
@@ -174,7 +175,7 @@ private struct ElementHead {
 extension TypeReader {
     fileprivate mutating func ascendingElements() throws(TypeFault) -> [ByteBuffer] {
         let elements = try [ByteBuffer](from: &self)
-        try expectAscending(elements, "elements") { $0.precedes($1) }
+        try expectAscending(elements, "elements") { $0.isOrderedBefore($1) }
         return elements
     }
 }

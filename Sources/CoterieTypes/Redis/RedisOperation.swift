@@ -94,7 +94,7 @@ extension Array {
     /// Of what has the same name the last one; ascending by name.
     package func lastOfEach(_ name: (Element) -> ByteBuffer) -> Self {
         if count < 2 { return self }
-        return Dictionary(map { (name($0), $0) }) { $1 }.values.sorted { name($0).precedes(name($1)) }
+        return Dictionary(map { (name($0), $0) }) { $1 }.values.sorted { name($0).isOrderedBefore(name($1)) }
     }
 }
 
@@ -240,7 +240,7 @@ extension TypeReader {
 
     fileprivate mutating func pairs() throws(TypeFault) -> [RedisPair] {
         let pairs = try [RedisPair](from: &self)
-        try expectAscending(pairs, "names") { $0.name.precedes($1.name) }
+        try expectAscending(pairs, "names") { $0.name.isOrderedBefore($1.name) }
         return pairs
     }
 }

@@ -37,7 +37,7 @@ public struct RedisScore: Canonical, Hashable, Sendable {
 
     /// By score, then by the member's bytes.
     public static func isOrdered(_ a: Self, _ b: Self) -> Bool {
-        a.score != b.score ? a.score < b.score : a.member.precedes(b.member)
+        a.score != b.score ? a.score < b.score : a.member.isOrderedBefore(b.member)
     }
 
     public func append(to out: inout ByteBuffer) {
@@ -135,11 +135,11 @@ extension RedisValue: Canonical {
         case .string: content = .string(try ByteBuffer(from: &reader))
         case .hash:
             let pairs = try [RedisPair](from: &reader)
-            try reader.expectAscending(pairs, "fields") { $0.name.precedes($1.name) }
+            try reader.expectAscending(pairs, "fields") { $0.name.isOrderedBefore($1.name) }
             content = .hash(pairs)
         case .set:
             let members = try [ByteBuffer](from: &reader)
-            try reader.expectAscending(members, "members") { $0.precedes($1) }
+            try reader.expectAscending(members, "members") { $0.isOrderedBefore($1) }
             content = .set(members)
         case .sortedSet:
             let scores = try [RedisScore](from: &reader)

@@ -132,11 +132,6 @@ extension ByteBuffer {
     public mutating func writeSigned(_ value: Int64) {
         writeVarint(UInt64(bitPattern: value << 1 ^ value >> 63))
     }
-
-    /// Whether these bytes come before the others in the order of unsigned bytes.
-    public func precedes(_ other: ByteBuffer) -> Bool {
-        isOrderedBefore(other)
-    }
 }
 
 extension Int64: Canonical {
