@@ -110,15 +110,15 @@ public struct History: Sendable {
 
     /// An operation returns. One that is not open, or was left out, is ignored. O(1); O(log records) where some were left out.
     public mutating func complete(
-        _ id: RecordID, _ outcome: Outcome, code: ErrorCode? = nil, reply: Reply? = nil, receipt: Receipt? = nil,
-        at now: Instant
+        _ id: RecordID, _ outcome: Outcome, code: ErrorCode? = nil, reply: consuming Reply? = nil,
+        receipt: Receipt? = nil, at now: Instant
     ) {
         let returned = moment(now)
         guard let index = place(of: id), records[index].returned == nil else { return }
         records[index].returned = returned
         records[index].outcome = outcome
         records[index].code = code
-        records[index].reply = reply
+        records[index].reply = consume reply
         if retention.receipts { records[index].receipt = receipt }
     }
 

@@ -37,7 +37,10 @@ struct MemberTable<Value> {
 
     @inline(__always)
     private func find(_ member: MemberNumber) -> (place: Int, isThere: Bool) {
-        let place = keys.indices.partitionPoint { keys[$0] < member }
+        // To count takes no branch that could be guessed wrong.
+        let place =
+            keys.count <= 8
+            ? keys.reduce(0) { $0 &+ ($1 < member ? 1 : 0) } : keys.indices.partitionPoint { keys[$0] < member }
         return (place, place < keys.count && keys[place] == member)
     }
 }

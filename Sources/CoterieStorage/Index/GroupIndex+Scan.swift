@@ -38,9 +38,9 @@ extension GroupIndex {
         guard let first = place(of: start) else { return }
         var page = first.page
         var index = branches[first.branch].pages[page].search(start).index
-        for branch in branches[first.branch...] {
-            while page < branch.count {
-                let goesOn = branch.pages[page].bytes.withUnsafeBytes { raw in
+        for branch in first.branch ..< branches.count {
+            while page < branches[branch].count {
+                let goesOn = branches[branch].pages[page].bytes.withUnsafeBytes { raw in
                     let view = PageView(raw)
                     while index < view.count {
                         guard body(view.prefix, view.suffix(at: index), view.location(at: index)) else { return false }

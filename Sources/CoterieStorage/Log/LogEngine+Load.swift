@@ -20,10 +20,12 @@ struct LoadState {
         /// What is read with it.
         var following: [Location] = []
     }
+
+    struct WorkID: OwnNumber { let rawValue: UInt64 }
+
     /// Not handed out yet, the oldest last.
     var waiting: [Load] = []
-    /// By the id of their work.
-    var inFlight: [UInt64: Load] = [:]
+    var inFlight: [WorkID: Load] = [:]
     /// Records that were read ahead, not verified yet; for one tick.
     var ahead: [Location: ByteBuffer] = [:]
     var nextTicket: UInt64 = 1
@@ -79,7 +81,7 @@ extension LogEngine {
         var steps = [reading(load.location)]
         for location in load.following { steps.append(reading(location)) }
         let work = makeWork(load.following.isEmpty ? .read : .background, steps)
-        loads.inFlight[work.id] = load
+        loads.inFlight[.init(rawValue: work.id)] = load
         return work
     }
 
@@ -88,7 +90,7 @@ extension LogEngine {
     }
 
     func completeLoad(_ completion: DiskCompletion, into events: inout [StorageEvent]) {
-        guard var load = loads.inFlight.removeValue(forKey: completion.id) else { return }
+        guard var load = loads.inFlight.removeValue(forKey: .init(rawValue: completion.id)) else { return }
         if !load.following.isEmpty {
             guard case .done(let parts) = completion.outcome else {
                 // The fault may be another record's, or its segment was compacted meanwhile.

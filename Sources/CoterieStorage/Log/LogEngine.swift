@@ -120,7 +120,7 @@ public final class LogEngine: StorageEngine {
             completeFlush(completion, into: &events)
         } else if flushes.syncing?.id == completion.id {
             completeSync(completion, into: &events)
-        } else if loads.inFlight[completion.id] != nil {
+        } else if loads.inFlight.keys.contains(.init(rawValue: completion.id)) {
             completeLoad(completion, into: &events)
         } else if checkpoint.workID == completion.id {
             completeCheckpointWork(completion, into: &events)

@@ -283,15 +283,14 @@ extension Opening {
     ) {
         let name = String(decoding: record.key(in: raw), as: UTF8.self)
         if !brokenMetadata.isEmpty { brokenMetadata[name] = nil }
+        if record.head.kind == .metadataPut, isIntact {
+            let new = MetadataRecord(value: ByteBuffer(copying: record.value(in: raw)), location: location)
+            if let old = metadata.updateValue(new, forKey: name) { segments.becameDead(old.location) }
+            return segments.becameLive(location)
+        }
         if let old = metadata.removeValue(forKey: name) { segments.becameDead(old.location) }
         guard record.head.kind == .metadataPut else {
-            segments.update(walk.number) { $0.removalBytes += record.head.length }
-            return
-        }
-        if isIntact {
-            metadata[name] = MetadataRecord(value: ByteBuffer(copying: record.value(in: raw)), location: location)
-            segments.becameLive(location)
-            return
+            return segments.update(walk.number) { $0.removalBytes += record.head.length }
         }
         let fault = RecordFault(
             file: walk.file, offset: UInt64(record.start),

@@ -26,6 +26,8 @@ struct WriteQueue: ~Copyable {
     /// The chunk that records are appended to; at `tailBase` of segment `active`.
     private var tail = ByteBuffer()
     private var tailBase: UInt32 = 0
+    /// The chunk that was written last, kept for its memory.
+    private var spare: ByteBuffer?
     /// The segment appended to; nil until the first record after opening.
     private(set) var active: UInt32?
     /// What the next segment's header says about the one before.
@@ -143,12 +145,21 @@ struct WriteQueue: ~Copyable {
             at: chunk.bytes.readerIndex + Int(location.offset - chunk.base), length: Int(location.length))
     }
 
+    /// Bytes of memory that a tail begins with, at most.
+    private static var largestTail: Int { 1 << 20 }
+
     private mutating func closeTail(seals: Bool) {
         guard let active, seals || tail.readableBytes > 0 else { return }
         let length = tail.readableBytes
         closed.append(Chunk(segment: active, base: tailBase, bytes: tail, seals: seals))
         tailBase += UInt32(length)
-        tail = ByteBuffer(capacity: min(max(2 * length, 1 << 10), 1 << 20))
+        let wanted = min(max(2 * length, 1 << 10), Self.largestTail)
+        if var spare = spare.take(), (wanted ... 4 * wanted).contains(spare.capacity) {
+            spare.clear()
+            tail = spare
+        } else {
+            tail = ByteBuffer(capacity: wanted)
+        }
     }
 }
 
@@ -178,6 +189,7 @@ extension WriteQueue {
     /// The chunks taken are written: all of the log up to `end`, fsynced if `durable`, the active segment up to
     /// `offset`.
     mutating func wrote(upTo end: UInt64, durable: Bool, active offset: LogPosition) {
+        if let last = inFlight.popLast(), last.bytes.capacity <= Self.largestTail { spare = last.bytes }
         inFlight.removeAll(keepingCapacity: true)
         writtenEnd = end
         written = offset
