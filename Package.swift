@@ -12,6 +12,7 @@ let strict: [SwiftSetting] = [
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let containers: Target.Dependency = .product(name: "BasicContainers", package: "swift-collections")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let tracing: Target.Dependency = .product(name: "Tracing", package: "swift-distributed-tracing")
 let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", package: "swift-distributed-tracing")
@@ -92,7 +93,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
                 "ClientMachine", "History",
-            ], [nioCore, deque]),
+            ], [nioCore, deque, containers]),
 
         // What quorums cost and give: models, papers, advice.
         module("Lab", uses: ["Primitives", "Ring"]),

@@ -7,7 +7,7 @@ import CoterieWire
 import NIOCore
 
 /// Names a request of a door in this process; the door's own number, given back with the reply.
-public struct ReplyToken: RawRepresentable, Hashable, Sendable {
+public struct ReplyToken: OwnNumber, Sendable {
     public let rawValue: UInt64
     public init(rawValue: UInt64) { self.rawValue = rawValue }
 }

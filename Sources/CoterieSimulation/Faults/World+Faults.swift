@@ -122,7 +122,7 @@ extension World {
     // MARK: Processes
 
     func node(_ member: MemberNumber) -> SimulatedNode? {
-        let index = memberIndex(member)
+        let index = RunPlan.index(of: member)
         return nodes.indices.contains(index) ? nodes[index] : nil
     }
 
@@ -164,7 +164,7 @@ extension World {
     private func rot(_ member: MemberNumber, _ file: Int) {
         guard let disk = node(member)?.disk, let files = try? disk.list(), !files.isEmpty else { return }
         let name = files[file % files.count]
-        if let place = disk.rot(name) { note("rot", memberIndex(member), "\(name) at \(place)") }
+        if let place = disk.rot(name) { note("rot", RunPlan.index(of: member), "\(name) at \(place)") }
     }
 
     // MARK: Links
@@ -187,10 +187,8 @@ extension World {
     }
 
     private func breakAll(between one: Int, _ other: Int) {
-        for connection in standingConnections() where !connection.isBroken {
-            let ends = (connection[0].process, connection[1].process)
-            if ends == (one, other) || ends == (other, one) { breakConnection(connection) }
-        }
+        let between = sockets.standing { !$0.isBroken && $0.process == one && $0.peer == other }
+        for socket in between { breakConnection(of: socket) }
     }
 
     /// What was lost on a link is not said again on the same connection: when the mode ends, the connection does.

@@ -123,9 +123,9 @@ extension World {
         let node = members[(key + attempt) % members.count]
         guard node.state == .up else { return }
         convergence?.asked.insert(key)
-        nextDoorCall += 1
-        doorCalls[nextDoorCall] = .convergence(key: key, node: node.index)
-        feed(node, .client(ReplyToken(rawValue: nextDoorCall), request))
+        let token = nextToken()
+        doorCalls[token] = .convergence(key: key, node: node.index)
+        feed(node, .client(token, request))
         settle(node)
     }
 

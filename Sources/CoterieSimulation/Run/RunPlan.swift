@@ -75,6 +75,9 @@ extension RunPlan {
             http: Endpoint(host: "10.0.0.\(number)", port: 8101))
     }
 
+    /// A member's place among the machines: they are numbered from 1 on.
+    static func index(of member: MemberNumber) -> Int { Int(member.rawValue) - 1 }
+
     /// The cluster as its operator would define it.
     var definition: ClusterDefinition {
         ClusterDefinition(

@@ -16,6 +16,8 @@ public struct RequestSource: Sendable {
     /// What concurrent writes of each key become.
     public let kinds: [TypeKind]
 
+    private let weights: [Int]
+
     /// A request of the plan's mix.
     public struct Drawn: Sendable {
         public let request: ClientRequest
@@ -31,6 +33,7 @@ public struct RequestSource: Sendable {
     /// - Parameter bucketTypes: tell of which type each one's keys are; one that is not among them: siblings.
     public init(plan: WorkloadPlan, bucketTypes: [BucketType], bucket: String = "b") {
         self.plan = plan
+        weights = plan.mix.weights
         keys = plan.bucketTypes.flatMap { type in
             (0 ..< plan.keysPerType).map { ObjectKey(type: type, bucket: bucket, key: "k\($0)") }
         }
@@ -95,7 +98,6 @@ public struct RequestSource: Sendable {
     }
 
     private func drawKind(_ draws: inout SeededGenerator) -> Int {
-        let weights = plan.mix.weights
         var left = draws.below(max(1, weights.reduce(0, +)))
         for (kind, weight) in weights.enumerated() {
             if left < weight { return kind }

@@ -30,7 +30,7 @@ struct Listings {
     }
 
     /// Parts that are not answered yet, by token.
-    var asked: [UInt64: Asked] = [:]
+    var asked: [ReplyToken: Asked] = [:]
     /// Buckets that are to be listed still, the present one last; nil: that has not begun.
     var left: [Whole]?
 
@@ -64,15 +64,15 @@ extension World {
     }
 
     private func ask(_ page: ListPage, at node: SimulatedNode, isOfAll: Bool) {
-        nextDoorCall += 1
-        listings.asked[nextDoorCall] = Listings.Asked(page: page, node: node.index, isOfAll: isOfAll)
-        feed(node, .list(ReplyToken(rawValue: nextDoorCall), page))
+        let token = nextToken()
+        listings.asked[token] = Listings.Asked(page: page, node: node.index, isOfAll: isOfAll)
+        feed(node, .list(token, page))
         settle(node)
     }
 
     /// A part has come, or nobody can list it now.
     func listed(_ token: ReplyToken, _ status: ListedPage.Status) {
-        guard let asked = listings.asked.removeValue(forKey: token.rawValue) else {
+        guard let asked = listings.asked.removeValue(forKey: token) else {
             preconditionFailure("a listing is answered twice, or was never asked for")
         }
         guard case .items(var items, let next) = status else {

@@ -95,9 +95,9 @@ extension World {
             answered(index, call: call, .failure(Failure(.ownerLost, "connection refused")))
             return
         }
-        nextDoorCall += 1
-        doorCalls[nextDoorCall] = .session(index, call: call, node: node.index)
-        feed(node, .client(ReplyToken(rawValue: nextDoorCall), request))
+        let token = nextToken()
+        doorCalls[token] = .session(index, call: call, node: node.index)
+        feed(node, .client(token, request))
         settle(node)
     }
 
@@ -129,7 +129,7 @@ extension World {
     }
 
     func doorAnswered(_ token: ReplyToken, _ reply: ClientReply) {
-        guard let caller = doorCalls.removeValue(forKey: token.rawValue) else {
+        guard let caller = doorCalls.removeValue(forKey: token) else {
             preconditionFailure("door request \(token.rawValue) is answered twice, or was never asked")
         }
         switch caller {
@@ -143,7 +143,7 @@ extension World {
     /// The node is gone with the doors' requests.
     func failDoorCalls(of node: SimulatedNode) {
         listings.forget(node.index)
-        for token in doorCalls.keys.sorted() {
+        for token in doorCalls.keys.sorted(by: { $0.rawValue < $1.rawValue }) {
             guard let caller = doorCalls[token], caller.node == node.index else { continue }
             doorCalls[token] = nil
             switch caller {

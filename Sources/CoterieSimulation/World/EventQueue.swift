@@ -1,11 +1,11 @@
-// What will happen, ordered by (time, sequence): a heap of four-way branches over small structs without references, so
-// that an event costs no allocation. The sequence number breaks ties in the order of insertion: equal seeds give equal
-// runs.
+// What will happen, ordered by (time, sequence): a short sorted list for what comes soon, and a heap of four-way branches
+// for timers. Events are small structs without references, and cost no allocation. The sequence number breaks ties in the
+// order of insertion: equal seeds give equal runs.
 //
 // Events are never taken out before their time. Each carries what its subject needs to see that it is out of date (the
 // life of a process, the serial number of a timer), and then nothing happens.
 
-import DequeModule
+import BasicContainers
 
 /// One thing that will happen at a virtual time.
 struct Event {
@@ -16,12 +16,11 @@ struct Event {
         case nodeTimer
         /// A piece of disk work is done; `detail` is its serial number.
         case disk
-        /// The first segment of a connection's direction has arrived; `subject` is the connection, `detail` the
-        /// receiving side.
+        /// The first segment on its way to a socket has arrived.
         case deliver
-        /// What a process has to say to another, and was in no hurry, leaves; as `deliver`.
+        /// What was written to a socket, and was in no hurry, leaves.
         case patience
-        /// A side of a connection sees that it is broken; as `deliver`.
+        /// The process sees that the connection of its socket is no more.
         case notice
         /// A member tries to reach another; `detail` is the other's index.
         case dial
@@ -50,7 +49,7 @@ struct Event {
     let time: Int64
     let sequence: UInt64
     let kind: Kind
-    /// A process, a connection or a session.
+    /// A process, a socket or a session.
     let subject: UInt32
     let detail: UInt64
 
@@ -66,19 +65,17 @@ struct Event {
 
 /// The events that are due, the earliest first.
 struct EventQueue: ~Copyable {
-    /// Most events that wait are timers, and most that happen are none: these pass through a short list, the earliest first.
-    private var soon = UniqueDeque<Event>(minimumCapacity: mostSoon)
+    /// Most events that wait are timers, and most that happen are none: these pass through a short list, the earliest last.
+    private var soon = RigidArray<Event>(capacity: 32)
     /// Timers, and what the list has no room for.
     private var later = EventHeap()
     /// How many were ever inserted.
     private(set) var inserted: UInt64 = 0
 
-    private static var mostSoon: Int { 32 }
-
     var count: Int { soon.count + later.count }
-    var earliest: Int64? { isSoonNext ? soon[0].time : later.first?.time }
+    var earliest: Int64? { isSoonNext ? soon[soon.count - 1].time : later.first?.time }
 
-    private var isSoonNext: Bool { !soon.isEmpty && soon[0].rank < later.first?.rank ?? .max }
+    private var isSoonNext: Bool { !soon.isEmpty && soon[soon.count - 1].rank < later.first?.rank ?? .max }
 
     /// O(log n).
     mutating func push(_ kind: Event.Kind, _ subject: Int, detail: UInt64 = 0, at time: Int64) {
@@ -87,13 +84,13 @@ struct EventQueue: ~Copyable {
             time: time, sequence: inserted, kind: kind, subject: UInt32(truncatingIfNeeded: subject), detail: detail)
         switch kind {
         case .tick, .disk, .deliver, .session, .phase, .listing:
-            guard soon.count < Self.mostSoon else { return later.push(event) }
-            // Behind all of its time: they were inserted before.
-            soon.prepend(event)
-            var place = 0
-            while place + 1 < soon.count, soon[place + 1].time <= time {
-                soon[place] = soon[place + 1]
-                place += 1
+            guard !soon.isFull else { return later.push(event) }
+            // Its turn comes after all of its time: they were inserted before.
+            var place = soon.count
+            soon.append(event)
+            while place > 0, soon[place - 1].time <= time {
+                soon[place] = soon[place - 1]
+                place -= 1
             }
             soon[place] = event
         default: later.push(event)
@@ -101,7 +98,7 @@ struct EventQueue: ~Copyable {
     }
 
     /// O(log n).
-    mutating func pop() -> Event? { isSoonNext ? soon.popFirst() : later.pop() }
+    mutating func pop() -> Event? { isSoonNext ? soon.popLast() : later.pop() }
 }
 
 private struct EventHeap {

@@ -71,10 +71,8 @@ final class SimulatedNode {
     /// By lane: write, read, background.
     @exclusivity(unchecked) var lanes: [SimulatedLane] = []
 
-    /// The connection with each other process, by index: -1 for none.
-    @exclusivity(unchecked) var connections: [Int] = []
-    /// Connections that were written to in this tick.
-    @exclusivity(unchecked) var dirty = UniqueDeque<Int>()
+    /// Its end of the connection with each other process, by index.
+    @exclusivity(unchecked) var sockets: [Socket?]
     /// Failed attempts to reach each member in a row.
     @exclusivity(unchecked) var dialFailures: [Int] = []
     /// When each member is dialled, or the hello of the attempt under way must have come.
@@ -103,7 +101,7 @@ final class SimulatedNode {
         self.member = member
         self.disk = disk
         self.clock = clock
-        connections = Array(repeating: -1, count: processes)
+        sockets = Array(repeating: nil, count: processes)
         dialFailures = Array(repeating: 0, count: processes)
         dialAt = Array(repeating: .max, count: processes)
     }

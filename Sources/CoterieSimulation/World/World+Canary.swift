@@ -64,7 +64,7 @@ extension World {
         if let canary = plan.canary, spoils(message, from: member, at: node, canary) {
             statistics.canaries += 1
         } else {
-            feed(node, .peer(message, from: member))
+            feed(node, .peer(consume message, from: member))
         }
     }
 
@@ -95,8 +95,8 @@ extension World {
     }
 
     private func sendBack(_ message: Message, to member: MemberNumber, from node: SimulatedNode) -> Bool {
-        let isSent = send(message, from: node, to: memberIndex(member))
-        flush(node)
+        let isSent = send(message, from: node, to: RunPlan.index(of: member))
+        flush(process: node.index)
         return isSent
     }
 
@@ -104,7 +104,7 @@ extension World {
     @inline(__always)
     func receive(_ message: consuming Message, over token: ConnectionToken, at node: SimulatedNode) {
         let again = plan.canary == .doubledWrite ? repeated(message) : nil
-        feed(node, .connection(message, from: token))
+        feed(node, .connection(consume message, from: token))
         guard let again else { return }
         statistics.canaries += 1
         feed(node, .connection(again, from: token))

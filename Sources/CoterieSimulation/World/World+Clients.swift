@@ -1,5 +1,6 @@
 // Client processes: the production client machine, over the same network as the nodes.
 
+import BasicContainers
 import CoterieClientMachine
 import CoterieHistory
 import CoteriePrimitives
@@ -22,15 +23,12 @@ final class SimulatedClient {
     @exclusivity(unchecked) var machine: ClientMachine
     @exclusivity(unchecked) var life: UInt32 = 1
     @exclusivity(unchecked) var effects: [ClientEffect] = []
-    /// Room for the effects that are being performed; empty between two inputs.
-    @exclusivity(unchecked) var performed: [ClientEffect] = []
     /// What has come while another input was handled.
     @exclusivity(unchecked) var pending = UniqueDeque<ClientInput>()
     @exclusivity(unchecked) var isHandling = false
     /// The machine's names for its connections.
-    @exclusivity(unchecked) var links: [(link: LinkID, serial: Int)] = []
+    @exclusivity(unchecked) var links: [(link: LinkID, socket: Socket)] = []
     @exclusivity(unchecked) var timers: [Timer] = []
-    @exclusivity(unchecked) var dirty = UniqueDeque<Int>()
 
     init(index: Int, clock: ProcessClock, machine: ClientMachine) {
         self.index = index
@@ -64,7 +62,7 @@ extension World {
         closeAll(of: client.index, hard: false)
         client.links = []
         client.timers = []
-        client.dirty.removeAll()
+        unflushed[client.index].removeAll()
         client.life += 1
         client.machine = newMachine()
         note("up", client.index, "life \(client.life)")
@@ -72,7 +70,7 @@ extension World {
         start(client)
     }
 
-    func handle(_ client: SimulatedClient, _ input: ClientInput) {
+    func handle(_ client: SimulatedClient, _ input: consuming ClientInput) {
         guard !client.isHandling else {
             client.pending.append(input)
             return
@@ -81,19 +79,15 @@ extension World {
         handleOne(client, input)
         while let input = client.pending.popFirst() { handleOne(client, input) }
         client.isHandling = false
-        flush(&client.dirty, from: client.index)
+        flush(process: client.index)
         if plan.checkEvery > 0, statistics.events % plan.checkEvery == 0 { client.machine.checkInvariants() }
     }
 
     private func handleOne(_ client: SimulatedClient, _ input: ClientInput) {
         client.machine.handle(input, at: client.clock.now(at: now), into: &client.effects)
-        guard !client.effects.isEmpty else { return }
-        var effects: [ClientEffect] = []
-        swap(&effects, &client.performed)
-        swap(&effects, &client.effects)
-        if effects.count > 1 { effects.withUnsafeMutableBufferPointer { $0.reverse() } }
-        while let effect = effects.popLast() { perform(effect, of: client) }
-        swap(&effects, &client.performed)
+        // None is added meanwhile: further inputs wait.
+        if client.effects.count > 1 { client.effects.withUnsafeMutableBufferPointer { $0.reverse() } }
+        while let effect = client.effects.popLast() { perform(effect, of: client) }
     }
 
     private func perform(_ effect: consuming ClientEffect, of client: SimulatedClient) {
@@ -101,8 +95,7 @@ extension World {
         case .connect(let link, let endpoint, let hello): connect(client, link, endpoint, hello)
         case .disconnect(let link):
             guard let place = client.links.firstIndex(where: { $0.link == link }) else { return }
-            let serial = client.links.remove(at: place).serial
-            if let connection = connections[serial] { close(connection, side: 0) }
+            close(client.links.remove(at: place).socket)
         case .send(let link, let message): send(message, from: client, over: link)
         case .complete(let id, let completion): completed(id, completion, by: client)
         case .setTimer(let name, let instant):
@@ -121,22 +114,20 @@ extension World {
 
     private func connect(_ client: SimulatedClient, _ link: LinkID, _ endpoint: Endpoint, _ hello: Hello) {
         guard let target = nodeOfEndpoint[endpoint] else { preconditionFailure("nobody listens at \(endpoint)") }
-        let connection = open(.client(link), from: client.index, to: target)
-        client.links.append((link, connection.serial))
-        if !connection.isBroken { greet(connection, from: client.index, hello) }
+        let socket = connect(.client(link), from: client.index, to: target)
+        client.links.append((link, socket))
+        if !sockets[socket].isBroken { greet(over: socket, hello) }
     }
 
     private func send(_ message: Message, from client: SimulatedClient, over link: LinkID) {
-        guard let place = client.links.firstIndex(where: { $0.link == link }),
-            let connection = connections[client.links[place].serial]
-        else { return }
-        if case .request(let request) = message,
-            connection[1].inbound.bytesUnderWay >= plan.limits.maxPeerBacklogBytes
-        {
-            client.pending.append(.notSent(link, request.id))
+        guard let socket = client.links.first(where: { $0.link == link })?.socket, !sockets.isGone(socket) else {
             return
         }
-        if write(message, to: connection[1], of: connection) { client.dirty.append(connection.serial) }
+        if isBackedUp(socket), case .request(let request) = message {
+            client.pending.append(.notSent(link, request.id))
+        } else {
+            write(message, to: socket)
+        }
     }
 
     /// A connection of the client's is no more.

@@ -7,7 +7,6 @@ import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
 import CoterieWire
-import DequeModule
 import NIOCore
 
 extension World {
@@ -31,16 +30,15 @@ extension World {
         node.dialAt[peer] = .max
         if node.state == .paused { return scheduleDial(node, peer, at: now + 50_000_000) }
         guard knows(node, nodes[peer]) else { return }
-        if node.connections[peer] >= 0, let standing = connections[node.connections[peer]] {
-            if standing[0].isUp { return }
+        if let standing = node.sockets[peer], !sockets.isGone(standing) {
+            if sockets[standing].isUp { return }
             // The hello has taken too long.
-            close(standing, side: 0)
-            node.connections[peer] = -1
+            close(standing)
         }
-        let connection = open(.members, from: node.index, to: peer)
-        node.connections[peer] = connection.serial
-        guard !connection.isBroken else { return }
-        greet(connection, from: node.index, hello(of: node))
+        let socket = connect(.members, from: node.index, to: peer)
+        node.sockets[peer] = socket
+        guard !sockets[socket].isBroken else { return }
+        greet(over: socket, hello(of: node))
         scheduleDial(node, peer, at: now + plan.network.connectTimeout.nanoseconds)
     }
 
@@ -52,23 +50,22 @@ extension World {
             epoch: known.epoch, layoutDigest: known.digest)
     }
 
-    /// Says hello over a connection.
-    func greet(_ connection: Connection, from process: Int, _ hello: Hello) {
-        _ = write(.hello(hello), to: connection[1 - connection.side(of: process)], of: connection)
-        flush(connection, from: process)
+    /// Says hello, at once.
+    func greet(over socket: Socket, _ hello: Hello) {
+        encode(.hello(hello), for: socket)
+        flush(socket)
     }
 
     /// The other end has introduced itself. The dialled end answers with its own hello; then messages pass.
-    func greeted(_ connection: Connection, _ side: Int, _ hello: Hello) {
-        guard !connection[side].isUp else { return }
-        let process = connection[side].process
-        switch connection.kind {
+    func greeted(at socket: Socket, _ hello: Hello) {
+        guard !sockets[socket].isUp else { return }
+        let (process, peer) = (sockets[socket].process, sockets[socket].peer)
+        switch sockets[socket].kind {
         case .members:
             let node = nodes[process]
-            let peer = connection[side].peer
-            guard knows(node, nodes[peer]) else { return refuse(connection, side, at: node, from: peer) }
-            connection[side].isUp = true
-            if side == 1 { accept(connection, at: node, from: peer) }
+            guard knows(node, nodes[peer]) else { return refuse(socket, at: node, from: peer) }
+            sockets[socket].isUp = true
+            if !socket.hasDialled { accept(socket, at: node, from: peer) }
             guard case .member(let number, _, let nonce) = hello.speaker else {
                 preconditionFailure("a member says hello as \(hello.speaker)")
             }
@@ -78,49 +75,46 @@ extension World {
             let version = plan.seed.isMultiple(of: 8) ? 1 : hello.maxVersion
             feed(node, .memberConnected(number, nonce: nonce, version: version))
         case .client(let link):
-            connection[side].isUp = true
-            if side == 1 {
-                greet(connection, from: process, self.hello(of: nodes[process]))
-            } else {
+            sockets[socket].isUp = true
+            if socket.hasDialled {
                 handle(clients[process - plan.machines], .linkUp(link, hello))
+            } else {
+                greet(over: socket, self.hello(of: nodes[process]))
             }
         }
     }
 
     /// The dialled member: a newcomer takes the place of what it had.
-    private func accept(_ connection: Connection, at node: SimulatedNode, from peer: Int) {
-        if node.connections[peer] >= 0, let old = connections[node.connections[peer]] {
+    private func accept(_ socket: Socket, at node: SimulatedNode, from peer: Int) {
+        if let old = node.sockets[peer], !sockets.isGone(old) {
             probes.reach(.replacedConnection)
-            let wasUp = old[1].isUp
-            close(old, side: 1)
+            let wasUp = sockets[old].isUp
+            close(old)
             if wasUp { feed(node, .memberDisconnected(nodes[peer].member.number)) }
         }
-        node.connections[peer] = connection.serial
-        greet(connection, from: node.index, hello(of: node))
+        node.sockets[peer] = socket
+        greet(over: socket, hello(of: node))
     }
 
     // MARK: Beginning and ending
 
-    /// A connection whose dialler may say hello, or one that fails when the dialler can see it.
-    func open(_ kind: Connection.Kind, from: Int, to: Int) -> Connection {
+    /// The dialler's end of a connection over which it may say hello, or of one that fails when the dialler can see it.
+    func connect(_ kind: SocketState.Kind, from: Int, to: Int) -> Socket {
         let target = nodes[to]
-        let connection = Connection(
-            serial: connections.count, kind: kind, from: (from, life(of: from)), to: (to, target.life),
-            frame: plan.limits.maxFrameBytes)
-        connections.append(connection)
-        standing.append(connection.serial)
+        let socket = sockets.connect(
+            kind, from: (from, life(of: from)), to: (to, target.life), maxFrameBytes: plan.limits.maxFrameBytes)
         let roundTrip = delay(from: from, to: to) + delay(from: to, to: from)
         let isCut = links.isCut(from, to) || links.isCut(to, from)
         if isCut || target.state == .down {
-            connection.isBroken = true
-            connection.sides.1.isOpen = false
+            sockets.markBroken(socket)
+            sockets.close(socket.remote)
             let after = isCut ? plan.network.connectTimeout.nanoseconds : roundTrip
-            queue.push(.notice, connection.serial, detail: 0, at: now + after)
+            queue.push(.notice, socket.rawValue, at: now + after)
         } else {
             // The hello follows what TCP exchanges first.
-            connection.sides.1.inbound.lastArrival = now + roundTrip
+            sockets[socket.remote].inbound.lastArrival = now + roundTrip
         }
-        return connection
+        return socket
     }
 
     private func life(of process: Int) -> UInt32 {
@@ -128,93 +122,67 @@ extension World {
     }
 
     /// One process lets go of a connection; what it has sent still arrives, then the other end sees it.
-    func close(_ connection: Connection, side: Int) {
-        guard connection[side].isOpen else { return }
-        connection[side].isOpen = false
-        connection[side].inbound.clear()
-        let other = 1 - side
-        guard connection[other].isOpen else {
-            connections[connection.serial] = nil
-            return
-        }
-        let seen = max(now, connection[other].inbound.lastArrival)
-        queue.push(
-            .notice, connection.serial, detail: UInt64(other),
-            at: seen + delay(from: connection[side].process, to: connection[other].process))
+    func close(_ socket: Socket) {
+        guard sockets[socket].isOpen else { return }
+        sockets.close(socket)
+        guard sockets[socket.remote].isOpen else { return }
+        let seen = max(now, sockets[socket.remote].inbound.lastArrival)
+        let way = delay(from: sockets[socket].process, to: sockets[socket].peer)
+        queue.push(.notice, socket.remote.rawValue, at: seen + way)
     }
 
     /// A connection breaks: what is on its way is lost, and each end sees it in its own time.
-    func breakConnection(_ connection: Connection) {
-        guard !connection.isBroken else { return }
-        connection.isBroken = true
+    func breakConnection(of socket: Socket) {
+        guard !sockets[socket].isBroken else { return }
+        sockets.markBroken(socket)
         statistics.breaks += 1
-        note("break", connection[0].process, "connection with \(name(connection[1].process))")
-        for side in 0 ..< 2 {
-            connection[side].inbound.clear()
-            guard connection[side].isOpen else { continue }
-            let within = Int(plan.network.noticeWithin.nanoseconds)
-            queue.push(
-                .notice, connection.serial, detail: UInt64(side), at: now + Int64(networkDraws.below(within + 1)))
+        let dialler = socket.hasDialled ? socket : socket.remote
+        note("break", sockets[dialler].process, "connection with \(name(sockets[dialler].peer))")
+        for end in [dialler, dialler.remote] {
+            sockets[end].inbound.clear()
+            if sockets[end].isOpen { notice(at: end, within: plan.network.noticeWithin) }
         }
-    }
-
-    /// All that something may still happen to, in the order in which they were begun.
-    func standingConnections() -> [Connection] {
-        standing.removeAll { connections[$0] == nil }
-        return standing.compactMap { connections[$0] }
     }
 
     /// A process is gone, and all its connections with it.
     func closeAll(of process: Int, hard: Bool) {
-        for connection in standingConnections() {
-            for side in 0 ..< 2 where connection[side].process == process && connection[side].isOpen {
-                if hard {
-                    closeHard(connection, side)
-                } else {
-                    close(connection, side: side)
-                }
-            }
+        for socket in sockets.standing(where: { $0.process == process && $0.isOpen }) {
+            if hard { closeHard(socket) } else { close(socket) }
         }
     }
 
     /// The machine is gone: nobody says so, the other end finds out.
-    private func closeHard(_ connection: Connection, _ side: Int) {
-        connection[side].isOpen = false
-        connection[side].inbound.clear()
-        let other = 1 - side
-        if networkDraws.chance(1, in: 2) { connection[other].inbound.clear() }
-        guard connection[other].isOpen else {
-            connections[connection.serial] = nil
-            return
-        }
-        let within = Int(plan.network.noticePowerLossWithin.nanoseconds)
-        queue.push(.notice, connection.serial, detail: UInt64(other), at: now + Int64(networkDraws.below(within + 1)))
+    private func closeHard(_ socket: Socket) {
+        sockets.close(socket)
+        if networkDraws.chance(1, in: 2) { sockets[socket.remote].inbound.clear() }
+        if sockets[socket.remote].isOpen { notice(at: socket.remote, within: plan.network.noticePowerLossWithin) }
+    }
+
+    private func notice(at socket: Socket, within span: TimeSpan) {
+        queue.push(.notice, socket.rawValue, at: now + Int64(networkDraws.below(Int(span.nanoseconds) + 1)))
     }
 
     /// One end sees that its connection is no more.
-    func noticeBreak(_ serial: Int, side: Int) {
-        guard let connection = connections[serial], connection[side].isOpen else { return }
-        let process = connection[side].process
-        let isUp = connection[side].isUp
-        connection[side].isOpen = false
-        connection[side].inbound.clear()
-        if connection.isGone { connections[serial] = nil }
-        digest.mix(UInt64(bitPattern: now) ^ UInt64(serial) << 40 ^ 0x6e)
-        switch connection.kind {
-        case .members: lost(connection, at: nodes[process], peer: connection[side].peer, wasUp: isUp)
+    func noticeBreak(at socket: Socket) {
+        guard sockets[socket].isOpen else { return }
+        let (process, isUp) = (sockets[socket].process, sockets[socket].isUp)
+        sockets.close(socket)
+        digest.mix(UInt64(bitPattern: now) ^ UInt64(socket.serial) << 40 ^ 0x6e)
+        switch sockets[socket].kind {
+        case .members: lost(socket, at: nodes[process], peer: sockets[socket].peer, wasUp: isUp)
         case .client(let link):
-            if side == 0 {
+            if socket.hasDialled {
                 lost(link, at: clients[process - plan.machines], wasUp: isUp)
             } else if isUp {
-                feed(nodes[process], .connectionClosed(ConnectionToken(rawValue: UInt64(serial))))
+                feed(nodes[process], .connectionClosed(ConnectionToken(rawValue: UInt64(socket.rawValue))))
                 settle(nodes[process])
             }
         }
     }
 
-    private func lost(_ connection: Connection, at node: SimulatedNode, peer: Int, wasUp: Bool) {
-        guard node.connections[peer] == connection.serial else { return }
-        node.connections[peer] = -1
+    private func lost(_ socket: Socket, at node: SimulatedNode, peer: Int, wasUp: Bool) {
+        guard node.sockets[peer] == socket else { return }
+        node.sockets[peer] = nil
         note("notice", node.index, "connection with \(nodes[peer].member.number) is lost")
         if wasUp { feed(node, .memberDisconnected(nodes[peer].member.number)) }
         if node.index < peer, knows(node, nodes[peer]) {
@@ -236,16 +204,12 @@ extension World {
         }
     }
 
-    /// Whether every two members that are up are connected both ways.
+    /// Whether every two members are connected both ways.
     var allMembersAreConnected: Bool {
-        for node in members {
-            for peer in members where peer !== node {
-                guard node.connections[peer.index] >= 0, let connection = connections[node.connections[peer.index]],
-                    connection[0].isUp, connection[1].isUp, connection[0].isOpen, connection[1].isOpen,
-                    !connection.isBroken
-                else { return false }
-            }
-        }
-        return true
+        members.allSatisfy { node in members.allSatisfy { $0 === node || isConnected(node, to: $0) } }
+    }
+
+    func isConnected(_ node: SimulatedNode, to other: SimulatedNode) -> Bool {
+        node.sockets[other.index].map { sockets.isEstablished($0) } ?? false
     }
 }

@@ -39,19 +39,24 @@ extension World {
         let lane = Int(detail & 3)
         let serial = detail >> 2
         guard let place = node.lanes[lane].running.firstIndex(where: { $0.serial == serial }) else { return }
-        let work = node.lanes[lane].running.remove(at: place).work
-        let completion = broken(work).perform(on: node.disk)
-        statistics.diskWork += 1
-        digest.mix(UInt64(bitPattern: now) ^ UInt64(node.index) << 56 ^ UInt64(lane) << 48 ^ work.id)
-        if case .failed(let error) = completion.outcome {
-            statistics.diskFailures += 1
-            note("disk", node.index, "work \(work.id) failed: \(error)")
-        } else {
-            note("disk", node.index, "work \(work.id) of lane \(work.lane): \(work.steps.count) steps")
-        }
+        let completion = perform(node.lanes[lane].running.remove(at: place).work, of: node)
         if !node.lanes[lane].waiting.isEmpty { start(node.lanes[lane].waiting.removeFirst(), node) }
         feed(node, .disk(completion))
         settle(node)
+    }
+
+    private func perform(_ work: consuming DiskWork, of node: SimulatedNode) -> DiskCompletion {
+        let (id, lane, steps) = (work.id, work.lane, work.steps.count)
+        let completion = broken(work).perform(on: node.disk)
+        statistics.diskWork += 1
+        digest.mix(UInt64(bitPattern: now) ^ UInt64(node.index) << 56 ^ UInt64(lane.index) << 48 ^ id)
+        if case .failed(let error) = completion.outcome {
+            statistics.diskFailures += 1
+            note("disk", node.index, "work \(id) failed: \(error)")
+        } else {
+            note("disk", node.index, "work \(id) of lane \(lane): \(steps) steps")
+        }
+        return completion
     }
 
     /// The process ends: of the work under way a part is done, what waits is not.

@@ -83,9 +83,9 @@ extension World {
     }
 
     func callAsOperator(_ node: SimulatedNode, _ call: (ReplyToken) -> Input) {
-        nextDoorCall += 1
-        doorCalls[nextDoorCall] = .layout(node: node.index)
-        feed(node, call(ReplyToken(rawValue: nextDoorCall)))
+        let token = nextToken()
+        doorCalls[token] = .layout(node: node.index)
+        feed(node, call(token))
         settle(node)
     }
 

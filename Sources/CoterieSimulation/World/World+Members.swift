@@ -195,26 +195,25 @@ extension World {
     }
 
     /// A hello of somebody whom the node's layout does not name.
-    func refuse(_ connection: Connection, _ side: Int, at node: SimulatedNode, from peer: Int) {
+    func refuse(_ socket: Socket, at node: SimulatedNode, from peer: Int) {
         note("refuse", node.index, "\(nodes[peer].member.number), which is no member")
-        if node.connections[peer] == connection.serial { node.connections[peer] = -1 }
-        close(connection, side: side)
+        if node.sockets[peer] == socket { node.sockets[peer] = nil }
+        close(socket)
     }
 
     /// The node acts on another layout: connections with those that it does not name end, and who is new is dialled.
     func reachMembers(of layout: Layout, from node: SimulatedNode) {
         guard plan.transitions.changesMembers else { return }
         for other in nodes where other !== node {
-            let serial = node.connections[other.index]
+            let socket = node.sockets[other.index]
             if layout.member(other.member.number) != nil {
-                if serial < 0, node.dialAt[other.index] == .max { scheduleDial(node, other.index, at: now) }
-            } else if serial >= 0, let connection = connections[serial] {
-                let side = connection.side(of: node.index)
-                let wasUp = connection[side].isUp
+                if socket == nil, node.dialAt[other.index] == .max { scheduleDial(node, other.index, at: now) }
+            } else if let socket, !sockets.isGone(socket) {
+                let wasUp = sockets[socket].isUp
                 // What was said before still leaves.
-                flush(connection, from: node.index)
-                close(connection, side: side)
-                node.connections[other.index] = -1
+                flush(socket)
+                close(socket)
+                node.sockets[other.index] = nil
                 if wasUp { feed(node, .memberDisconnected(other.member.number)) }
             }
         }

@@ -1,6 +1,7 @@
 // Bytes on their way: every message is encoded by the production codec into its connection, flushed at the end of the
 // tick, and cut into frames and decoded where it arrives.
 
+import BasicContainers
 import CoterieClientMachine
 import CoteriePrimitives
 import CoterieReplication
@@ -14,60 +15,57 @@ extension World {
 
     /// Sends to a member at the end of the tick. False: certainly not sent.
     func send(_ message: Message, from node: SimulatedNode, to peer: Int, patiently: Bool = false) -> Bool {
-        guard node.connections.indices.contains(peer), node.connections[peer] >= 0,
-            let connection = connections[node.connections[peer]]
+        guard node.sockets.indices.contains(peer), let socket = node.sockets[peer], !sockets.isGone(socket),
+            sockets[socket].isUp, !isBackedUp(socket)
         else { return false }
-        let side = connection.side(of: node.index)
-        guard connection[side].isUp else { return false }
-        let end = connection[1 - side]
-        if end.inbound.bytesUnderWay >= plan.limits.maxPeerBacklogBytes { return false }
-        let isFirst =
-            if let spoiled = spoiled(message) {
-                write(spoiled, to: end, of: connection, patiently: patiently)
-            } else {
-                write(message, to: end, of: connection, patiently: patiently)
-            }
-        if isFirst { node.dirty.append(connection.serial) }
+        if let spoiled = spoiled(message) {
+            write(spoiled, to: socket, patiently: patiently)
+        } else {
+            write(message, to: socket, patiently: patiently)
+        }
         return true
+    }
+
+    /// Whether so much is on its way from the socket that it takes no more.
+    func isBackedUp(_ socket: Socket) -> Bool {
+        sockets[socket.remote].inbound.bytesUnderWay >= plan.limits.maxPeerBacklogBytes
     }
 
     /// Answers a client's connection, if it still stands.
     func answer(_ message: Message, from node: SimulatedNode, over token: ConnectionToken) {
-        guard let connection = connections[Int(token.rawValue)], connection[1].isOpen,
-            connection[1].life == node.life, connection[1].process == node.index
+        let socket = Socket(rawValue: Int(token.rawValue))
+        guard sockets[socket].isOpen, sockets[socket].life == node.life, sockets[socket].process == node.index
         else { return }
-        if write(message, to: connection[0], of: connection) { node.dirty.append(connection.serial) }
+        write(message, to: socket)
     }
 
-    /// Appends a frame to what a tick sends in one direction.
-    ///
-    /// - Returns: whether it is the first for which the tick's end has to flush the connection.
-    func write(_ message: Message, to end: ConnectionSide, of connection: Connection, patiently: Bool = false) -> Bool {
-        let (process, side) = (end.peer, end.side)
-        var outbox = end.inbound.outbox.take() ?? emptySegment()
-        let start = outbox.writerIndex
+    /// It leaves when its process flushes; `patiently`: with the next that does, or a little later.
+    func write(_ message: Message, to socket: Socket, patiently: Bool = false) {
+        encode(message, for: socket)
+        let (process, remote) = (sockets[socket].process, socket.remote)
+        if let datagrams = links[process, sockets[socket].peer].datagrams, sockets[remote].isUp {
+            sendDatagram(from: socket, datagrams)
+        } else if patiently, plan.network.patience > .zero {
+            guard sockets[remote].inbound.departure == .none else { return }
+            sockets[remote].inbound.departure = .soon
+            queue.push(.patience, socket.rawValue, at: now + plan.network.patience.nanoseconds)
+        } else if sockets[remote].inbound.departure != .atEndOfTick {
+            sockets[remote].inbound.departure = .atEndOfTick
+            unflushed[process].append(socket)
+        }
+    }
+
+    /// Appends a frame to what leaves with the socket's next flush.
+    func encode(_ message: Message, for socket: Socket) {
+        let (process, target) = (sockets[socket].process, sockets[socket].peer)
         // Half of the pairs are taken to be far from each other.
-        let isFar = (process + end.process) % 2 == 0
-        let length = message.encode(into: &outbox, packing: isFar)
-        // The length and the checksum of the frame stand for its content.
-        let head: UInt64 = outbox.getInteger(at: start) ?? 0
-        end.inbound.outbox = consume outbox
+        let isFar = (process + target) % 2 == 0
+        let (length, head) = sockets[socket.remote].inbound.write(message, packing: isFar, orBegin: emptySegment)
         digest.mix(head ^ UInt64(process) << 56)
         statistics.messages += 1
         statistics.bytes += length
         traffic?[message.kind, default: SentMessages()].add(bytes: length)
-        note("send", process, "\(message.kind) to \(name(end.process)), \(length) bytes: \(message.line)")
-        if let datagrams = links[process, end.process].datagrams, end.isUp {
-            sendDatagram(to: end, of: connection, datagrams)
-        } else if patiently, plan.network.patience > .zero {
-            guard end.inbound.departure == .none else { return false }
-            end.inbound.departure = .soon
-            queue.push(.patience, connection.serial, detail: UInt64(side), at: now + plan.network.patience.nanoseconds)
-        } else if end.inbound.departure != .atEndOfTick {
-            end.inbound.departure = .atEndOfTick
-            return true
-        }
-        return false
+        note("send", process, "\(message.kind) to \(name(target)), \(length) bytes: \(message.line)")
     }
 
     /// Bytes: most ticks send less to one process.
@@ -80,39 +78,38 @@ extension World {
     }
 
     /// What was in no hurry has found nothing to leave with.
-    func endPatience(_ serial: Int, to side: Int) {
-        guard let connection = connections[serial], connection[side].inbound.departure == .soon else { return }
-        let sender = connection[1 - side]
-        if isHalted(sender.process) {
-            queue.push(.patience, serial, detail: UInt64(side), at: now + plan.network.patience.nanoseconds)
-        } else if sender.isOpen {
-            flush(connection, from: sender.process)
+    func endPatience(of socket: Socket) {
+        guard sockets[socket.remote].inbound.departure == .soon else { return }
+        if isHalted(sockets[socket].process) {
+            queue.push(.patience, socket.rawValue, at: now + plan.network.patience.nanoseconds)
+        } else if sockets[socket].isOpen {
+            flush(socket)
         }
     }
 
     /// What was written in a tick leaves.
-    func flush(_ node: SimulatedNode) { flush(&node.dirty, from: node.index) }
-
-    func flush(_ dirty: inout UniqueDeque<Int>, from process: Int) {
-        while let serial = dirty.popFirst() {
-            if let connection = connections[serial] { flush(connection, from: process) }
+    func flush(process: Int) {
+        while let socket = unflushed[process].popFirst() {
+            if !sockets.isGone(socket) { flush(socket) }
         }
     }
 
-    func flush(_ connection: Connection, from process: Int) {
-        let end = connection[1 - connection.side(of: process)]
-        guard let bytes = end.inbound.takeOutbox(), canCarry(connection, to: end) else { return }
-        let left = departure(of: bytes.readableBytes, from: process, to: end.process)
-        let arrival = max(left + delay(from: process, to: end.process), end.inbound.lastArrival)
-        end.inbound.lastArrival = arrival
-        end.inbound.append(Segment(arrival: arrival, bytes: bytes))
-        scheduleDelivery(to: end, of: connection)
+    func flush(_ socket: Socket) {
+        let remote = socket.remote
+        guard let bytes = sockets[remote].inbound.takeOutbox(), canCarry(from: socket) else { return }
+        let (process, target) = (sockets[socket].process, sockets[socket].peer)
+        let left = departure(of: bytes.readableBytes, from: process, to: target)
+        let arrival = max(left + delay(from: process, to: target), sockets[remote].inbound.lastArrival)
+        sockets[remote].inbound.lastArrival = arrival
+        sockets[remote].inbound.append(Segment(arrival: arrival, bytes: consume bytes))
+        scheduleDelivery(to: remote)
     }
 
     /// Each frame on its own: lost, repeated, overtaken.
-    private func sendDatagram(to end: ConnectionSide, of connection: Connection, _ plan: DatagramPlan) {
-        guard let bytes = end.inbound.takeOutbox(), canCarry(connection, to: end) else { return }
-        let (process, target) = (end.peer, end.process)
+    private func sendDatagram(from socket: Socket, _ plan: DatagramPlan) {
+        let remote = socket.remote
+        guard let bytes = sockets[remote].inbound.takeOutbox(), canCarry(from: socket) else { return }
+        let (process, target) = (sockets[socket].process, sockets[socket].peer)
         if networkDraws.chance(plan.lost, in: 1000) {
             probes.reach(.datagramLost)
             note("lost", process, "\(bytes.readableBytes) bytes to \(name(target))")
@@ -127,24 +124,24 @@ extension World {
                 arrival += Int64(networkDraws.below(20_000_000))
                 probes.reach(.datagramOvertaken)
             } else {
-                arrival = max(arrival, end.inbound.lastArrival)
-                end.inbound.lastArrival = arrival
+                arrival = max(arrival, sockets[remote].inbound.lastArrival)
+                sockets[remote].inbound.lastArrival = arrival
             }
-            end.inbound.insert(Segment(arrival: arrival, bytes: bytes))
+            sockets[remote].inbound.insert(Segment(arrival: arrival, bytes: bytes))
         }
         if isRepeated { probes.reach(.datagramRepeated) }
-        scheduleDelivery(to: end, of: connection)
+        scheduleDelivery(to: remote)
     }
 
     /// Whether bytes have a chance; a process that writes to a machine that has forgotten the connection is told so.
-    private func canCarry(_ connection: Connection, to end: ConnectionSide) -> Bool {
-        if connection.isBroken { return false }
-        if end.isOpen { return true }
-        let (process, target) = (end.peer, end.process)
+    private func canCarry(from socket: Socket) -> Bool {
+        if sockets[socket].isBroken { return false }
+        if sockets[socket.remote].isOpen { return true }
+        let (process, target) = (sockets[socket].process, sockets[socket].peer)
         let isMachineUp = target >= plan.machines || nodes[target].state != .down
         if isMachineUp, !links.isCut(process, target), !links.isCut(target, process) {
             let reset = now + delay(from: process, to: target) + delay(from: target, to: process)
-            queue.push(.notice, connection.serial, detail: UInt64(1 - end.side), at: reset)
+            queue.push(.notice, socket.rawValue, at: reset)
         }
         return false
     }
@@ -174,41 +171,37 @@ extension World {
 
     // MARK: Receiving
 
-    private func scheduleDelivery(to end: ConnectionSide, of connection: Connection) {
-        guard let arrival = end.inbound.nextArrival, !end.inbound.isStalled else { return }
-        let at = max(now, arrival)
-        guard at < end.inbound.scheduledAt else { return }
-        end.inbound.scheduledAt = at
-        queue.push(.deliver, connection.serial, detail: UInt64(end.side), at: at)
+    private func scheduleDelivery(to socket: Socket) {
+        if let at = sockets[socket].inbound.schedule(notBefore: now) { queue.push(.deliver, socket.rawValue, at: at) }
     }
 
-    func deliver(_ serial: Int, to side: Int, dueAt: Int64) {
-        guard let connection = connections[serial] else { return }
-        let end = connection[side]
-        guard end.inbound.scheduledAt == dueAt else { return }
-        end.inbound.scheduledAt = .max
-        guard !connection.isBroken, end.isOpen else { return }
-        if links.isCut(end.peer, end.process) || isHalted(end.process) {
-            end.inbound.isStalled = true
+    func deliver(to socket: Socket, dueAt: Int64) {
+        guard sockets[socket].inbound.scheduledAt == dueAt else { return }
+        sockets[socket].inbound.scheduledAt = .max
+        guard isReading(socket) else { return }
+        let process = sockets[socket].process
+        if links.isCut(sockets[socket].peer, process) || isHalted(process) {
+            sockets[socket].inbound.isStalled = true
             return
         }
         var last: ByteBuffer?
-        while let arrival = end.inbound.nextArrival, arrival <= now, let bytes = end.inbound.popFirst() {
+        while isReading(socket), let bytes = sockets[socket].inbound.popFirst(arrivedBy: now) {
             last = bytes
-            end.inbound.decoder.append(bytes)
-            decode(at: end, of: connection)
-            guard end.isOpen, !connection.isBroken else { break }
+            sockets[socket].inbound.decoder.append(consume bytes)
+            decode(at: socket)
         }
-        scheduleDelivery(to: end, of: connection)
-        settle(process: end.process)
+        scheduleDelivery(to: socket)
+        if process < plan.machines { settle(nodes[process]) }
         if let last = consume last, last.capacity == Self.usualSegment { spareBuffers.append(last) }
     }
 
-    private func decode(at end: ConnectionSide, of connection: Connection) {
+    private func isReading(_ socket: Socket) -> Bool { sockets[socket].isOpen && !sockets[socket].isBroken }
+
+    private func decode(at socket: Socket) {
         do {
-            while end.isOpen, let frame = try end.inbound.decoder.next() {
-                digest.mix(UInt64(bitPattern: now) ^ UInt64(connection.serial) << 40 ^ UInt64(frame.body.readableBytes))
-                receive(try Message.decode(frame), at: end, of: connection)
+            while sockets[socket].isOpen, let frame = try sockets[socket].inbound.decoder.next() {
+                digest.mix(UInt64(bitPattern: now) ^ UInt64(socket.serial) << 40 ^ UInt64(frame.body.readableBytes))
+                receive(try Message.decode(consume frame), at: socket)
             }
         } catch {
             preconditionFailure("what the codec wrote it cannot read: \(error)")
@@ -217,23 +210,16 @@ extension World {
 
     private func isHalted(_ process: Int) -> Bool { process < plan.machines && nodes[process].state == .paused }
 
-    private func settle(process: Int) {
-        if process < plan.machines { settle(nodes[process]) }
-    }
-
-    private func receive(_ message: consuming Message, at end: ConnectionSide, of connection: Connection) {
-        let (process, side) = (end.process, end.side)
-        if trace.isOn { noteReceived(message, process, from: end.peer) }
-        if case .hello(let hello) = message { return greeted(connection, side, hello) }
-        switch connection.kind {
-        case .members:
-            receive(message, from: nodes[end.peer].member.number, at: nodes[process])
-        case .client(let link):
-            if side == 0 {
-                handle(clients[process - plan.machines], .received(link, message))
-            } else {
-                receive(message, over: ConnectionToken(rawValue: UInt64(connection.serial)), at: nodes[process])
-            }
+    private func receive(_ message: consuming Message, at socket: Socket) {
+        let (process, peer) = (sockets[socket].process, sockets[socket].peer)
+        if trace.isOn { noteReceived(message, process, from: peer) }
+        if case .hello(let hello) = message { return greeted(at: socket, hello) }
+        switch sockets[socket].kind {
+        case .members: receive(consume message, from: nodes[peer].member.number, at: nodes[process])
+        case .client(let link) where socket.hasDialled:
+            handle(clients[process - plan.machines], .received(link, consume message))
+        case .client:
+            receive(consume message, over: ConnectionToken(rawValue: UInt64(socket.rawValue)), at: nodes[process])
         }
     }
 
@@ -243,12 +229,10 @@ extension World {
 
     /// A cut is mended or a process goes on: what has waited arrives.
     func resumeDeliveries(where isConcerned: (_ from: Int, _ to: Int) -> Bool) {
-        for connection in standingConnections() where !connection.isBroken {
-            for side in 0 ..< 2 where connection[side].inbound.isStalled {
-                guard isConcerned(connection[side].peer, connection[side].process) else { continue }
-                connection[side].inbound.isStalled = false
-                scheduleDelivery(to: connection[side], of: connection)
-            }
+        let stalled = sockets.standing { !$0.isBroken && $0.inbound.isStalled }
+        for socket in stalled where isConcerned(sockets[socket].peer, sockets[socket].process) {
+            sockets[socket].inbound.isStalled = false
+            scheduleDelivery(to: socket)
         }
     }
 }

@@ -130,8 +130,8 @@ extension World {
         mixProcess(node, hard ? 3 : 2)
         note("down", node.index, hard ? "power lost" : "process ended")
         closeAll(of: node.index, hard: hard)
-        for peer in node.connections.indices {
-            node.connections[peer] = -1
+        for peer in node.sockets.indices {
+            node.sockets[peer] = nil
             node.dialAt[peer] = .max
             node.dialFailures[peer] = 0
         }
@@ -205,7 +205,7 @@ extension World {
         }
         guard node.state == .up else { return }
         handle(.tickEnded, by: machine, of: node, at: time)
-        flush(node)
+        flush(process: node.index)
         node.busyUntil = now + plan.process.inputCost * Int64(weight)
         node.ticks += 1
         statistics.ticks += 1
@@ -250,18 +250,14 @@ extension World {
     private func send(
         _ message: Message, from node: SimulatedNode, to member: MemberNumber, patiently: Bool = false
     ) {
-        if send(message, from: node, to: Int(memberIndex(member)), patiently: patiently) { return }
+        if send(message, from: node, to: RunPlan.index(of: member), patiently: patiently) { return }
         probes.reach(.unsent)
         node.unsent.append(.unsent(message, to: member))
     }
 
-    /// Members are numbered from 1 on.
-    @inline(__always)
-    func memberIndex(_ member: MemberNumber) -> Int { Int(member.rawValue) - 1 }
-
     private func hasStopped(_ node: SimulatedNode) {
         probes.reach(.gracefulStop)
-        flush(node)
+        flush(process: node.index)
         let downFor = node.downAfterStop
         end(node, hard: false)
         startLater(node, downFor)

@@ -5,6 +5,7 @@
 // calls back: whatever shall happen later is an event in the queue.
 
 import CoterieClientMachine
+import BasicContainers
 import CoterieHistory
 import CoteriePrimitives
 import CoterieReplication
@@ -44,9 +45,9 @@ public final class World {
     @exclusivity(unchecked) var members: [SimulatedNode] = []
     @exclusivity(unchecked) var clients: [SimulatedClient] = []
     @exclusivity(unchecked) var sessions: [Session] = []
-    @exclusivity(unchecked) var connections: ContiguousArray<Connection?> = []
-    /// The serial numbers of those that something may still happen to, ascending; and of some that are gone.
-    @exclusivity(unchecked) var standing: [Int] = []
+    @exclusivity(unchecked) var sockets = Sockets()
+    /// By process, the sockets that it has written to and not flushed.
+    @exclusivity(unchecked) var unflushed = UniqueArray<UniqueDeque<Socket>>()
     @exclusivity(unchecked) var links: Links
     /// Segments that have arrived; kept for their memory.
     @exclusivity(unchecked) var spareBuffers = UniqueDeque<ByteBuffer>()
@@ -67,8 +68,9 @@ public final class World {
     /// Every key of the run: those of `requests`, then those that only steps name.
     var keys: [ObjectKey]
     @exclusivity(unchecked) var operationsLeft: Int
-    @exclusivity(unchecked) var doorCalls: [UInt64: DoorCaller] = [:]
-    var nextDoorCall: UInt64 = 0
+    @exclusivity(unchecked) var doorCalls: [ReplyToken: DoorCaller] = [:]
+    /// How many tokens were given to requests at doors.
+    var tokens: UInt64 = 0
     var processNumbers: UInt32 = 0
     @exclusivity(unchecked) var stage = Stage.bootstrap
     var stageBegan: Int64 = 0
@@ -130,6 +132,7 @@ public final class World {
         for index in 0 ..< plan.machines { places[plan.member(index + 1).peer] = index }
         nodeOfEndpoint = places
         history.reserveCapacity(min(operationsLeft, 1 << 12) + 2 * keys.count)
+        for _ in 0 ..< processCount { unflushed.append(UniqueDeque()) }
         makeNodes()
         makeClients()
         begin()
@@ -163,14 +166,14 @@ public final class World {
     private func dispatch(_ event: Event) {
         let subject = Int(event.subject)
         switch event.kind {
-        case .deliver: deliver(subject, to: Int(event.detail), dueAt: event.time)
+        case .deliver: deliver(to: Socket(rawValue: subject), dueAt: event.time)
         case .disk: diskDone(nodes[subject], event.detail)
         case .tick: tickIsDue(nodes[subject])
         case .nodeTimer: timerIsDue(nodes[subject], event.detail)
         case .clientTimer: timerIsDue(clients[subject], event.detail)
         case .session: nextRequest(of: Int(event.detail), life: event.subject)
-        case .patience: endPatience(subject, to: Int(event.detail))
-        case .notice: noticeBreak(subject, side: Int(event.detail))
+        case .patience: endPatience(of: Socket(rawValue: subject))
+        case .notice: noticeBreak(at: Socket(rawValue: subject))
         case .dial: dial(nodes[subject], Int(event.detail))
         case .start: startIsDue(nodes[subject], afterLife: event.detail)
         case .fault: drawFault()
@@ -204,6 +207,12 @@ public final class World {
 
     func name(_ process: Int) -> ProcessName {
         process < plan.machines ? .member(nodes[process].member.number) : .client(process - plan.machines)
+    }
+
+    /// For a request at a door.
+    func nextToken() -> ReplyToken {
+        tokens += 1
+        return ReplyToken(rawValue: tokens)
     }
 
     /// Writes a line where somebody wants to read it.

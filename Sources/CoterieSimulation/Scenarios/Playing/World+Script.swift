@@ -160,14 +160,7 @@ extension World {
         let up = nodes.filter { $0.state != .down }
         return up.allSatisfy { node in
             let dead = (node.machine?.standings ?? []).filter { $0.status == .dead }.map(\.member)
-            return up.allSatisfy { other in
-                guard other !== node else { return true }
-                if dead.contains(other.member.number) { return false }
-                let serial = node.connections[other.index]
-                guard serial >= 0, let connection = connections[serial] else { return false }
-                return connection[0].isUp && connection[1].isUp && connection[0].isOpen && connection[1].isOpen
-                    && !connection.isBroken
-            }
+            return up.allSatisfy { $0 === node || !dead.contains($0.member.number) && isConnected(node, to: $0) }
         }
     }
 

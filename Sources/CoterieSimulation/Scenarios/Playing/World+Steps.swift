@@ -41,9 +41,9 @@ extension World {
             guard node.state != .down else {
                 return stepAnswered(step, .failure(Failure(.ownerLost, "connection refused")))
             }
-            nextDoorCall += 1
-            doorCalls[nextDoorCall] = .step(step, node: node.index)
-            feed(node, .client(ReplyToken(rawValue: nextDoorCall), asked))
+            let token = nextToken()
+            doorCalls[token] = .step(step, node: node.index)
+            feed(node, .client(token, asked))
             settle(node)
         }
     }
