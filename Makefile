@@ -187,7 +187,8 @@ parts: release
 	$(call needs,valgrind,valgrind)
 	@python3 Tests/Benchmarks/parts.py --coterie $(COTERIE) $(PARTS_FLAGS)
 
-# A build that counts, in a folder of its own; then it does what users do. Each process writes its counts when it ends.
+# A build that counts, in a folder of its own; then it does what users do. Each process writes its counts when it ends;
+# those of one that is killed meanwhile are left out.
 # The runtime's helpers are left out: each object file reports all their calls as its own, and beside that sum little would count as
 # frequent. The seeds are others than those that are measured.
 COUNTING := $(abspath $(PRODUCTS))/profile
@@ -206,7 +207,7 @@ profile: deps
 	$(COTERIE) sim swarm --from 100001 --seeds 500
 	$(COTERIE) sim swarm --layouts --from 100001 --seeds 100
 	PATH="$$(dirname "$$(readlink -f "$$(command -v $(SWIFT))")"):$$PATH" \
-	    llvm-profdata merge -sparse --no-function='^__swift_' -o $(PROFILE) $(COUNTING)/*.profraw
+	    llvm-profdata merge -sparse --failure-mode=all --no-function='^__swift_' -o $(PROFILE) $(COUNTING)/*.profraw
 
 lab: release
 	@$(COTERIE) lab run $(LAB_FLAGS)
