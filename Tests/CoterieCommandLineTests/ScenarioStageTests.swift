@@ -103,6 +103,26 @@ struct ScenarioStageTests {
         #expect(try leftovers(scratch) == [])
     }
 
+    @Test func simPlaysAFileAsScenarioRunDoes() async throws {
+        let scratch = try Scratch()
+        try scratch.write(Self.partition(expecting: "[bread]"), to: "story.yaml")
+        let sim = ["sim", "--scenario", "story.yaml", "--trace", "--seed"]
+        let ran = try await Binary.run(sim + ["7"], in: scratch)
+        let same = try await Binary.run(["scenario", "run", "story.yaml", "--seed", "7", "--trace"], in: scratch)
+        #expect(ran.status == ExitStatus.expectationFailed.rawValue, "\(ran.errors)")
+        #expect(ran.output.contains("FAILED  Both sides of a partition write: seed 7"))
+        #expect(ran.output == same.output)
+        let last = try await Binary.run(sim + ["7", "--trace-lines", "5"], in: scratch)
+        #expect(last.output.count < ran.output.count && ran.output.hasSuffix(last.output))
+    }
+
+    @Test(arguments: [["--operations", "9"], ["--with", "nodes=5"], ["--layouts"], ["--strict"]])
+    func simRefusesToChangeAFile(_ words: [String]) async throws {
+        let ran = try await Binary.run(["sim", "--seed", "1", "--scenario", "story.yaml"] + words, in: Scratch())
+        #expect(ran.status == ExitStatus.usage.rawValue)
+        #expect(ran.errors.contains("\(words[0]) does not go with --scenario"), "\(ran.errors)")
+    }
+
     @Test func everyPlayHasADirectoryOfItsOwn() throws {
         let scenario = try ScenarioFile.read(text: Self.kinds, path: "story.yaml")
         let stage = ProcessStage(basePort: 20_000)

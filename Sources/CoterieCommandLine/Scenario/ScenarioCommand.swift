@@ -38,6 +38,20 @@ struct ScenarioPaths: ParsableArguments {
         }
         return files
     }
+
+    /// All of them are read before anything is done with the first.
+    func scenarios() throws -> [Scenario] { try files().map(Scenario.init(namedOnCommandLine:)) }
+}
+
+extension Scenario {
+    /// Reads a file; what is wrong with it ends the command.
+    init(namedOnCommandLine file: String) throws {
+        do throws(ScenarioError) {
+            self = try ScenarioFile.read(file)
+        } catch {
+            throw CommandFailure(.badData, error.description)
+        }
+    }
 }
 
 struct ScenarioCheckCommand: ParsableCommand {
@@ -78,20 +92,12 @@ struct ScenarioListCommand: ParsableCommand {
     @Argument(help: "A folder.", completion: .directory) var folder = "Scenarios"
 
     func run() throws {
-        let files = try ScenarioPaths.parse([folder]).files()
-        var rows: [(file: String, scenario: Scenario)] = []
-        for file in files {
-            do throws(ScenarioError) {
-                rows.append((file, try ScenarioFile.read(file)))
-            } catch {
-                throw CommandFailure(.badData, error.description)
-            }
-        }
-        let width = rows.map(\.file.count).max() ?? 0
-        for (file, scenario) in rows {
+        let scenarios = try ScenarioPaths.parse([folder]).scenarios()
+        let width = scenarios.map(\.path.count).max() ?? 0
+        for scenario in scenarios {
             let only = scenario.stages == ScenarioStage.allCases ? "" : " (\(scenario.stages[0].rawValue) only)"
-            let padding = String(repeating: " ", count: width - file.count)
-            Output.standard.line("\(file)\(padding)  \(scenario.title)\(only)")
+            let padding = String(repeating: " ", count: width - scenario.path.count)
+            Output.standard.line("\(scenario.path)\(padding)  \(scenario.title)\(only)")
         }
     }
 }

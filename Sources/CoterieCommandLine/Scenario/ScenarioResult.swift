@@ -31,8 +31,13 @@ struct ScenarioResult {
         return unmet.isEmpty ? .ok : .expectationFailed
     }
 
+    /// Prints the trace and the verdict; or one JSON object.
+    func tell(on output: Output, asJSON: Bool) {
+        for line in asJSON ? [json] : trace + lines(output) { output.line(line) }
+    }
+
     /// One line on what was played, and what was found wrong.
-    func lines(_ output: Output) -> [String] {
+    private func lines(_ output: Output) -> [String] {
         let mark = status == .ok ? output.styled("ok", .green) : output.styled("FAILED", .bold, .red)
         let seconds = "\(time.milliseconds / 1_000).\(time.milliseconds % 1_000 / 100)"
         let clock = stage == .simulator ? "s of virtual time" : "s"
@@ -51,7 +56,7 @@ struct ScenarioResult {
     }
 
     /// One JSON object on one line.
-    var json: String {
+    private var json: String {
         let texts: ([String]) -> String = { "[\($0.map(Self.quoted).joined(separator: ","))]" }
         let fields = [
             "\"file\":\(Self.quoted(scenario.path))", "\"title\":\(Self.quoted(scenario.title))",

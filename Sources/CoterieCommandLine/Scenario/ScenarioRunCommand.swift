@@ -18,7 +18,7 @@ struct ScenarioRunCommand: AsyncParsableCommand {
 
             Examples:
               coterie scenario run Scenarios/NodeDiesUnderLoad.yaml --on processes
-              coterie scenario run Scenarios/Partition.yaml --seed 7 --trace
+              coterie scenario run Scenarios/TwoAgainstThree.yaml --seed 7 --trace
               coterie scenario run Scenarios --seeds 20 --json
             """)
 
@@ -43,7 +43,7 @@ struct ScenarioRunCommand: AsyncParsableCommand {
     func run() async throws {
         var worst = ExitStatus.ok
         var (plays, failures, left) = (0, 0, 0)
-        for scenario in try scenarios() {
+        for scenario in try paths.scenarios() {
             guard scenario.isPlayable(on: on) else {
                 left += 1
                 if !json { Output.standard.line("--  \(scenario.title): not for \(on.rawValue)") }
@@ -53,7 +53,7 @@ struct ScenarioRunCommand: AsyncParsableCommand {
             for further in 0 ..< UInt64(seeds) {
                 let result = try await play(scenario, seed: first &+ further)
                 plays += 1
-                report(result)
+                result.tell(on: .standard, asJSON: json)
                 guard result.status != .ok else { continue }
                 failures += 1
                 worst = Self.worse(worst, result.status)
@@ -66,31 +66,14 @@ struct ScenarioRunCommand: AsyncParsableCommand {
         guard plays > 0 else { throw CommandFailure(.failed, "nothing was played: no scenario is for \(on.rawValue)") }
     }
 
-    /// All are read before the first is played.
-    private func scenarios() throws -> [Scenario] {
-        try paths.files().map { file in
-            do throws(ScenarioError) {
-                return try ScenarioFile.read(file)
-            } catch {
-                throw CommandFailure(.badData, error.description)
-            }
-        }
-    }
-
     private func play(_ scenario: Scenario, seed: UInt64) async throws -> ScenarioResult {
         switch on {
-        case .simulator: return try SimulatorStage.play(scenario, seed: seed, isTraced: trace)
+        case .simulator: return try SimulatorStage.play(scenario, seed: seed, traceLines: trace ? .max : 0)
         case .processes:
             var stage = ProcessStage(basePort: basePort, keepsData: keep)
             stage.progress = Output.error.isTerminal && !json ? .error : nil
             return try await stage.play(scenario, seed: seed, isTraced: trace)
         }
-    }
-
-    private func report(_ result: ScenarioResult) {
-        if json { return Output.standard.line(result.json) }
-        for line in result.trace { Output.standard.line(line) }
-        for line in result.lines(.standard) { Output.standard.line(line) }
     }
 
     /// A broken promise is the worst, an expectation the least.

@@ -7,11 +7,11 @@ import CoterieSimulation
 
 /// Plays scenarios on the simulator.
 enum SimulatorStage {
-    /// - Parameter isTraced: whether each transition is kept, as a line.
-    static func play(_ scenario: Scenario, seed: UInt64, isTraced: Bool) throws -> ScenarioResult {
+    /// - Parameter traceLines: so many of the last transitions are kept, each as a line.
+    static func play(_ scenario: Scenario, seed: UInt64, traceLines: Int) throws -> ScenarioResult {
         var options = SimulationRun.Options()
         options.checkEvery = 64
-        options.traceLines = isTraced ? .max : 0
+        options.traceLines = traceLines
         var plan = try RunPlan(scenario, seed: seed)
         plan.checkEvery = options.checkEvery
         let report = try SimulationRun(plan: plan, options: options).run()

@@ -14,13 +14,15 @@ struct SimCommand: AsyncParsableCommand {
               coterie sim --seed 42                      one run: plan, verdict, figures
               coterie sim --seed 42 --trace | less       every transition
               coterie sim --seed 42 --canary droppedSibling
+              coterie sim --seed 42 --scenario Scenarios/TwoAgainstThree.yaml
               coterie sim swarm --seeds 1000             many seeds on all cores
               coterie sim shrink --seed 42               the smallest plan that still fails
               coterie sim laws                           the replicated types by themselves
               coterie sim growth                         what nodes say to each other
 
             Exit codes: 0 nothing is wrong, 20 a promise was broken (safety), 21 the cluster did not come to rest \
-            (liveness), 22 two runs of one seed differ (determinism), 23 the code trapped (crash).
+            (liveness), 22 two runs of one seed differ (determinism), 23 the code trapped (crash), 24 an \
+            expectation of the scenario failed.
             """,
         subcommands: [
             SimRunCommand.self, SwarmCommand.self, ShrinkCommand.self, DigestsCommand.self, CanariesCommand.self,

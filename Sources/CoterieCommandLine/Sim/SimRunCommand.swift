@@ -14,9 +14,14 @@ struct SimRunCommand: ParsableCommand {
               coterie sim --seed 42 --trace --trace-lines 200
               coterie sim --seed 42 --with "operations=40 kinds=kill,pause"
               coterie sim --seed 42 --json | jq .outcome
+              coterie sim --seed 42 --scenario Scenarios/TwoAgainstThree.yaml --trace
             """)
 
     @Option(help: ArgumentHelp("Decides the run.", valueName: "number")) var seed: UInt64
+    @Option(
+        help: ArgumentHelp("Play this file; the seed draws only what it leaves open.", valueName: "file"),
+        completion: .file(extensions: ["yaml", "yml"]))
+    var scenario: String?
     @OptionGroup var flags: SimFlags
     @Option(help: ChangesHelp.text, transform: { try PlanChanges(parsing: $0) }) var with = PlanChanges()
     @Flag(help: "Write down each transition.") var trace = false
@@ -30,12 +35,43 @@ struct SimRunCommand: ParsableCommand {
         if let traceLines, traceLines < 1 { throw ValidationError("--trace-lines \(traceLines): at least 1") }
         if traceLines != nil, !trace { throw ValidationError("--trace-lines counts the lines of --trace: give both") }
         if checkEvery < 0 { throw ValidationError("--check-every \(checkEvery): at least 0") }
+        guard scenario != nil else { return }
+        if seed == 0 { throw ValidationError("--seed 0: with --scenario at least 1") }
+        if let option = optionOfDrawnPlans {
+            throw ValidationError("\(option) does not go with --scenario: the file says what is played and expected")
+        }
     }
 
+    /// One of the given options that mean nothing to a scenario.
+    private var optionOfDrawnPlans: String? {
+        let given = [("--with", !with.isEmpty), ("--check-every", checkEvery > 0), ("--strict", strict)]
+        return flags.words.first ?? given.first(where: \.1)?.0
+    }
+
+    private var linesTraced: Int { trace ? traceLines ?? .max : 0 }
+
     func run() throws {
+        let status = try scenario.map(play) ?? draw()
+        if status != .ok { throw CommandFailure(status, "") }
+    }
+
+    private func play(_ file: String) throws -> ExitStatus {
+        let scenario = try Scenario(namedOnCommandLine: file)
+        guard scenario.isPlayable(on: .simulator) else {
+            throw CommandFailure(
+                .failed,
+                "\(file) is not for the simulator: \(ProgramName.text) scenario run "
+                    + "\(LocalDirectory.shellQuoted(file)) --on processes")
+        }
+        let result = try SimulatorStage.play(scenario, seed: seed, traceLines: linesTraced)
+        result.tell(on: .standard, asJSON: json)
+        return result.status
+    }
+
+    private func draw() throws -> ExitStatus {
         var options = flags.options
         options.checkEvery = checkEvery
-        if trace { options.traceLines = traceLines ?? .max }
+        options.traceLines = linesTraced
         let started = ProcessorClock.now
         let plan = RunPlan(seed: seed, options: options).changed(by: with)
         let report = try SimulationRun.judged(plan, options)
@@ -46,8 +82,7 @@ struct SimRunCommand: ParsableCommand {
             for line in report.trace { Output.standard.line(line) }
             for line in view.lines(on: .standard) { Output.standard.line(line) }
         }
-        let status = ExitStatus(report.outcome, isStrict: strict)
-        if status != .ok { throw CommandFailure(status, "") }
+        return ExitStatus(report.outcome, isStrict: strict)
     }
 }
 
