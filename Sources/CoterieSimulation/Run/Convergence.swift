@@ -123,10 +123,7 @@ extension World {
         let node = members[(key + attempt) % members.count]
         guard node.state == .up else { return }
         convergence?.asked.insert(key)
-        let token = nextToken()
-        doorCalls[token] = .convergence(key: key, node: node.index)
-        feed(node, .client(token, request))
-        settle(node)
+        callDoor(of: node, as: .convergence(key: key, node: node.index)) { .client($0, request) }
     }
 
     /// A key's read at r=all is answered.

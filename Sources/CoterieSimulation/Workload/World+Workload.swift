@@ -95,9 +95,14 @@ extension World {
             answered(index, call: call, .failure(Failure(.ownerLost, "connection refused")))
             return
         }
+        callDoor(of: node, as: .session(index, call: call, node: node.index)) { .client($0, request) }
+    }
+
+    /// Hands a node what is answered under a token; the answer goes to the caller.
+    func callDoor(of node: SimulatedNode, as caller: DoorCaller, _ input: (ReplyToken) -> Input) {
         let token = nextToken()
-        doorCalls[token] = .session(index, call: call, node: node.index)
-        feed(node, .client(token, request))
+        doorCalls[token] = caller
+        feed(node, input(token))
         settle(node)
     }
 

@@ -79,14 +79,7 @@ extension World {
     func propose(_ next: Layout, at node: SimulatedNode) {
         note("propose", node.index, "\(next), moves \(next.moves)")
         if next.epoch > newest.epoch { proposals.append(next) }
-        callAsOperator(node) { .propose($0, next) }
-    }
-
-    func callAsOperator(_ node: SimulatedNode, _ call: (ReplyToken) -> Input) {
-        let token = nextToken()
-        doorCalls[token] = .layout(node: node.index)
-        feed(node, call(token))
-        settle(node)
+        callDoor(of: node, as: .layout(node: node.index)) { .propose($0, next) }
     }
 
     /// A node acts on another layout.

@@ -76,7 +76,7 @@ extension World {
         guard !layout.canDecide(without: lost) else { return false }
         if node.state == .up {
             note("recover", node.index, "\(layout), without \(lost)")
-            callAsOperator(node) { .recover($0, lost: lost) }
+            callDoor(of: node, as: .layout(node: node.index)) { .recover($0, lost: lost) }
         }
         return true
     }

@@ -4,8 +4,8 @@
 // This file is the state and the loop; processes, network, disks, clients and faults have files of their own. Nothing
 // calls back: whatever shall happen later is an event in the queue.
 
-import CoterieClientMachine
 import BasicContainers
+import CoterieClientMachine
 import CoterieHistory
 import CoteriePrimitives
 import CoterieReplication

@@ -41,10 +41,7 @@ extension World {
             guard node.state != .down else {
                 return stepAnswered(step, .failure(Failure(.ownerLost, "connection refused")))
             }
-            let token = nextToken()
-            doorCalls[token] = .step(step, node: node.index)
-            feed(node, .client(token, asked))
-            settle(node)
+            callDoor(of: node, as: .step(step, node: node.index)) { .client($0, asked) }
         }
     }
 
