@@ -196,6 +196,9 @@ public protocol StorageEngine: AnyObject {
     /// Some time has passed, about a second: the engine may do a little of what it else does only as fast as something is stored.
     func tidyUp()
 
+    /// Until the next `tidyUp`, records are likely to be given away: to copy them is put off, as far as a bounded room allows.
+    func putOffTidying()
+
     /// Figures for `/stats`.
     var statistics: StorageStatistics { get }
 
@@ -209,6 +212,7 @@ extension StorageEngine {
     public func probeWritable() {}
     public func requestCheckpoint() {}
     public func tidyUp() {}
+    public func putOffTidying() {}
 }
 
 /// Figures of an engine; counters since opening.

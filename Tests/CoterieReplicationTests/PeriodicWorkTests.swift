@@ -45,6 +45,7 @@ import Testing
         }
         try handover.begin()
         let during = work()
+        #expect(node.engine.isTidyingPutOff)
         handover.finalise(at: handover.third)
         let after = work()
         #expect(during.scrubbed > 0 && during.scrubbed * 4 < after.scrubbed)

@@ -67,6 +67,37 @@ import Testing
         #expect(read > 0)
     }
 
+    @Test(arguments: [false, true])
+    func whatIsPutOffIsDoneAfterwardsOrOnceItsRoomIsUsedUp(goesOnWriting: Bool) throws {
+        let disk = SimulatedDisk(seed: 1)
+        var settings = LogEngine.Settings.tiny
+        settings.compactionSpareBytes = 5_000
+        let engine = try LogEngine.open(disk: disk, settings: settings)
+        // Every fourth record stays alive: no segment dies by itself.
+        func write(_ numbers: Range<Int>) throws {
+            for number in numbers {
+                engine.putOffTidying()
+                try engine.apply(
+                    Batch([put(number % 4 == 0 ? "k\(number)" : "hot", String(repeating: "x", count: 40))]))
+                _ = engine.barrier(.durable)
+                engine.settle(on: disk)
+            }
+        }
+        // Two or three times as much dies as is spared otherwise.
+        try write(0 ..< 200)
+        #expect(engine.statistics.compactions == 0)
+        if goesOnWriting {
+            try write(200 ..< 600)
+        } else {
+            for _ in 0 ..< 10 {
+                engine.tidyUp()
+                _ = engine.barrier(.durable)
+                engine.settle(on: disk)
+            }
+        }
+        #expect(engine.statistics.compactions > 0)
+    }
+
     /// With credit for whole segments, a segment's turn would come all at once, and requests would wait for it.
     @Test func nothingIsSavedUpWhileThereIsNothingToCompact() throws {
         let disk = SimulatedDisk(seed: 1)

@@ -24,7 +24,7 @@ extension NodeMachine {
         tendRounds(now, &effects)
         tendListings(now, &effects)
         // What is copied while slots move may be given away soon.
-        if layout.moves.isEmpty { engine.tidyUp() }
+        if layout.moves.isEmpty { engine.tidyUp() } else { engine.putOffTidying() }
         giveUpEarlyEvents(&effects)
         tendSuccession(now, &effects)
         tendRecovery(now, &effects)

@@ -225,6 +225,7 @@ extension ObjectStore: StorageEngine {
     func probeWritable() { engine.probeWritable() }
     func requestCheckpoint() { engine.requestCheckpoint() }
     func tidyUp() { engine.tidyUp() }
+    func putOffTidying() { engine.putOffTidying() }
     var statistics: StorageStatistics { engine.statistics }
     func checkInvariants() { engine.checkInvariants() }
 }

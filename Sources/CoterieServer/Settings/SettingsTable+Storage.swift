@@ -13,7 +13,8 @@ extension SettingsTable {
             "A segment is compacted when at least this share of it is dead."),
         .size(
             "storage.compactionSpareBytes", \.storage.compactionSpareBytes, 0 ... 1 << 40,
-            "Nothing is compacted while less than this is dead in all."),
+            "Nothing is compacted while less than this is dead in all; while slots move, four times as much more may die."
+        ),
         .size(
             "storage.compactionStepBytes", \.storage.compactionStepBytes, 64 ... 1 << 30,
             "How much one step of compaction reads."),

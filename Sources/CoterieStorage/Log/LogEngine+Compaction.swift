@@ -34,6 +34,8 @@ struct CompactionState {
     var mayHaveCandidate = true
     /// A segment was drained since this was last looked at.
     var hasDrained = false
+    /// So many bytes were dead when compaction was put off; nil: it is not.
+    var deadWhenPutOff: Int?
     private var earnedSinceLook = 0
 
     /// Callers have stored so much.
@@ -57,12 +59,29 @@ struct CompactionState {
 extension LogEngine.Settings {
     /// What compaction may read in each rest of its caller, and at the beginning of a run.
     var compactionRestBytes: Int { 4 * compactionStepBytes }
+    /// So many more bytes may die while compaction is put off.
+    var compactionPutOffBytes: Int { 4 * compactionSpareBytes }
 }
 
 extension LogEngine {
     public func tidyUp() {
         compaction.rest(settings)
+        if compaction.deadWhenPutOff.take() != nil { compaction.mayHaveCandidate = true }
         mayHaveWork = true
+    }
+
+    public func putOffTidying() {
+        if compaction.deadWhenPutOff == nil { compaction.deadWhenPutOff = deadBytes }
+    }
+
+    /// Of the segments that are not about to go.
+    private var deadBytes: Int {
+        var dead = 0
+        for number in segments.numbers {
+            guard let segment = segments[number], segment.state == .sealed || segment.state == .active else { continue }
+            dead += segment.length - segment.liveBytes
+        }
+        return dead
     }
 
     func nextCompactionWork() -> DiskWork? {
@@ -110,12 +129,10 @@ extension LogEngine {
         let oldest = segments.oldest
         var removals = 0
         var total = 0
-        var live = 0
         for number in segments.numbers {
             guard let segment = segments[number], segment.state == .sealed || segment.state == .active else { continue }
             removals += segment.removalBytes
             total += segment.length
-            live += segment.liveBytes
             guard segment.state == .sealed, segment.isDurable, !segment.isUnreadable else { continue }
             let needed = segment.liveBytes + (segment.number == oldest ? 0 : segment.removalBytes)
             let dead = segment.length - LogFormat.segmentHeaderLength - needed
@@ -123,7 +140,8 @@ extension LogEngine {
             if share >= settings.compactionDeadPercent, share > (best?.share ?? -1) { best = (segment.number, share) }
             if segment.length < settings.segmentBytes / 8 { small = (small.first ?? segment.number, small.count + 1) }
         }
-        let isWorthIt = total - live >= settings.compactionSpareBytes
+        let spare = compaction.deadWhenPutOff.map { $0 + settings.compactionPutOffBytes }
+        let isWorthIt = deadBytes >= spare ?? settings.compactionSpareBytes
         if let best, isWorthIt { return best.number }
         // Removals can only be dropped from the oldest segment: where they take a quarter of the log, it is its turn.
         if removals * 4 > total, isWorthIt, let oldest, let segment = segments[oldest],

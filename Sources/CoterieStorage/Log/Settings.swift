@@ -41,7 +41,8 @@ extension LogEngine {
         /// overwriting each byte stored costs about one byte copied, and the log takes about 1.4 times its live data.
         public var compactionDeadPercent = 50
         /// Nothing is compacted while less than this is dead in all, in bytes. Default 256 MiB: what is overwritten often
-        /// dies by itself meanwhile, and its segment goes without being read.
+        /// dies by itself meanwhile, and its segment goes without being read. While slots move four times as much may be added to what
+        /// was dead before (`putOffTidying`).
         public var compactionSpareBytes = 256 << 20
         /// How much of a segment one step of compaction reads, in bytes. A step is also the longest stretch of
         /// compaction on the event loop: the default of 128 KiB takes a fraction of a millisecond.

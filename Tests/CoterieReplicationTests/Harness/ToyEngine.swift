@@ -25,6 +25,7 @@ final class ToyEngine: StorageEngine {
     /// Of keys and values.
     private(set) var appliedBytes = 0
     private(set) var tidyings = 0
+    private(set) var isTidyingPutOff = false
     /// That it was advised to read ahead.
     private(set) var keysAhead = 0
     /// Every record, as replay would meet it.
@@ -148,7 +149,8 @@ final class ToyEngine: StorageEngine {
     }
 
     var statistics: StorageStatistics { StorageStatistics() }
-    func tidyUp() { tidyings += 1 }
+    func tidyUp() { (tidyings, isTidyingPutOff) = (tidyings + 1, false) }
+    func putOffTidying() { isTidyingPutOff = true }
     func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) { keysAhead += keys.count }
     func checkInvariants() {}
 }
