@@ -11,6 +11,7 @@ let strict: [SwiftSetting] = [
 
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
+let embedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let containers: Target.Dependency = .product(name: "BasicContainers", package: "swift-collections")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
@@ -166,7 +167,7 @@ let package = Package(
             "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine"], [nioCore]),
         tests(
             "Transport", uses: ["Primitives", "Causality", "Ring", "Wire", "Transport"],
-            [nioCore, nioPosix, logging, .product(name: "NIOEmbedded", package: "swift-nio")]),
+            [nioCore, nioPosix, logging, embedded]),
         // A node in memory, for the tests of doors.
         .target(
             name: "CoterieFakeNode",
@@ -177,11 +178,11 @@ let package = Package(
         tests(
             "Riak",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "HTTP", "Riak", "FakeNode"],
-            [nioCore, logging, .product(name: "NIOEmbedded", package: "swift-nio")],
+            [nioCore, logging, embedded],
             resources: [.copy("OtherClients"), .copy("PythonClient"), .copy("Transcripts")]),
         tests(
             "RESP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "RESP", "FakeNode"],
-            [nioCore, logging, .product(name: "NIOEmbedded", package: "swift-nio")],
+            [nioCore, logging, embedded],
             resources: [.copy("Transcripts"), .copy("race.py")]),
         tests(
             "HTTP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "HTTP", "FakeNode"],
@@ -197,7 +198,7 @@ let package = Package(
             ]),
         tests(
             "Server", uses: ["Primitives", "Ring", "Wire", "Storage", "Replication", "Transport", "Server"],
-            [nioCore, nioPosix]),
+            [nioCore, nioPosix, embedded]),
         tests(
             "CommandLine",
             uses: [

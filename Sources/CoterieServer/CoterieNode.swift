@@ -4,9 +4,7 @@ import CoterieCausality
 import CoterieFileDisk
 import CoterieHTTP
 import CoteriePrimitives
-import CoterieRESP
 import CoterieReplication
-import CoterieRiak
 import CoterieRing
 import CoterieStorage
 import CoterieTransport
@@ -93,13 +91,14 @@ public final class CoterieNode: Sendable {
             eventLoop: eventLoop, member: member, machine: machine, network: network, lanes: lanes,
             limits: settings.limits, spans: RequestSpans(settings.activeTracer, node: member.name), logger: logger)
         core.whenDismissed = { [self] in Task { await self.stop() } }
+        let doors = BinaryDoors(before: core, settings: settings, logger: logger)
         do {
-            try await serve(core, network)
+            try await serve(core, network, doors)
         } catch {
-            await shutDown(core, network, lanes, group)
+            await shutDown(core, network, doors, lanes, group)
             throw error
         }
-        await shutDown(core, network, lanes, group)
+        await shutDown(core, network, doors, lanes, group)
     }
 
     /// The newest layout that is known here, and this node in it.
@@ -137,7 +136,7 @@ public final class CoterieNode: Sendable {
         }
     }
 
-    private func serve(_ core: NodeCore, _ network: Network) async throws {
+    private func serve(_ core: NodeCore, _ network: Network, _ doors: BinaryDoors) async throws {
         let member = core.member
         do {
             _ = try await network.eventLoop.flatSubmit { network.start(receiver: core) }.get()
@@ -146,9 +145,7 @@ public final class CoterieNode: Sendable {
         }
         let gateway = Gateway(settings: settings, core: core, network: network)
         let host = settings.listenHost ?? member.http.host
-        let doors = DoorGateway(core, settings: settings)
-        let riak = try await openRiakDoor(doors, on: core.eventLoop, host: host)
-        let resp = try await openRESPDoor(doors, on: core.eventLoop, host: host)
+        try await doors.open(host: host)
         let door = HTTPDoor(
             gateway: gateway, bind: Endpoint(host: host, port: member.http.port), settings: settings.http,
             tracer: settings.activeTracer, logger: logger)
@@ -168,8 +165,7 @@ public final class CoterieNode: Sendable {
                     core.start { [self] in announce(core) }
                 }
                 for await _ in stopping { break }
-                if let riak { try? await core.eventLoop.flatSubmit { riak.stop() }.get() }
-                if let resp { try? await core.eventLoop.flatSubmit { resp.stop() }.get() }
+                await doors.close()
                 await withCheckedContinuation { stopped in
                     core.eventLoop.execute { core.stop { stopped.resume() } }
                 }
@@ -178,34 +174,6 @@ public final class CoterieNode: Sendable {
             tasks.cancelAll()
             while let _ = try? await tasks.next() {}
         }
-    }
-
-    /// Nil where the door has no port.
-    private func openRiakDoor(
-        _ node: DoorGateway, on eventLoop: any EventLoop, host: String
-    ) async throws -> RiakDoor? {
-        guard settings.riak.port > 0 else { return nil }
-        let door = RiakDoor(node: node, settings: settings.riak, eventLoop: eventLoop, logger: logger)
-        do {
-            _ = try await eventLoop.flatSubmit { door.listen(host: host) }.get()
-        } catch {
-            throw NodeStartError.riakPort(ListenError(host: host, port: settings.riak.port, error))
-        }
-        return door
-    }
-
-    /// Nil where the door has no port.
-    private func openRESPDoor(
-        _ node: DoorGateway, on eventLoop: any EventLoop, host: String
-    ) async throws -> RESPDoor? {
-        guard settings.resp.port > 0 else { return nil }
-        let door = RESPDoor(node: node, settings: settings.resp, eventLoop: eventLoop, logger: logger)
-        do {
-            _ = try await eventLoop.flatSubmit { door.listen(host: host) }.get()
-        } catch {
-            throw NodeStartError.respPort(ListenError(host: host, port: settings.resp.port, error))
-        }
-        return door
     }
 
     private func announce(_ core: NodeCore) {
@@ -222,14 +190,17 @@ public final class CoterieNode: Sendable {
     }
 
     private func shutDown(
-        _ core: NodeCore, _ network: Network, _ lanes: DiskLanes, _ group: MultiThreadedEventLoopGroup
+        _ core: NodeCore, _ network: Network, _ doors: BinaryDoors, _ lanes: DiskLanes,
+        _ group: MultiThreadedEventLoopGroup
     ) async {
+        await doors.close()
         try? await network.eventLoop.flatSubmit {
             core.cancelTimers()
             return network.shutdown()
         }.get()
         await lanes.stop()
         try? await group.shutdownGracefully()
+        await doors.shutDown()
     }
 
     /// The layout that this store was created with or has learnt; it must be of this cluster.

@@ -16,11 +16,12 @@ import NIOCore
 import Synchronization
 import Tracing
 
-/// A machine on its event loop. Everything but `layout` is called there.
+/// A machine on its event loop. Everything but `layout` and `clock` is called there.
 final class NodeCore: NetworkReceiver, @unchecked Sendable {
     let eventLoop: any EventLoop
     /// This node, as the layout named it at the start.
     let member: Member
+    let clock = SharedClock()
     private let network: Network
     private let lanes: DiskLanes
     /// How long a part of a listing is tried again for a native client.
@@ -44,7 +45,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var wall = WallTime(milliseconds: 0)
     private var wallRead = Instant(nanoseconds: -1_000_000)
     private var timers: [TimerName: Scheduled<Void>] = [:]
-    private let outbox: Outbox
+    private let outbox: Outbox<Answer>
     private lazy var inquiry = LayoutInquiry(self)
     /// Why the store takes nothing, as it was logged last.
     private var refusal: String?
@@ -243,6 +244,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         if monotonic - wallRead >= .milliseconds(1) {
             wall = WallTime(milliseconds: coterie_wall_clock())
             wallRead = monotonic
+            clock.set(to: machine.clocks.time(at: Now(monotonic: monotonic, wall: wall)), at: monotonic)
         }
         return Now(monotonic: monotonic, wall: wall)
     }
@@ -273,9 +275,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             if let spans, case .response(let response) = message { spans.answered(response, to: client) }
             _ = network.send(message, to: client)
         case .reply(let token, let reply):
-            if let asker = waiting.remove(token.rawValue) { outbox.add(reply, to: asker.done) }
+            if let asker = waiting.remove(token.rawValue) { outbox.add(.reply(reply, to: asker.done)) }
         case .listed(let token, let status):
-            if let done = listing.remove(token.rawValue) { outbox.add(status, to: done) }
+            if let done = listing.remove(token.rawValue) { outbox.add(.listed(status, to: done)) }
         case .disk(let work):
             if let completion = lanes.performNow(work) {
                 // What it allows may have to be stored in turn, and this tick's end has passed.

@@ -93,9 +93,9 @@ def redis_server():
 
 
 @contextlib.contextmanager
-def cluster(coterie, directory, nodes):
+def cluster(coterie, directory, nodes, settings=()):
     up = [coterie, "local", "up", "--data", directory, "--nodes", str(nodes), "--base-port", "0", "--detach"]
-    told = subprocess.run(up + ["--durability", "fsync"], check=True, capture_output=True, text=True).stdout
+    told = subprocess.run(up + ["--durability", "fsync", *settings], check=True, capture_output=True, text=True).stdout
     is_up = True
 
     def stop():

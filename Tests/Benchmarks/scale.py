@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How a cluster's speed changes with replicas, values, clients, nodes, hot keys and the number of keys: `make scale`.
+"""How a cluster's speed changes with replicas, values, clients, nodes, event loops, hot keys and the number of keys: `make scale`.
 
 Each curve is one table: the rate, its share of the curve's highest as a bar, latency, and the processor time that all nodes
 together take for a request. The load comes from `coterie bench` on the same machine, so that rates are relative; where both
@@ -9,12 +9,14 @@ cores are busy the processor time tells what a request costs.
 import argparse
 import contextlib
 import json
+import pathlib
 import subprocess
 import sys
 import tempfile
 import time
+from statistics import median
 
-from compare import cluster, processor_seconds, resident_bytes
+from compare import KEYS, LOADS, cluster, processor_seconds, resident_bytes, run_load
 from memory_limit import memory_limit
 
 JOIN_KEYS = 100_000
@@ -52,6 +54,7 @@ def main():
             with cluster(options.coterie, f"{scratch}/{nodes}", nodes=nodes) as target:
                 bench = Bench(options, f"{scratch}/{nodes}", target.pids)
                 curves["nodes"] += [bench.row(f"{what}, {nodes} nodes", what) for what in ("put", "get")]
+        curves["event loops of each node"] = event_loops(options, f"{scratch}/loops")
         curves["keys"], memory = many_keys(options, f"{scratch}/keys")
         if beyond := beyond_memory(options, f"{scratch}/beyond"):
             curves["records, in sizes of the memory"] = beyond
@@ -122,6 +125,43 @@ def hot_counter(target):
     }
 
 
+def event_loops(options, directory):
+    """The loads of `make bench` on clusters with 1, 2 and 4 event loops in each node, in turn; medians of five rounds."""
+    with contextlib.ExitStack() as stack:
+        targets = {
+            loops: stack.enter_context(cluster(options.coterie, f"{directory}{loops}", 3, ["--event-loops", str(loops)]))
+            for loops in (1, 2, 4)
+        }
+        for target in targets.values():
+            run_load(target, "SET", 16, 2 * KEYS)
+        rows = []
+        for command, pipeline, _, _ in LOADS:
+            count = int(options.seconds * run_load(targets[1], command, pipeline, KEYS // 5)["perSecond"])
+            rounds = [{loops: loop_load(one, command, pipeline, count) for loops, one in targets.items()} for _ in range(5)]
+            for loops in targets:
+                figures = {name: median(one[loops][name] for one in rounds) for name in rounds[0][loops]}
+                rows.append({"name": f"{command}, pipeline of {pipeline}, {loops}"} | figures)
+        return rows
+
+
+def loop_load(target, command, pipeline, count):
+    """One load, with what the busiest thread takes: no number of cores makes a node faster than that allows."""
+    before = thread_nanoseconds(target.pids[0])
+    run = run_load(target, command, pipeline, count)
+    busiest = max(ran - before.get(thread, 0) for thread, ran in thread_nanoseconds(target.pids[0]).items())
+    return {
+        "perSecond": round(run["perSecond"]),
+        "p99Milliseconds": run["p99"],
+        "processorMicroseconds": round(sum(run["processor"]), 1),
+        "busiestThreadMicroseconds": round(busiest / 1_000 / count, 1),
+    }
+
+
+def thread_nanoseconds(pid):
+    """How long each thread of a process has run: the first field of its schedstat."""
+    return {task.name: int((task / "schedstat").read_text().split()[0]) for task in pathlib.Path(f"/proc/{pid}/task").iterdir()}
+
+
 def many_keys(options, directory):
     """The same load on few and on many keys, and what many keys take in memory."""
     with cluster(options.coterie, directory, nodes=3) as target:
@@ -185,12 +225,13 @@ class Background:
 def table(title, rows):
     highest = max(row["perSecond"] for row in rows)
     width = max(len(title), *(len(row["name"]) for row in rows))
-    print(f"{title:<{width}}  {'requests/s':>10}  {'':20}  {'p99 ms':>7}  CPU µs, all nodes")
+    by_thread = "busiestThreadMicroseconds" in rows[0]
+    print(f"{title:<{width}}  {'requests/s':>10}  {'':20}  {'p99 ms':>7}  CPU µs, all nodes" + by_thread * "  busiest thread")
     for row in rows:
         bar = "█" * max(1, round(20 * row["perSecond"] / highest))
         print(
             f"{row['name']:<{width}}  {row['perSecond']:>10,}  {bar:<20}  {row['p99Milliseconds']:>7.2f}"
-            f"  {row['processorMicroseconds']:>17,.1f}"
+            f"  {row['processorMicroseconds']:>17,.1f}" + (f"  {row['busiestThreadMicroseconds']:>14.1f}" if by_thread else "")
         )
     print()
 

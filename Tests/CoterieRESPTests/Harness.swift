@@ -78,12 +78,11 @@ final class Conversation {
         var settings = RESPDoor.Settings()
         change(&settings)
         // What is drawn is always the first.
-        client = RESPClient(node: node, door: DoorFigures(), id: 7, address: "127.0.0.1:1") { _ in 0 }
+        client = RESPClient(node: node, door: DoorFigures { 0 }, id: 7, address: "127.0.0.1:1") { _ in 0 }
         channel = EmbeddedChannel(
             handler: RESPSession(
                 client, settings: settings, held: ByteBudget(limit: node.limits.maxHeldBytes),
-                logger: Logger(label: "test")
-            ) { _ in })
+                logger: Logger(label: "test")))
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }
 

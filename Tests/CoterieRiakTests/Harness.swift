@@ -49,12 +49,9 @@ final class NodeBehindDoor: RiakNode {
         _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void
     ) { done(fake.listNow(page)) }
 
-    func effectiveProperties(bucket: ByteBuffer, of type: BucketType) -> BucketProperties {
-        type.properties.merging(overrides: overriddenProperties(bucket: bucket))
-    }
-
-    func overriddenProperties(bucket: ByteBuffer) -> BucketProperties {
-        overrides.withLock { $0[bucket] ?? BucketProperties() }
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
+        let overridden = overrides.withLock { $0[bucket] ?? BucketProperties() }
+        done((type.properties.merging(overrides: overridden), overridden))
     }
 
     func setProperties(
@@ -87,8 +84,7 @@ final class Conversation {
             })
         let session = RiakSession(
             conversation, settings: settings, held: ByteBudget(limit: node.limits.maxHeldBytes),
-            logger: Logger(label: "test")
-        ) { _ in }
+            logger: Logger(label: "test"))
         channel = EmbeddedChannel(handler: session)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }

@@ -5,6 +5,7 @@ import CoterieRing
 import CoterieTypes
 import CoterieWire
 import NIOCore
+import Synchronization
 
 extension RESPClient {
     /// Clients switch features on it.
@@ -120,12 +121,12 @@ extension RESPClient {
                     ("uptime_in_seconds", "\(uptime)"),
                 ]
             ),
-            ("Clients", [("connected_clients", "\(door.connections)")]),
+            ("Clients", [("connected_clients", "\(door.connections())")]),
             (
                 "Stats",
                 [
-                    ("total_connections_received", "\(door.accepted)"),
-                    ("total_commands_processed", "\(door.commands)"),
+                    ("total_connections_received", "\(door.accepted.load(ordering: .relaxed))"),
+                    ("total_commands_processed", "\(door.commands.load(ordering: .relaxed))"),
                 ]
             ),
             ("Replication", [("role", "master"), ("connected_slaves", "0")]),

@@ -7,7 +7,7 @@ import CoterieTypes
 import CoterieWire
 import NIOCore
 
-/// One client. Confined to the event loop of its node.
+/// One client. Confined to the event loop of its connection.
 final class RESPClient: @unchecked Sendable {
     let node: any RESPNode
     let door: DoorFigures
@@ -196,14 +196,6 @@ extension RESPClient {
             }
         }
     }
-}
-
-/// What the door counts.
-final class DoorFigures: @unchecked Sendable {
-    var connections = 0
-    var accepted = 0
-    var commands = 0
-    let startedAt = NIODeadline.now()
 }
 
 extension RESPError {

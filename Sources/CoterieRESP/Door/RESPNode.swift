@@ -5,7 +5,7 @@ import CoterieRing
 import CoterieWire
 import NIOCore
 
-/// The node behind the door, on its event loop: everything is called there, and answers there, never before the call returns.
+/// The node behind the door, for one event loop: everything is called there, and answers there, never before the call returns.
 public protocol RESPNode: AnyObject, Sendable {
     /// The member that this node is.
     var name: String { get }
@@ -15,7 +15,7 @@ public protocol RESPNode: AnyObject, Sendable {
     /// By which keys end.
     var now: WallTime { get }
 
-    /// - Returns: whether it was a write that this node has made itself, so that whatever it is asked from now on comes after it.
+    /// - Returns: whether it is known to be a write that this node has made itself, so that whatever it is asked from now on comes after it.
     func perform(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool
 
     /// A part of a listing. Exchange and epoch are the node's to fill in.

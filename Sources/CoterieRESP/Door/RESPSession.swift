@@ -1,4 +1,4 @@
-// One connection: bytes in, commands to the node, answers out in order. Everything happens on the node's event loop, without
+// One connection: bytes in, commands to the node, answers out in order. Everything happens on its event loop, without
 // promises or tasks; answers that are ready in one tick leave in one piece with one flush.
 //
 // What bounds it: a command's bytes and words, commands under way, and bytes that wait to be sent. Beyond them nothing more is
@@ -10,8 +10,9 @@ import CoterieTransport
 import CoterieWire
 import Logging
 import NIOCore
+import Synchronization
 
-/// A client's connection. Confined to the event loop of its node.
+/// A client's connection. Confined to its event loop.
 final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
@@ -21,7 +22,6 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private let settings: RESPDoor.Settings
     private let logger: Logger
     private let hold: ClientHold
-    private let whenClosed: (RESPSession) -> Void
     /// What all clients may hold together: an answer that is longer would not even fit into that.
     private let longestAnswer: Int
     private var reader: CommandReader
@@ -49,13 +49,11 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var partial: (before: UInt64, since: NIODeadline)?
 
     init(
-        _ client: RESPClient, settings: RESPDoor.Settings, held: ByteBudget, logger: Logger,
-        whenClosed: @escaping (RESPSession) -> Void
+        _ client: RESPClient, settings: RESPDoor.Settings, held: ByteBudget, logger: Logger
     ) {
         self.client = client
         self.settings = settings
         self.logger = logger
-        self.whenClosed = whenClosed
         reader = CommandReader(maxBytes: settings.maxCommandBytes, maxArguments: settings.maxArguments)
         hold = ClientHold(budget: held, limits: client.node.limits)
         longestAnswer = min(held.limit, Int(UInt32.max) / 2)
@@ -72,7 +70,6 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         self.context = nil
         patience?.cancel()
         hold.end()
-        whenClosed(self)
         context.fireChannelInactive()
     }
 
@@ -82,6 +79,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if event is ChannelShouldQuiesceEvent { return end() }
         guard case .some(.inputClosed) = event as? ChannelEvent else {
             context.fireUserInboundEventTriggered(event)
             return
@@ -164,7 +162,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
                 held = next
                 return
             }
-            client.door.commands += 1
+            client.door.commands.add(1, ordering: .relaxed)
             let step: Step
             do throws(RESPError) {
                 step = try next.command.perform(client)(next.arguments)
@@ -396,14 +394,11 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     /// Ends the connection when what is under way is answered.
-    func end() {
+    private func end() {
         stopReading()
         held = nil
         closeIfDone()
     }
-
-    /// Ends it now.
-    func close() { context?.close(promise: nil) }
 }
 
 /// Answers to several requests of one command. Confined to the event loop.

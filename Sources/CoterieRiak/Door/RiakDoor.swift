@@ -1,5 +1,4 @@
-// The door that speaks Riak's protocol buffers: listens on the node's event loop, so that a request goes to the node and
-// back without leaving its thread.
+// The door that speaks Riak's protocol buffers: its settings, and a session for each connection.
 
 import CoteriePrimitives
 import CoterieRing
@@ -7,10 +6,9 @@ import CoterieTransport
 import CoterieWire
 import Logging
 import NIOCore
-import NIOPosix
 
-/// A node's door for Riak's binary clients. Confined to its event loop.
-public final class RiakDoor: @unchecked Sendable {
+/// A node's door for Riak's binary clients. Any thread.
+public struct RiakDoor: Sendable {
     /// What an operator may set. Configuration section `riak`.
     public struct Settings: Hashable, Sendable {
         /// Where to listen, on the host of the other doors; 0: not at all.
@@ -27,83 +25,31 @@ public final class RiakDoor: @unchecked Sendable {
         public init() {}
     }
 
-    private let node: any RiakNode
     private let settings: Settings
-    private let eventLoop: any EventLoop
+    private let limits: Limits
     private let logger: Logger
-    private let held: ByteBudget
-    private var listener: (any Channel)?
-    private var sessions: [ObjectIdentifier: RiakSession] = [:]
-    private var whenEmpty: EventLoopPromise<Void>?
+    private let listener: DoorListener
 
-    public init(node: any RiakNode, settings: Settings, eventLoop: any EventLoop, logger: Logger) {
-        self.node = node
+    public init(settings: Settings, limits: Limits, logger: Logger) {
         self.settings = settings
-        self.eventLoop = eventLoop
+        self.limits = limits
         self.logger = logger
-        held = ByteBudget(limit: node.limits.maxHeldBytes)
+        listener = DoorListener(maxConnections: settings.maxConnections)
     }
 
     /// Listens.
-    /// - Returns: where; fails with what the operating system says.
-    public func listen(host: String) -> EventLoopFuture<Endpoint> {
-        eventLoop.preconditionInEventLoop()
-        return ServerBootstrap(group: eventLoop)
-            .serverChannelOption(.backlog, value: 1_024)
-            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .childChannelOption(.socketOption(.tcp_nodelay), value: 1)
-            .childChannelOption(.allowRemoteHalfClosure, value: true)
-            .childChannelOption(
-                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 1_024, initial: 8_192, maximum: 1 << 20)
-            )
-            .noticingLostClients(node.limits)
-            .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try self.accept(channel) } }
-            .bind(host: host, port: settings.port)
-            .map { channel in
-                self.listener = channel
-                return Endpoint(host: host, port: channel.localAddress?.port ?? self.settings.port)
-            }
-    }
-
-    private func accept(_ channel: any Channel) throws {
-        guard sessions.count < settings.maxConnections, whenEmpty == nil else {
-            throw TooManyConnections(limit: settings.maxConnections)
+    /// - Parameter node: what a connection on that loop asks.
+    public func listen(
+        host: String, on loops: any EventLoopGroup, node: @escaping @Sendable (any EventLoop) -> any RiakNode
+    ) async throws(ListenError) {
+        let held = ByteBudget(limit: limits.maxHeldBytes)
+        try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { channel in
+            let conversation = RiakProtocol(
+                node: node(channel.eventLoop), drawName: { base62(UInt128.random(in: .min ... .max)) })
+            return RiakSession(conversation, settings: settings, held: held, logger: logger)
         }
-        let conversation = RiakProtocol(node: node, drawName: { base62(UInt128.random(in: .min ... .max)) })
-        let session = RiakSession(conversation, settings: settings, held: held, logger: logger) { [weak self] in
-            self?.closed($0)
-        }
-        try channel.pipeline.syncOperations.addHandler(session)
-        sessions[ObjectIdentifier(session)] = session
-    }
-
-    private func closed(_ session: RiakSession) {
-        sessions[ObjectIdentifier(session)] = nil
-        if sessions.isEmpty { whenEmpty?.succeed() }
     }
 
     /// Takes no more requests, answers those under way, closes all connections; after `stopTimeout` at the latest.
-    public func stop() -> EventLoopFuture<Void> {
-        eventLoop.preconditionInEventLoop()
-        if let whenEmpty { return whenEmpty.futureResult }
-        let promise = eventLoop.makePromise(of: Void.self)
-        whenEmpty = promise
-        listener?.close(promise: nil)
-        listener = nil
-        if sessions.isEmpty {
-            promise.succeed()
-            return promise.futureResult
-        }
-        for session in Array(sessions.values) { session.end() }
-        let timeout = eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(settings.stopTimeout.nanoseconds)) {
-            for session in Array(self.sessions.values) { session.close() }
-        }
-        promise.futureResult.assumeIsolated().whenComplete { _ in timeout.cancel() }
-        return promise.futureResult
-    }
-}
-
-private struct TooManyConnections: Error, CustomStringConvertible {
-    let limit: Int
-    var description: String { "more than \(limit) connections (riak.maxConnections)" }
+    public func stop() async { await listener.stop(within: settings.stopTimeout) }
 }

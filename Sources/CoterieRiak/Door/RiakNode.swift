@@ -5,7 +5,10 @@ import CoterieRing
 import CoterieWire
 import NIOCore
 
-/// The node behind a door, on its event loop: everything is called there, and answers there.
+/// A bucket's properties as a node knows them: all that hold, and those of them that were set for this very bucket.
+public typealias KnownProperties = (effective: BucketProperties, overridden: BucketProperties)
+
+/// The node behind a door, for one event loop: everything is called there, and answers there.
 public protocol RiakNode: AnyObject, Sendable {
     /// The member that this node is.
     var name: String { get }
@@ -20,9 +23,8 @@ public protocol RiakNode: AnyObject, Sendable {
     func list(
         _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void)
 
-    /// The effective properties of a bucket (`ObjectKey.bucketPrefix`), or of the type itself where that has no bucket.
-    func effectiveProperties(bucket: ByteBuffer, of type: BucketType) -> BucketProperties
-    func overriddenProperties(bucket: ByteBuffer) -> BucketProperties
+    /// Those of a bucket (`ObjectKey.bucketPrefix`), or of the type itself where that has no bucket.
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void)
     /// Replaces what was set; nil takes it away. Durable on this node before it answers.
     func setProperties(
         _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void)

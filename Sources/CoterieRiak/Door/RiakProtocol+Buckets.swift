@@ -17,20 +17,23 @@ extension RiakProtocol {
         let prefix = ObjectKey.bucketPrefix(type: request.bucket.type, bucket: bucket ?? ByteBuffer())
         switch code {
         case .getBucket, .getBucketType:
-            let effective = node.effectiveProperties(bucket: prefix, of: type)
-            let members = RiakConventions.properties(effective, of: type, bucket: bucket, isDurable: node.isDurable)
-            return .answer(code) { out in out.writeField(1) { RiakProperties.write(members, into: &$0) } }
+            return .properties(bucket: prefix, of: type) { [isDurable = node.isDurable] known in
+                let members = RiakConventions.properties(
+                    known.effective, of: type, bucket: bucket, isDurable: isDurable)
+                return .answer(code) { out in out.writeField(1) { RiakProperties.write(members, into: &$0) } }
+            }
         case .resetBucket: return .set(nil, bucket: prefix) { (reply) throws(RiakError) in try Self.set(code, reply) }
         default:
             guard let properties = request.properties else { throw .bad("the field props is missing") }
-            let changed: BucketProperties
-            do throws(RiakConventions.Refusal) {
-                changed = try RiakConventions.setting(
-                    properties, over: node.overriddenProperties(bucket: prefix), of: type, bucket: bucket)
-            } catch {
-                throw .bad(error.text)
+            return .properties(bucket: prefix, of: type) { (known) throws(RiakError) in
+                let changed: BucketProperties
+                do throws(RiakConventions.Refusal) {
+                    changed = try RiakConventions.setting(properties, over: known.overridden, of: type, bucket: bucket)
+                } catch {
+                    throw .bad(error.text)
+                }
+                return .set(changed, bucket: prefix) { (reply) throws(RiakError) in try Self.set(code, reply) }
             }
-            return .set(changed, bucket: prefix) { (reply) throws(RiakError) in try Self.set(code, reply) }
         }
     }
 

@@ -1,4 +1,4 @@
-// One connection: bytes in, requests to the node, answers out in order. Everything happens on the node's event loop,
+// One connection: bytes in, requests to the node, answers out in order. Everything happens on its event loop,
 // without promises or tasks; answers that are ready in one tick leave with one flush.
 //
 // What bounds it: a frame's length, requests under way, and bytes that wait to be sent. Beyond them nothing more is read,
@@ -10,7 +10,7 @@ import CoterieWire
 import Logging
 import NIOCore
 
-/// A client's connection. Confined to the event loop of its node.
+/// A client's connection. Confined to its event loop.
 final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
@@ -19,7 +19,6 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     private let settings: RiakDoor.Settings
     private let logger: Logger
     private let hold: ClientHold
-    private let whenClosed: (RiakSession) -> Void
     private var conversation: RiakProtocol
     private var frames: FrameReader
     private var answers = AnswerQueue()
@@ -42,13 +41,11 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     private var patience: FramePatience?
 
     init(
-        _ conversation: RiakProtocol, settings: RiakDoor.Settings, held: ByteBudget, logger: Logger,
-        whenClosed: @escaping (RiakSession) -> Void
+        _ conversation: RiakProtocol, settings: RiakDoor.Settings, held: ByteBudget, logger: Logger
     ) {
         self.conversation = conversation
         self.settings = settings
         self.logger = logger
-        self.whenClosed = whenClosed
         frames = FrameReader(maxBytes: conversation.node.limits.maxFrameBytes)
         hold = ClientHold(budget: held, limits: conversation.node.limits)
         window = PipelineWindow(most: settings.maxPipelined)
@@ -68,7 +65,6 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
         closing?.cancel()
         patience?.end()
         hold.end()
-        whenClosed(self)
         context.fireChannelInactive()
     }
 
@@ -78,6 +74,7 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if event is ChannelShouldQuiesceEvent { return end() }
         guard case .some(.inputClosed) = event as? ChannelEvent else {
             context.fireUserInboundEventTriggered(event)
             return
@@ -174,6 +171,10 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
             conversation.node.ask(request) { reply in
                 self.goOn(ticket) { () throws(RiakError) in try then(reply) }
             }
+        case .properties(let bucket, let type, let then):
+            conversation.node.properties(bucket: bucket, of: type) { properties in
+                self.goOn(ticket) { () throws(RiakError) in try then(properties) }
+            }
         case .set(let properties, let bucket, let then):
             conversation.node.setProperties(properties, bucket: bucket) { reply in
                 self.goOn(ticket) { () throws(RiakError) in try then(reply) }
@@ -262,13 +263,10 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     /// Ends the connection when what is under way is answered.
-    func end() {
+    private func end() {
         isEnding = true
         frames = FrameReader(maxBytes: 0)
         held = nil
         closeIfDone()
     }
-
-    /// Ends it now.
-    func close() { context?.close(promise: nil) }
 }

@@ -46,6 +46,9 @@ public enum SettingsTable {
             "data", \.dataDirectory, "a directory", "Where this node keeps its data; created where it does not exist."),
         .choice("engine", \.engine, "The store: log keeps objects on disk, memory loses them when the node stops."),
         .durability("durability", \.replication.durability, "When a write is acknowledged: fsynced, or before."),
+        .count(
+            "eventLoops", \.eventLoops, 1 ... 64,
+            "Threads that serve: one decides, further ones take over the connections of Redis' and Riak's clients."),
         .optionalText(
             "listenHost", \.listenHost, "a host or address",
             "The address to listen on, where it is not the one in the cluster's definition (0.0.0.0 for all)."),

@@ -1,4 +1,4 @@
-// The node as the binary doors see it. All live on one event loop.
+// The node as the binary doors see it on the machine's event loop: a request goes there and back without leaving its thread.
 
 import CoteriePrimitives
 import CoterieRESP
@@ -36,11 +36,9 @@ final class DoorGateway: RiakNode, RESPNode, @unchecked Sendable {
         return core.ownWrites != before
     }
 
-    func effectiveProperties(bucket: ByteBuffer, of type: BucketType) -> BucketProperties {
-        core.effectiveProperties(bucket: bucket, of: type)
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
+        done((core.effectiveProperties(bucket: bucket, of: type), core.overriddenProperties(bucket: bucket)))
     }
-
-    func overriddenProperties(bucket: ByteBuffer) -> BucketProperties { core.overriddenProperties(bucket: bucket) }
 
     func setProperties(
         _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void

@@ -1,0 +1,64 @@
+// The doors for Riak's and Redis' clients, and the event loops that they run on: the machine's, or some of their own.
+
+import CoterieRESP
+import CoterieRiak
+import CoterieTransport
+import Logging
+import NIOCore
+import NIOPosix
+
+/// Both doors of one node.
+struct BinaryDoors: Sendable {
+    private let settings: NodeSettings
+    private let riak: RiakDoor
+    private let resp: RESPDoor
+    /// Nil where the node has one event loop.
+    private let ownLoops: MultiThreadedEventLoopGroup?
+    private let loops: any EventLoopGroup
+    /// One for each loop.
+    private let gateways: [(loop: any EventLoop, node: any RiakNode & RESPNode)]
+
+    init(before core: NodeCore, settings: NodeSettings, logger: Logger) {
+        self.settings = settings
+        riak = RiakDoor(settings: settings.riak, limits: settings.limits, logger: logger)
+        resp = RESPDoor(settings: settings.resp, limits: settings.limits, logger: logger)
+        if settings.eventLoops > 1 {
+            let group = MultiThreadedEventLoopGroup(numberOfThreads: settings.eventLoops - 1)
+            (ownLoops, loops) = (group, group)
+            gateways = group.makeIterator().map { ($0, RelayedGateway(core, settings: settings, on: $0)) }
+        } else {
+            (ownLoops, loops) = (nil, core.eventLoop)
+            gateways = [(core.eventLoop, DoorGateway(core, settings: settings))]
+        }
+    }
+
+    /// Opens those that have a port.
+    func open(host: String) async throws(NodeStartError) {
+        do throws(ListenError) {
+            if settings.riak.port > 0 { try await riak.listen(host: host, on: loops) { gateway(on: $0) } }
+        } catch {
+            throw .riakPort(error)
+        }
+        do throws(ListenError) {
+            if settings.resp.port > 0 { try await resp.listen(host: host, on: loops) { gateway(on: $0) } }
+        } catch {
+            throw .respPort(error)
+        }
+    }
+
+    private func gateway(on loop: any EventLoop) -> any RiakNode & RESPNode {
+        guard let gateway = gateways.first(where: { $0.loop === loop }) else {
+            preconditionFailure("a connection is on a loop that is not the doors'")
+        }
+        return gateway.node
+    }
+
+    /// Answers what is under way, and closes all connections. Nothing is asked of the machine afterwards.
+    func close() async {
+        await riak.stop()
+        await resp.stop()
+    }
+
+    /// Ends their threads. To be called when the machine's loop has ended, which may answer until then.
+    func shutDown() async { try? await ownLoops?.shutdownGracefully() }
+}

@@ -1,0 +1,75 @@
+// The node as the binary doors see it from an event loop of their own (`eventLoops` above 1): sockets, commands and answers are
+// that loop's work, and only requests and replies go to the machine's loop and back.
+
+import CoteriePrimitives
+import CoterieRESP
+import CoterieRiak
+import CoterieRing
+import CoterieWire
+import NIOCore
+
+/// Confined to one of the doors' event loops, where it answers.
+final class RelayedGateway: RiakNode, RESPNode {
+    private struct Question: Parcel {
+        let request: ClientRequest
+        let done: @Sendable (ClientReply) -> Void
+        let gateway: RelayedGateway
+
+        func deliver() {
+            gateway.core.ask(request) { [answers = gateway.answers, done] in answers.add(.reply($0, to: done)) }
+        }
+    }
+
+    private let core: NodeCore
+    /// To be called on the machine's loop, but for what never changes.
+    private let direct: DoorGateway
+    private let eventLoop: any EventLoop
+    private let questions: Relay<Question>
+    private let answers: Relay<Answer>
+
+    init(_ core: NodeCore, settings: NodeSettings, on eventLoop: any EventLoop) {
+        self.core = core
+        self.eventLoop = eventLoop
+        direct = DoorGateway(core, settings: settings)
+        questions = Relay(from: eventLoop, to: core.eventLoop)
+        answers = Relay(from: core.eventLoop, to: eventLoop)
+    }
+
+    var name: String { direct.name }
+    var version: String { direct.version }
+    var limits: Limits { direct.limits }
+    var isDurable: Bool { direct.isDurable }
+    var layout: Layout { core.layout }
+    var now: WallTime { core.clock.now }
+
+    func ask(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) {
+        questions.add(Question(request: request, done: done, gateway: self))
+    }
+
+    /// Whether the node has made the write itself is not known here: a connection's next command of that key waits for the answer.
+    func perform(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool {
+        ask(request, done)
+        return false
+    }
+
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
+        core.eventLoop.execute { [self] in direct.properties(bucket: bucket, of: type, here(done)) }
+    }
+
+    func setProperties(
+        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) {
+        core.eventLoop.execute { [self] in direct.setProperties(properties, bucket: bucket, here(done)) }
+    }
+
+    func list(
+        _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void
+    ) {
+        core.eventLoop.execute { [self] in direct.list(page, until: deadline, here(done)) }
+    }
+
+    /// The same function, for the machine's loop to call.
+    private func here<Value: Sendable>(_ done: @escaping @Sendable (Value) -> Void) -> @Sendable (Value) -> Void {
+        { [eventLoop] value in eventLoop.execute { done(value) } }
+    }
+}

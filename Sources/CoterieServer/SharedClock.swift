@@ -1,0 +1,26 @@
+// The time of day as the machine takes it, for other threads. Where this node's clock is not that of most members the machine corrects
+// it (`WallClocks`), and keys must end by the same time at every door.
+
+import CCoterieSystem
+import CoteriePrimitives
+import NIOCore
+import Synchronization
+
+/// Any thread.
+final class SharedClock: Sendable {
+    /// Milliseconds by which the machine's time is ahead of the monotonic clock: a jump of the system's does not show in that.
+    private let lead = Atomic(coterie_wall_clock() - monotonic)
+
+    /// The machine took it to be so late at that instant.
+    func set(to time: WallTime, at instant: Instant) {
+        lead.store(time.milliseconds - instant.nanoseconds / 1_000_000, ordering: .relaxed)
+    }
+
+    var now: WallTime {
+        let (told, own) = (Self.monotonic + lead.load(ordering: .relaxed), coterie_wall_clock())
+        // Rounding would let the time step back and forth.
+        return WallTime(milliseconds: abs(own - told) <= 2 ? own : told)
+    }
+
+    private static var monotonic: Int64 { Int64(NIODeadline.now().uptimeNanoseconds / 1_000_000) }
+}

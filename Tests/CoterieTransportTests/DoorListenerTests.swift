@@ -1,0 +1,63 @@
+// A door's port: how many come in, and how they are made to leave.
+
+import CoteriePrimitives
+import CoterieRing
+import CoterieTransport
+import CoterieWire
+import NIOCore
+import NIOPosix
+import Testing
+
+@Suite struct DoorListenerTests {
+    private static let farewell = Message.refused(Refusal(.shuttingDown, "that was all"))
+
+    /// Says one thing more when it is asked to finish; and then closes, or does not.
+    private final class Session: ChannelInboundHandler {
+        typealias InboundIn = ByteBuffer
+        typealias OutboundOut = ByteBuffer
+
+        private let closes: Bool
+
+        init(closes: Bool) { self.closes = closes }
+
+        func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+            guard event is ChannelShouldQuiesceEvent else { return }
+            var bytes = ByteBuffer()
+            farewell.encode(into: &bytes)
+            context.writeAndFlush(wrapOutboundOut(bytes), promise: nil)
+            if closes { context.closeBehindWrites() }
+        }
+    }
+
+    private let group = MultiThreadedEventLoopGroup.singleton
+    private let listener = DoorListener(maxConnections: 2)
+
+    private func listen(closing: Bool = true) async throws -> Endpoint {
+        let port = try await listener.listen(host: "127.0.0.1", port: 0, on: group, limits: Limits()) { _ in
+            Session(closes: closing)
+        }
+        return Endpoint(host: "127.0.0.1", port: port)
+    }
+
+    private func wait(forClients count: Int) async throws {
+        try await Conditions(group.next()).wait("\(count) clients") { listener.count == count }
+    }
+
+    @Test func oneTooManyIsClosedAndTheOthersFinishAtAStop() async throws {
+        let door = try await listen()
+        let clients = [try await RawConnection.connect(to: door), try await RawConnection.connect(to: door)]
+        try await wait(forClients: 2)
+        #expect(try await RawConnection.connect(to: door).waitForEnd() == [])
+        await listener.stop(within: .seconds(600))
+        for client in clients { #expect(try await client.waitForEnd() == [Self.farewell]) }
+        try await wait(forClients: 0)
+        await #expect(throws: (any Error).self) { _ = try await RawConnection.connect(to: door) }
+    }
+
+    @Test func aSessionThatDoesNotFinishIsClosed() async throws {
+        let client = try await RawConnection.connect(to: listen(closing: false))
+        try await wait(forClients: 1)
+        await listener.stop(within: .milliseconds(10))
+        #expect(try await client.waitForEnd() == [Self.farewell])
+    }
+}
