@@ -71,17 +71,8 @@ extension LogEngine {
     }
 
     public func putOffTidying() {
-        if compaction.deadWhenPutOff == nil { compaction.deadWhenPutOff = deadBytes }
-    }
-
-    /// Of the segments that are not about to go.
-    private var deadBytes: Int {
-        var dead = 0
-        for number in segments.numbers {
-            guard let segment = segments[number], segment.state == .sealed || segment.state == .active else { continue }
-            dead += segment.length - segment.liveBytes
-        }
-        return dead
+        guard compaction.deadWhenPutOff == nil else { return }
+        compaction.deadWhenPutOff = segments.all.filter { $0.state != .drained }.reduce(0) { $0 + $1.deadBytes }
     }
 
     func nextCompactionWork() -> DiskWork? {
@@ -127,12 +118,12 @@ extension LogEngine {
         var best: (number: UInt32, share: Int)?
         var small: (first: UInt32?, count: Int) = (nil, 0)
         let oldest = segments.oldest
-        var removals = 0
-        var total = 0
+        var (removals, total, deadBytes) = (0, 0, 0)
         for number in segments.numbers {
-            guard let segment = segments[number], segment.state == .sealed || segment.state == .active else { continue }
+            guard let segment = segments[number], segment.state != .drained else { continue }
             removals += segment.removalBytes
             total += segment.length
+            deadBytes += segment.deadBytes
             guard segment.state == .sealed, segment.isDurable, !segment.isUnreadable else { continue }
             let needed = segment.liveBytes + (segment.number == oldest ? 0 : segment.removalBytes)
             let dead = segment.length - LogFormat.segmentHeaderLength - needed

@@ -18,6 +18,8 @@ struct Segment: Equatable, Sendable {
     /// Bytes and number of records that are the newest of their key.
     var liveBytes = 0
     var liveRecords = 0
+    /// All other bytes.
+    var deadBytes: Int { length - liveBytes }
     /// Bytes of removals: needed as long as an older segment exists (L6).
     var removalBytes = 0
     var state: State
