@@ -144,12 +144,12 @@ struct HostileClientTests {
         }
     }
 
-    @Test func whoNeverReadsOrNeverEndsIsSentAwayAndNobodyElseNotices() async throws {
+    @Test(arguments: [1, 3]) func whoNeverReadsOrNeverEndsIsSentAwayAndNobodyElseNotices(loops: Int) async throws {
         let settings = [
             "--limits-max-held-bytes", "64MiB", "--limits-answer-timeout", "2s", "--resp-command-timeout", "1s",
             "--riak-frame-timeout", "1s", "--http-idle-timeout", "2s",
         ]
-        try await Target.with(settings) { target in
+        try await Target.with(settings + ["--event-loops", "\(loops)"]) { target in
             let value = String(repeating: "v", count: 128 << 10)
             _ = try await askRedis(
                 target.resp, ["*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$\(value.utf8.count)\r\n\(value)"], lines: 1)
@@ -176,16 +176,18 @@ struct HostileClientTests {
                 open.append(try await connect(target.http, sending: ByteBuffer(string: "GET /ping HTTP/1.1\r\nX: ")))
             }
 
-            var most = 0
+            var (most, connected) = (0, 0)
             var slowest = Duration.zero
             let clock = ContinuousClock()
             let deadline = clock.now + .seconds(60)
             repeat {
                 slowest = max(slowest, try await target.slowest(of: 5))
                 most = max(most, target.memory())
-            } while try await target.connectedRedisClients() > 0 && clock.now < deadline
+                // On another loop one who has just gone may still be counted.
+                connected = try await target.connectedRedisClients()
+            } while connected > 0 && clock.now < deadline
             print("hostile clients: \(before) MiB before, \(most) MiB at most; slowest of the others: \(slowest)")
-            #expect(try await target.connectedRedisClients() == 0)
+            #expect(connected == 0)
             #expect(slowest < patience)
             #expect(most - before < 700, "\(before) MiB grew to \(most) MiB")
             for channel in open { try? await channel.close() }
@@ -194,10 +196,10 @@ struct HostileClientTests {
 
     /// 8 MiB each over twenty connections of each door, a piece now and then: 640 MiB, of which each door holds what it may. None
     /// comes to its end before all the others have come so far: a value that is whole is the node's own work.
-    @Test func bigValuesThatComeSlowlyHoldNoMoreThanAllowed() async throws {
+    @Test(arguments: [1, 3]) func bigValuesThatComeSlowlyHoldNoMoreThanAllowed(loops: Int) async throws {
         let allowed = 32
         let settings = ["--limits-max-held-bytes", "\(allowed)MiB", "--http-max-body-bytes", "\(allowed)MiB"]
-        try await Target.with(settings) { target in
+        try await Target.with(settings + ["--event-loops", "\(loops)"]) { target in
             _ = try await target.slowest(of: 20)
             let before = target.memory()
             let value = ByteBuffer(repeating: UInt8(ascii: "v"), count: 8 << 20)
