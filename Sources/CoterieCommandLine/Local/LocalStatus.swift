@@ -72,6 +72,9 @@ extension LocalCluster {
             replicas: file.cluster.replicas, nodes: members.map { node($0, among: own) })
     }
 
+    /// What the nodes that run say of themselves, however busy they are.
+    func statuses() async -> [NodeStatus] { await status(timeout: .seconds(10)).nodes.compactMap(\.status) }
+
     private typealias MemberName = String
 
     private func node(_ member: Member, among answers: [String: NodeStatus]) -> LocalStatus.Node {

@@ -38,7 +38,7 @@ struct ClusterWatch: Sendable {
     func counter(_ name: String) async -> Int { await sum { $0.counters[name] ?? 0 } }
 
     private func sum(_ figure: (NodeStatus) -> Int) async -> Int {
-        await cluster.status().nodes.compactMap(\.status).map(figure).reduce(0, +)
+        await cluster.statuses().map(figure).reduce(0, +)
     }
 
     /// Starts a node; returns when it serves.

@@ -87,17 +87,19 @@ final class RebalanceStory: Sendable {
     @inline(never)
     private func phases(_ crew: BenchCrew) async -> (any Error)? {
         let nodes = load.cluster.members.count
-        let changes = [(nodes + grow, growNow), (nodes + grow - shrink, shrinkNow)]
-        var (present, refused) = (nodes, 0)
-        for (next, change) in changes where next != present {
+        let changes = [(nodes + grow, growNow, kills), (nodes + grow - shrink, shrinkNow, false)]
+        var (present, refused, unknown) = (nodes, 0, 0)
+        for (next, change, kills) in changes where next != present {
             guard let calm = await rest(crew, nodes: present), let moving = await measure(crew, holds: holds, change)
             else {
                 return trouble.withLock { $0 }
             }
             tell(moving, "\(present) to \(next) nodes", over: calm)
             refused += moving.record.notApplied
+            if !kills { unknown += moving.record.unknown }
             present = next
         }
+        if unknown > 0 { return CommandFailure(.failed, "\(unknown) outcomes are unknown, though nobody was killed") }
         return refused == 0 ? nil : CommandFailure(.failed, "\(refused) requests were refused while slots moved")
     }
 
@@ -165,9 +167,11 @@ final class RebalanceStory: Sendable {
     @inline(never)
     private func growNow() async {
         do {
+            var arrivals = Arrivals(before: try await statuses())
             let added = try await LocalGrowth(directory: directory, output: output, indent: "  ").add(grow)
-            if kills { try await strike(added) }
+            if kills { arrivals = try await strike(added, arrivals) }
             try await follow()
+            try await tell(arrivals)
         } catch {
             trouble.withLock { $0 = $0 ?? error }
         }
@@ -177,10 +181,22 @@ final class RebalanceStory: Sendable {
     private func shrinkNow() async {
         do {
             let oldest = try directory.read().nodes.prefix(shrink).map(\.name)
+            let arrivals = Arrivals(before: try await statuses())
             try await LocalGrowth(directory: directory, output: output, indent: "  ").remove(oldest)
+            try await tell(arrivals)
         } catch {
             trouble.withLock { $0 = $0 ?? error }
         }
+    }
+
+    @inline(never)
+    private func statuses() async throws -> [NodeStatus] { try await LocalCluster(in: directory).statuses() }
+
+    @inline(never)
+    private func tell(_ arrivals: Arrivals) async throws {
+        var arrivals = arrivals
+        arrivals.see(try await statuses())
+        output.line("  \(arrivals.text)")
     }
 
     @inline(never)
@@ -190,16 +206,20 @@ final class RebalanceStory: Sendable {
 
     /// The first node has proposed the layout; it and the second hand slots over, the first of the new ones takes some.
     @inline(never)
-    private func strike(_ added: [Member]) async throws {
+    private func strike(_ added: [Member], _ arrivals: Arrivals) async throws -> Arrivals {
         let cluster = try LocalCluster(in: directory)
+        var arrivals = arrivals
         for member in Array(cluster.members.prefix(2)) + Array(added.prefix(1)) {
             await pause(.seconds(1))
+            arrivals.see(await cluster.statuses())
             await cluster.kill([member])
-            output.line("  \(member.name) is killed")
+            arrivals.wasKilled(member.name)
+            output.line("  \(member.name) is killed, when \(grouped(arrivals.objects)) objects have come")
             await pause(.milliseconds(500))
             try await ClusterWatch(cluster: cluster).start(member)
             output.line("  \(member.name) is back")
         }
+        return arrivals
     }
 
     // MARK: The end
