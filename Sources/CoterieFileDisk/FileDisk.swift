@@ -8,11 +8,8 @@
 // Durability: `fsync` is fdatasync on the file (F_FULLFSYNC on Darwin) and, for a name that is new, fsync of the
 // directory; renames and removals fsync the directory before they return.
 //
-// Room ahead: a file that is fsynced after each append, as a log may be, is grown ahead of its end by zeros. An
-// fsync of bytes that replace some then has no new length to record in the file system's journal, and takes up to half less.
-// (PostgreSQL and RocksDB write over old log files for the same reason.) The room is given back when the file is
-// truncated, or the disk is closed; only a crash leaves it behind the end. A log that is fsynced now and then gets none:
-// nobody waits for its fsyncs, and it is appended to on the event loop, which the zeros would hold up for milliseconds.
+// A file is grown ahead of its end by zeros (`FileExtent`). The room is given back when the file is truncated or renamed, or
+// the disk is closed; only a crash leaves it behind the end.
 
 import CCoterieSystem
 import CoteriePrimitives
@@ -89,44 +86,44 @@ extension FileDisk {
     public func append(_ bytes: ByteBuffer, to file: String) throws(DiskError) {
         let open = try openOrCreate(file)
         var extent = try extent(of: file, open)
+        if let room = extent.room(for: bytes.readableBytes) {
+            if writeZeros(room, to: open) {
+                extent.size = room.upperBound
+                table.withLock { [extent] in $0.extents[file] = extent }
+            } else {
+                // The disk is full: whoever appends will notice.
+                _ = retrying { ftruncate(open.number, off_t(extent.size)) }
+            }
+        }
         // Where this fails a part may stand behind the end, in the way of nothing.
         if let number = bytes.withUnsafeReadableBytes({ writeAll(open.number, $0, at: extent.end) }) {
             throw diskError(path(file), number)
         }
-        extent.end += UInt64(bytes.readableBytes)
-        extent.unsyncedAppends += 1
-        if extent.end > extent.size {
-            extent.size = extent.end
-            if extent.isFsyncedEachTime, extent.unsyncedAppends == 1, bytes.readableBytes <= Self.roomAhead / 8 {
-                extent.size += growAhead(open, from: extent.end)
-            }
-        }
+        extent.wasAppended(bytes.readableBytes)
         table.withLock { [extent] in $0.extents[file] = extent }
     }
 
-    /// So many zeros are written ahead. Appends of more than an eighth of it gain nothing by them.
-    private static let roomAhead = 512 << 10
-    private static let zeros = ByteBuffer(repeating: 0, count: 64 << 10)
+    private static let zeros = ByteBuffer(repeating: 0, count: Int(FileExtent.block))
 
-    /// Writes zeros behind the end of a file; returns how many. None where the disk is full: whoever appends will notice.
-    private func growAhead(_ open: OpenFile, from end: UInt64) -> UInt64 {
-        var grown = 0
-        while grown < Self.roomAhead {
-            let place = end + UInt64(grown)
-            guard Self.zeros.withUnsafeReadableBytes({ writeAll(open.number, $0, at: place) }) == nil else {
-                _ = retrying { ftruncate(open.number, off_t(end)) }
-                return 0
+    /// Block by block; false where not all could be written.
+    private func writeZeros(_ range: Range<UInt64>, to open: OpenFile) -> Bool {
+        var place = range.lowerBound
+        while place < range.upperBound {
+            let count = Int(FileExtent.block - place % FileExtent.block)
+            let failure = Self.zeros.withUnsafeReadableBytes {
+                writeAll(open.number, UnsafeRawBufferPointer(rebasing: $0[..<count]), at: place)
             }
-            grown += Self.zeros.readableBytes
+            if failure != nil { return false }
+            place += UInt64(count)
         }
-        return UInt64(grown)
+        return true
     }
 
     private func extent(of file: String, _ open: OpenFile) throws(DiskError) -> FileExtent {
         if let known = table.withLock({ $0.extents[file] }) { return known }
         var status = stat()
         guard fstat(open.number, &status) == 0 else { throw diskError(path(file)) }
-        return FileExtent(end: UInt64(status.st_size), size: UInt64(status.st_size))
+        return FileExtent(size: UInt64(status.st_size))
     }
 
     public func fsync(_ file: String) throws(DiskError) {
@@ -239,22 +236,6 @@ final class OpenFile: Sendable {
     let number: Int32
     init(_ number: Int32) { self.number = number }
     deinit { close(number) }
-}
-
-/// How far a file has come that was appended to.
-struct FileExtent {
-    /// Behind the last byte appended.
-    var end: UInt64
-    /// Behind the room ahead.
-    var size: UInt64
-    var unsyncedAppends = 0
-    /// Whether the last fsync was for a single append.
-    private(set) var isFsyncedEachTime = false
-
-    mutating func wasFsynced() {
-        isFsyncedEachTime = unsyncedAppends == 1
-        unsyncedAppends = 0
-    }
 }
 
 /// Open files by name, the least recently used given up first.

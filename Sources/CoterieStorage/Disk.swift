@@ -1,8 +1,8 @@
 // The few things an engine needs of a disk, so small that a simulated one can stand in for it: named files in one flat
 // directory that are appended to, read at an offset, fsynced, renamed and removed.
 //
-// A file may be grown ahead of what is appended, so that fsyncs need not record its length each time. Nobody sees that but
-// who opens it after a crash: then zeros may stand behind its end, until it is truncated.
+// A file may be grown ahead of what is appended, which makes fsyncs and reads cheaper. Nobody sees that but who opens it
+// after a crash: then zeros may stand behind its end, until it is truncated.
 //
 // All calls but `readNow` may block: the shell makes them on a thread of their own (`DiskWork.perform`), never on an
 // event loop; the simulator makes them at the virtual time that its disk takes. Opening a store calls them directly.

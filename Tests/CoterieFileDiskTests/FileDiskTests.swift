@@ -70,7 +70,23 @@ private func bytes(_ text: String) -> ByteBuffer { ByteBuffer(string: text) }
         #expect(try lengthOnDisk("c") == 12)
     }
 
-    @Test("Large appends grow nothing ahead, nor do those that share an fsync", arguments: [(1 << 20, 1), (100, 5)])
+    @Test func eachBlockButTheFirstIsBegunWhole() throws {
+        let disk = try FileDisk(directory: directory.path)
+        var all = ByteBuffer()
+        // Appends that end at a block's end, that cross it, and one that is too large and leaves its last block begun.
+        let appends = [(65_535, 65_535), (1, 65_536), (1, 131_072), (65_536, 196_608), (70_000, 201_073), (9, 201_082)]
+        for (number, (count, length)) in appends.enumerated() {
+            let part = ByteBuffer(repeating: UInt8(number + 1), count: count)
+            try disk.append(part, to: "a")
+            all.writeImmutableBuffer(part)
+            #expect(try FileManager.default.attributesOfItem(atPath: directory.path + "/a")[.size] as? Int == length)
+            #expect(try disk.read("a", at: 0, count: 1 << 20) == all)
+        }
+    }
+
+    @Test(
+        "Large appends grow nothing ahead, nor do small files that are seldom fsynced",
+        arguments: [(1 << 20, 1), (100, 5)])
     func whatGainsNothingGrowsNothingAhead(size: Int, appends: Int) throws {
         let disk = try FileDisk(directory: directory.path)
         for count in 1 ... 3 {
