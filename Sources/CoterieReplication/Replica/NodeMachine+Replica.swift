@@ -100,7 +100,10 @@ extension NodeMachine {
             hintLoaded(result, ticket, now, &effects)
             return
         }
-        if entry.epoch != layout.epoch, isOvertaken(entry, now, &effects) { return }
+        if entry.epoch != layout.epoch, isOvertaken(entry, now, &effects) {
+            // It may be the last that a scan of the new epoch has waited for.
+            return resumeAdoptions(&effects)
+        }
         let isCurrent = entry.isCurrent || settings.omitted.contains(.reloading)
         let current = isCurrent ? result : engine.get(entry.group, entry.key.bytes)
         if case .pending(let next) = current {
