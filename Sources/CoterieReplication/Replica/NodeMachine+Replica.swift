@@ -100,10 +100,13 @@ extension NodeMachine {
             hintLoaded(result, ticket, now, &effects)
             return
         }
-        if entry.epoch != layout.epoch, isOvertaken(entry, now, &effects) {
-            // It may be the last that a scan of the new epoch has waited for.
-            return resumeAdoptions(&effects)
-        }
+        if entry.epoch == layout.epoch || !isOvertaken(entry, now, &effects) { go(with: result, entry, now, &effects) }
+        // Whatever has become of it, it may be the last that a scan has waited for.
+        resumeAdoptions(&effects)
+        if case .scanned = entry.awaited { resumeTakeovers(entry.group, now, &effects) }
+    }
+
+    private func go(with result: ReadResult, _ entry: LoadTable.Entry, _ now: Now, _ effects: inout Effects) {
         let isCurrent = entry.isCurrent || settings.omitted.contains(.reloading)
         let current = isCurrent ? result : engine.get(entry.group, entry.key.bytes)
         if case .pending(let next) = current {
@@ -120,8 +123,6 @@ extension NodeMachine {
         case .scanned(let store, let dots, let source):
             merge(
                 store, over: interpret(current, entry.key, &effects), also: dots, scanned: true, source, now, &effects)
-            resumeAdoptions(&effects)
-            resumeTakeovers(entry.group, now, &effects)
         case .listing(let walk): listingLoaded(current, entry.key, walk, now, &effects)
         case .inspect(let token): inspectLoaded(current, entry.group, entry.key, for: token, &effects)
         case .sweep(let sweep): sweepLoaded(current, sweep, &effects)
@@ -132,7 +133,6 @@ extension NodeMachine {
         case .write(let slot): writeLoaded(slot, interpret(current, entry.key, &effects), now, &effects)
         case .store(let store, let member):
             merge(store, over: interpret(current, entry.key, &effects), member, now, &effects)
-            resumeAdoptions(&effects)
         }
     }
 }
