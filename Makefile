@@ -267,12 +267,13 @@ deletes: release
 trouble: release
 	$(call on-a-cluster,--nodes 5 --allow-faults,storage trouble)
 
-# Data and load share this machine: latencies are relative. The proposer, a source and a target are killed meanwhile; with
-# REBALANCE_FLAGS= nobody is. --hold compares what requests take with the move and without it, in the same minutes: twice as long.
+# Data and load share this machine: latencies are relative. The proposer, a source and a target are killed meanwhile; with KILL= nobody
+# is. REBALANCE_FLAGS=--hold compares what requests take with the move and without it, in the same minutes: twice as long.
 KEYS ?= 100000
-REBALANCE_FLAGS ?= --kill
+KILL ?= --kill
+REBALANCE_FLAGS ?=
 rebalance: release
-	$(call on-a-cluster,--nodes 5 --durability os,storage rebalance --keys $(KEYS) --calm 60 $(REBALANCE_FLAGS))
+	$(call on-a-cluster,--nodes 5 --durability os,storage rebalance --keys $(KEYS) --calm 60 $(KILL) $(REBALANCE_FLAGS))
 
 # With three nodes and three replicas there are no fallbacks: what is missed comes by anti-entropy alone.
 PRESENT ?= 100000

@@ -40,9 +40,13 @@ struct HandoverMeter {
         var rate = 0
     }
 
+    private let bytesBefore: Int
     private var seen: [String: Seen] = [:]
     private var first: ContinuousClock.Instant?
     private var last: ContinuousClock.Instant?
+
+    /// - Parameter bytesBefore: what is known to have come before the first look.
+    init(bytesBefore: Int = 0) { self.bytesBefore = bytesBefore }
 
     /// - Parameter statuses: what members say of themselves; who does not answer keeps its last figures.
     mutating func look(
@@ -63,7 +67,7 @@ struct HandoverMeter {
         }
         let (slots, left) = (nodes.map(\.slots).reduce(0, +), nodes.map(\.left).reduce(0, +))
         return HandoverProgress(
-            epoch: layout.epoch, slots: slots, left: left, bytes: seen.values.map(\.bytes).reduce(0, +),
+            epoch: layout.epoch, slots: slots, left: left, bytes: seen.values.map(\.bytes).reduce(bytesBefore, +),
             millisecondsLeft: Self.left(slots, left, elapsed), nodes: nodes)
     }
 

@@ -41,9 +41,11 @@ struct HandoverWatch: Sendable {
     var isJSON = false
     /// What stands in front of each line.
     var indent = ""
+    /// What has come before the watch begins.
+    var bytesBefore = 0
 
     func follow(every interval: TimeFlag = TimeFlag(span: .seconds(1))) async throws {
-        var meter = HandoverMeter()
+        var meter = HandoverMeter(bytesBefore: bytesBefore)
         var view = HandoverView(output: output, isJSON: isJSON, indent: indent)
         var takers: Set<String> = []
         while true {

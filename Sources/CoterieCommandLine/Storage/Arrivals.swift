@@ -14,7 +14,7 @@ struct Arrivals: Sendable {
     private var told: [String: Figures] = [:]
     private let keysBefore: [String: Int]
     private(set) var objects = 0
-    private var bytes = 0
+    private(set) var bytes = 0
 
     /// - Parameter before: all members, while nothing moves and nothing is left of an earlier move.
     init(before: [NodeStatus]) {

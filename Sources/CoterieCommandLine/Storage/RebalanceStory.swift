@@ -170,7 +170,7 @@ final class RebalanceStory: Sendable {
             var arrivals = Arrivals(before: try await statuses())
             let added = try await LocalGrowth(directory: directory, output: output, indent: "  ").add(grow)
             if kills { arrivals = try await strike(added, arrivals) }
-            try await follow()
+            try await follow(arrivals)
             try await tell(arrivals)
         } catch {
             trouble.withLock { $0 = $0 ?? error }
@@ -200,8 +200,10 @@ final class RebalanceStory: Sendable {
     }
 
     @inline(never)
-    private func follow() async throws {
-        try await HandoverWatch(cluster: known(), output: output, indent: "  ").follow()
+    private func follow(_ arrivals: Arrivals) async throws {
+        var arrivals = arrivals
+        arrivals.see(try await statuses())
+        try await HandoverWatch(cluster: known(), output: output, indent: "  ", bytesBefore: arrivals.bytes).follow()
     }
 
     /// The first node has proposed the layout; it and the second hand slots over, the first of the new ones takes some.
