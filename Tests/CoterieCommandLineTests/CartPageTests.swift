@@ -11,12 +11,8 @@ import Testing
 struct CartPageTests {
     /// A cluster of five whose links can be cut, and its page.
     private func withPage(_ body: (Page) async throws -> Void) async throws {
-        let scratch = try Scratch()
         let base = try #require(PortCheck.freeBasePort(nodes: 5))
-        let up = try await Binary.run(
-            ["local", "up", "--nodes", "5", "--base-port", "\(base)", "--allow-faults", "--detach"], in: scratch)
-        #expect(up.status == 0, "\(up.errors)")
-        do {
+        try await Scratch.withCluster(nodes: 5, base: base, ["--allow-faults"]) { scratch in
             try await Browser.with(scratch) { browser in
                 try await browser.open("http://127.0.0.1:\(base + 1_001)/cart")
                 let page = Page(browser: browser)
@@ -26,16 +22,7 @@ struct CartPageTests {
                 #expect(isReady)
                 try await body(page)
             }
-        } catch {
-            await stop(scratch)
-            throw error
         }
-        await stop(scratch)
-    }
-
-    private func stop(_ scratch: Scratch) async {
-        guard let cluster = try? LocalCluster(in: LocalDirectory(scratch.path + "/.coterie")) else { return }
-        await cluster.kill(cluster.members)
     }
 
     @Test func aMapComesTogetherWithoutLosingAnything() async throws {

@@ -70,10 +70,11 @@ struct CountingTests {
     }
 
     @Test func whatIsTriedAgainCountsOnceWhileNodesAreKilled() async throws {
-        let scratch = try Scratch()
-        let up = ["local", "up", "--nodes", "3", "--base-port", "0", "--detach"]
-        #expect(try await Binary.run(up, in: scratch).status == 0)
-        let cluster = try LocalCluster(in: LocalDirectory(scratch.path + "/.coterie"))
+        try await Scratch.withCluster { try await countWhileNodesAreKilled(in: $0) }
+    }
+
+    private func countWhileNodesAreKilled(in scratch: Scratch) async throws {
+        let cluster = try scratch.cluster()
         let book = Book()
         let client = try CoterieClient(configuration: .init(seeds: cluster.members.map(\.peer)))
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -92,7 +93,6 @@ struct CountingTests {
         options.r = .all
         let value = try await client.bucket("load", type: "counters").counter("sum").read(options: options).value
         await client.close()
-        await cluster.kill(cluster.members)
         let end = book.tally.withLock { $0 }
         #expect(end.retries > 0, "nothing was tried again: \(end)")
         #expect(value >= end.acknowledged && value <= end.acknowledged + end.unknown, "\(value): \(end)")

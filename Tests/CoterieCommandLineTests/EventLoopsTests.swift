@@ -13,14 +13,11 @@ import Testing
 struct EventLoopsTests {
     /// Three nodes; in the end they must stop when they are asked to.
     private func withCluster(loops: Int, _ body: (LocalCluster) async throws -> Void) async throws {
-        let scratch = try Scratch()
-        let up = try await Binary.run(
-            ["local", "up", "--nodes", "3", "--base-port", "0", "--event-loops", "\(loops)", "--detach"], in: scratch)
-        try #require(up.status == 0, "\(up.errors)")
-        let cluster = try LocalCluster(in: LocalDirectory(scratch.path + "/.coterie"))
-        await #expect(throws: Never.self) { try await body(cluster) }
-        #expect(await cluster.stop(cluster.members, patience: .seconds(60)) == [], "they had to be killed")
-        withExtendedLifetime(scratch) {}
+        try await Scratch.withCluster(["--event-loops", "\(loops)"]) { scratch in
+            let cluster = try scratch.cluster()
+            try await body(cluster)
+            #expect(await cluster.stop(cluster.members, patience: .seconds(60)) == [], "they had to be killed")
+        }
     }
 
     @Test(arguments: [1, 4]) func pipelinesOfManyConnectionsKeepTheirOrder(loops: Int) async throws {

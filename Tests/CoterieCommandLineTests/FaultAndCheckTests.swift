@@ -20,22 +20,10 @@ import Testing
 
 @Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
 struct FaultAndCheckTests {
-    /// A cluster of three that is gone when the test ends, however it ends.
     private func withCluster(
         _ flags: [String] = [], _ body: (Scratch, LocalCluster) async throws -> Void
     ) async throws {
-        let scratch = try Scratch()
-        let up = ["local", "up", "--nodes", "3", "--base-port", "0", "--detach"]
-        let started = try await Binary.run(up + flags, in: scratch)
-        #expect(started.status == 0, "\(started.errors)")
-        let cluster = try LocalCluster(in: LocalDirectory(scratch.path + "/.coterie"))
-        do {
-            try await body(scratch, cluster)
-        } catch {
-            await cluster.kill(cluster.members)
-            throw error
-        }
-        await cluster.kill(cluster.members)
+        try await Scratch.withCluster(flags) { try await body($0, $0.cluster()) }
     }
 
     private func isConnected(_ cluster: LocalCluster, _ node: Int, to other: String) async -> Bool {

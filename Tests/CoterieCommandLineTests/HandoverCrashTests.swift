@@ -11,29 +11,25 @@ import Testing
 struct HandoverCrashTests {
     /// The fourth node takes one slot of 1,200 keys, seven at a time and a hundred a second.
     @Test func theScanGoesOnWhereItWas() async throws {
-        let scratch = try Scratch()
-        let directory = LocalDirectory(scratch.path + "/.coterie")
-        try await run(
-            "local up --nodes 3 --partitions 2 --base-port 0 --detach --durability os "
-                + "--replication-scan-batch-bytes 1KiB --background-operations-per-second 100 "
-                + "--background-least-percent 100", in: scratch)
-        await #expect(throws: Never.self) { try await grow(directory, in: scratch) }
-        let cluster = try LocalCluster(in: directory)
-        await cluster.kill(cluster.members)
+        let flags = [
+            "--partitions", "2", "--durability", "os", "--replication-scan-batch-bytes", "1KiB",
+            "--background-operations-per-second", "100", "--background-least-percent", "100",
+        ]
+        try await Scratch.withCluster(flags) { try await grow(in: $0) }
     }
 
-    private func grow(_ directory: LocalDirectory, in scratch: Scratch) async throws {
+    private func grow(in scratch: Scratch) async throws {
         try await run("bench --workload get --keys 2400 --w 3 --count 1 --warmup 0s", in: scratch)
-        var arrivals = Arrivals(before: try await LocalCluster(in: directory).statuses())
+        var arrivals = Arrivals(before: try await scratch.cluster().statuses())
         let adding = try Binary.start(["local", "add-node"], in: scratch)
         // The target; then the proposer, the source, and whoever is neither.
         for (name, objects) in [("n4", 200), ("n1", 300), ("n2", 400), ("n3", 500)] {
             let haveCome = await becomes(true) {
-                arrivals.see(try await LocalCluster(in: directory).statuses())
+                arrivals.see(try await scratch.cluster().statuses())
                 return arrivals.objects >= objects
             }
             try #require(haveCome, "\(arrivals.text)")
-            let cluster = try LocalCluster(in: directory)
+            let cluster = try scratch.cluster()
             await cluster.kill(cluster.members.filter { $0.name == name })
             arrivals.wasKilled(name)
             try await run("local start \(name)", in: scratch)
@@ -41,7 +37,7 @@ struct HandoverCrashTests {
         try await run("cluster throttle --operations 50000", in: scratch)
         try await run("cluster watch --interval 100ms", in: scratch)
         _ = await adding.end()
-        arrivals.see(try await LocalCluster(in: directory).statuses())
+        arrivals.see(try await scratch.cluster().statuses())
         #expect((1_100 ... 1_300).contains(arrivals.least), "\(arrivals.text)")
         // A batch that was under way may come twice.
         #expect(arrivals.objects < arrivals.least + 100, "\(arrivals.text)")

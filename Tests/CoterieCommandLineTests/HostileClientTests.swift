@@ -25,23 +25,10 @@ private struct Target {
     var resp: Int { doors[3] }
 
     static func with(_ settings: [String], _ body: (Target) async throws -> Void) async throws {
-        let target = Target(scratch: try Scratch(), base: try #require(PortCheck.freeBasePort(nodes: 1)))
-        do {
-            let up = try await Binary.run(
-                ["local", "up", "--nodes", "1", "--base-port", "\(target.base)", "--durability", "os", "--detach"]
-                    + settings, in: target.scratch)
-            #expect(up.status == 0, "\(up.errors)")
-            try await body(target)
-        } catch {
-            await target.stop()
-            throw error
+        let base = try #require(PortCheck.freeBasePort(nodes: 1))
+        try await Scratch.withCluster(nodes: 1, base: base, ["--durability", "os"] + settings) {
+            try await body(Target(scratch: $0, base: base))
         }
-        await target.stop()
-    }
-
-    private func stop() async {
-        guard let cluster = try? LocalCluster(in: LocalDirectory(scratch.path + "/.coterie")) else { return }
-        await cluster.kill(cluster.members)
     }
 
     /// A value to be stored, as each door wants to hear it.

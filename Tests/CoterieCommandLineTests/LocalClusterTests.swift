@@ -20,20 +20,8 @@ import Testing
 struct LocalClusterTests {
     /// A folder with a cluster of three that is stopped when the test ends, however it ends.
     private func withCluster(_ body: (Scratch, Int) async throws -> Void) async throws {
-        let scratch = try Scratch()
         let base = try #require(PortCheck.freeBasePort(nodes: 3))
-        do {
-            try await body(scratch, base)
-        } catch {
-            await stop(scratch)
-            throw error
-        }
-        await stop(scratch)
-    }
-
-    private func stop(_ scratch: Scratch) async {
-        guard let cluster = try? LocalCluster(in: LocalDirectory(scratch.path + "/.coterie")) else { return }
-        await cluster.kill(cluster.members)
+        try await Scratch.killingNodes { try await body($0, base) }
     }
 
     private func up(_ scratch: Scratch, _ base: Int, _ more: [String] = []) async throws -> Ran {

@@ -11,13 +11,9 @@ import Testing
 @Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
 struct RedisDoorTests {
     @Test func eachNodeServesAllKeysAndCountersLoseNothingWhileANodeIsAway() async throws {
-        let scratch = try Scratch()
         let base = try #require(PortCheck.freeBasePort(nodes: 3))
         let ports = (1 ... 3).map { base - 1_000 + $0 }
-        do {
-            let up = try await Binary.run(
-                ["local", "up", "--nodes", "3", "--base-port", "\(base)", "--detach"], in: scratch)
-            #expect(up.status == 0, "\(up.errors)")
+        try await Scratch.withCluster(base: base) { scratch in
             #expect(
                 try await askRedis(ports[0], ["SET a 1", "SADD s x y", "GET a"], lines: 4) == ["+OK", ":2", "$1", "1"])
             #expect(try await askRedis(ports[1], ["GET a", "SCARD s", "DBSIZE"], lines: 4) == ["$1", "1", ":2", ":2"])
@@ -35,25 +31,16 @@ struct RedisDoorTests {
             let deadline = ContinuousClock.now + .seconds(30)
             while try await endings(scratch) == 0, ContinuousClock.now < deadline { await pause(.milliseconds(100)) }
             #expect(try await endings(scratch) > 0)
-        } catch {
-            await stop(scratch)
-            throw error
         }
-        await stop(scratch)
     }
 
     /// How many keys n1 and n2 have removed because they had ended.
     private func endings(_ scratch: Scratch) async throws -> Int {
-        let cluster = try LocalCluster(in: LocalDirectory(scratch.path + "/.coterie"))
+        let cluster = try scratch.cluster()
         var sum = 0
         for member in cluster.members.prefix(2) {
             sum += try await AdminClient.status(at: member.http, timeout: .seconds(5)).counters["endings"] ?? 0
         }
         return sum
-    }
-
-    private func stop(_ scratch: Scratch) async {
-        guard let cluster = try? LocalCluster(in: LocalDirectory(scratch.path + "/.coterie")) else { return }
-        await cluster.kill(cluster.members)
     }
 }

@@ -16,26 +16,6 @@ struct TypeCommandTests {
         var status: Int32 = 0
     }
 
-    private func withCluster(_ body: (Scratch) async throws -> Void) async throws {
-        let scratch = try Scratch()
-        let base = try #require(PortCheck.freeBasePort(nodes: 3))
-        let up = try await Binary.run(
-            ["local", "up", "--nodes", "3", "--base-port", "\(base)", "--detach"], in: scratch)
-        #expect(up.status == 0, "\(up.errors)")
-        do {
-            try await body(scratch)
-        } catch {
-            await stop(scratch)
-            throw error
-        }
-        await stop(scratch)
-    }
-
-    private func stop(_ scratch: Scratch) async {
-        guard let cluster = try? LocalCluster(in: LocalDirectory(scratch.path + "/.coterie")) else { return }
-        await cluster.kill(cluster.members)
-    }
-
     private func run(_ lines: [Line], in scratch: Scratch) async throws {
         for line in lines {
             let ran = try await Binary.run(line.words, in: scratch)
@@ -49,7 +29,7 @@ struct TypeCommandTests {
     private func words(_ text: String) -> [String] { text.split(separator: " ").map(String.init) }
 
     @Test func countersSetsMapsFlagsAndRegistersAreReadAndWritten() async throws {
-        try await withCluster { scratch in
+        try await Scratch.withCluster { scratch in
             try await run(
                 [
                     Line(words: words("counter get pages home"), prints: "0"),
@@ -117,7 +97,7 @@ struct TypeCommandTests {
     }
 
     @Test func anIncrementThatIsTriedAgainThroughAnotherNodeCountsOnce() async throws {
-        try await withCluster { scratch in
+        try await Scratch.withCluster { scratch in
             for node in ["n1", "n2", "n3"] {
                 let again = ["counter", "incr", "orders", "sum", "10", "--operation-id", "order-4711", "--node", node]
                 #expect(try await Binary.run(again, in: scratch).status == 0)
@@ -127,7 +107,7 @@ struct TypeCommandTests {
     }
 
     @Test func aRemoveTakesWhatItsContextHasSeenAndNothingElse() async throws {
-        try await withCluster { scratch in
+        try await Scratch.withCluster { scratch in
             #expect(try await Binary.run(words("set add users online bob"), in: scratch).status == 0)
             let seen = try await Binary.run(words("get users online --type sets --print-context"), in: scratch)
             let context = seen.output.trimmingCharacters(in: .whitespacesAndNewlines)
@@ -143,7 +123,7 @@ struct TypeCommandTests {
     }
 
     @Test func whatIsWrongIsNamedAndChangesNothing() async throws {
-        try await withCluster { scratch in
+        try await Scratch.withCluster { scratch in
             try await run(
                 [
                     Line(
@@ -175,7 +155,7 @@ struct TypeCommandTests {
     }
 
     @Test func theBucketTypesAreListed() async throws {
-        try await withCluster { scratch in
+        try await Scratch.withCluster { scratch in
             let list = try await Binary.run(["type", "list"], in: scratch)
             #expect(list.output.contains(#/(?m)^sets +set +3  an addition survives a remove/#))
             let show = try await Binary.run(["type", "show", "counters"], in: scratch)
@@ -184,7 +164,7 @@ struct TypeCommandTests {
     }
 
     @Test func aKeyIsExplainedOwnerByOwner() async throws {
-        try await withCluster { scratch in
+        try await Scratch.withCluster { scratch in
             #expect(try await Binary.run(words("set add users online alice bob"), in: scratch).status == 0)
             #expect(try await Binary.run(words("set remove users online bob"), in: scratch).status == 0)
             let explained = try await Binary.run(words("explain users online --type sets"), in: scratch)
