@@ -40,6 +40,9 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var exchangeInterval = TimeSpan.milliseconds(1_000)
     /// How many groups ask for what they lack at once.
     public var pullsAtOnce = 8
+    /// About how many bytes of events are indexed that another owner may lack: 24 and its key for each. Beyond, the largest
+    /// groups forget what two owners have, and whoever lacks it takes their whole content.
+    public var maxIndexBytes = 32 << 20
     /// Objects above so many bytes are first offered by their digest alone.
     public var offerInlineBytes = 512
     /// About how many bytes of objects a batch carries that refills a replica.
@@ -104,6 +107,7 @@ public struct ReplicationSettings: Hashable, Sendable {
         if knownObjectBytes < 0 { return "knownObjectBytes must be 0 or more, not \(knownObjectBytes)" }
         if foldedEntries < 1 { return "foldedEntries must be 1 or more, not \(foldedEntries)" }
         if markersRemembered < 1 { return "markersRemembered must be 1 or more, not \(markersRemembered)" }
+        if maxIndexBytes < 0 { return "maxIndexBytes must be 0 or more, not \(maxIndexBytes)" }
         if pullsAtOnce < 1 { return "pullsAtOnce must be 1 or more, not \(pullsAtOnce)" }
         if hintInterval < .milliseconds(1) { return "hintInterval must be 1 ms or more, not \(hintInterval)" }
         if hintsAtOnce < 1 { return "hintsAtOnce must be 1 or more, not \(hintsAtOnce)" }

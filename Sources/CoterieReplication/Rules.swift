@@ -22,7 +22,7 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     public static let durableClock = OmittedRules(rawValue: 1 << 14)
     /// Rule 6: events are offered, and taken, with an object that knows nothing of them.
     public static let provenEvents = OmittedRules(rawValue: 1 << 15)
-    /// Rule 7: an event is forgotten as soon as one other owner has it.
+    /// Rule 7: an event is forgotten, and taken to be everywhere, as soon as one other owner has it.
     public static let forgetting = OmittedRules(rawValue: 1)
     /// Rule 8: objects of every age are taken.
     public static let rounds = OmittedRules(rawValue: 2)

@@ -27,8 +27,11 @@ import Testing
             cluster.connect(MemberNumber(UInt32(other)), MemberNumber(3))
         }
         cluster.pass(.seconds(3))
+        // What it would tell now would take back what it has told.
+        cluster.swallow { message, from, _ in
+            if case .adverts = message { from == 3 } else { message.isPull && from == 3 }
+        }
         cluster.restart(3, from: durable)
-        cluster.swallow { message, from, _ in message.isPull && from == 3 }
         cluster.pass(.seconds(30))
         cluster.onSend = nil
         cluster.pass(.seconds(30))

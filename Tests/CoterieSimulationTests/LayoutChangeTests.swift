@@ -69,6 +69,7 @@ import Testing
         options.changesLayouts = true
         options.lists = false
         options.createsTypes = false
+        options.limitsIndexes = false
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
@@ -96,6 +97,7 @@ import Testing
         var options = SimulationRun.Options()
         options.changesLayouts = true
         options.createsTypes = false
+        options.limitsIndexes = false
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
@@ -110,6 +112,7 @@ import Testing
         options.changesLayouts = true
         options.changesMembers = true
         options.createsTypes = false
+        options.limitsIndexes = false
         options.checkEvery = 64
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
@@ -131,6 +134,7 @@ import Testing
         var options = SimulationRun.Options()
         options.changesLayouts = true
         options.changesMembers = true
+        options.limitsIndexes = false
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 }

@@ -38,12 +38,15 @@ import Testing
     func whatWasFoundStaysMended(_ seed: UInt64) throws {
         var options = SimulationRun.Options()
         options.lists = false
+        options.limitsIndexes = false
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
     /// A write that was held up on its way came between the last read of its key and the last listing of its bucket.
     @Test func aLateWriteIsNoFaultOfAListing() throws {
-        expectOK(try SimulationRun(seed: 2_284_635_631_026).run())
+        var options = SimulationRun.Options()
+        options.limitsIndexes = false
+        expectOK(try SimulationRun(seed: 2_284_635_631_026, options: options).run())
     }
 
     @Test func withoutFaultsEveryRequestSucceeds() throws {

@@ -4,9 +4,9 @@
 // that a peer had already at the tick before asks for it: until then it is probably on its way. A dot that every owner
 // has advertised is forgotten by the index.
 //
-// What must hold: nobody advertises what a crash could take back, and nothing is forgotten that some owner has not
-// advertised. So whoever lacks an event finds it in some owner's index; where it does not (a store was lost), it takes the
-// group's whole content.
+// What must hold: nobody advertises what a crash could take back, and nothing is forgotten that no other owner has
+// advertised. Whoever lacks an event finds it in some owner's index; where it does not (its store was lost, or it was away for
+// longer than the indexes have room), it takes the group's whole content.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -37,6 +37,9 @@ extension NodeMachine {
         for group in grown { knowledge.update(group) { $0.isUnadvertised = false } }
         for member in peers.keys where isConnected(member) { advertise(grown, to: member, &effects) }
         for group in grown { forget(group) }
+        if !grown.isEmpty {
+            counters.forgottenEarly += knowledge.limitIndexes(to: settings.maxIndexBytes, others: otherOwners)
+        }
         lookForLacking(now, &effects)
         tendMarkers(now, &effects)
         fold(now, &effects)
@@ -85,6 +88,10 @@ extension NodeMachine {
         group.n > 0 && Int(group.n) <= layout.replicas && Int(group.partition.rawValue) < layout.partitionCount
             && (layout.isOwner(me, of: group) || takesOver(group))
             && (layout.isOwner(member, of: group) || layout.handover(in: group)?.to == member)
+    }
+
+    func otherOwners(of group: Group) -> [MemberNumber] {
+        layout.preferenceList(for: group).primaries.filter { $0 != me }
     }
 
     /// Of groups that this node alone has since the layout changed: nobody's word will ever move them.

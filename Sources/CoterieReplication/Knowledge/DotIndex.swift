@@ -14,6 +14,8 @@ struct DotIndex {
     private(set) var count = 0
 
     var isEmpty: Bool { count == 0 }
+    /// O(identities).
+    var bytes: Int { lanes.reduce(0) { $0 + $1.bytes } }
 
     /// Amortised O(log identities) where the event is its identity's latest; does nothing where the dot is there.
     mutating func insert(_ dot: Dot, _ key: ByteBuffer) {

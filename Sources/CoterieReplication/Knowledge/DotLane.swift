@@ -24,6 +24,9 @@ struct DotLane {
 
     var count: Int { entries.count }
     var first: UInt64? { entries.first?.counter }
+    /// Of entries and keys, without the room for more.
+    var bytes: Int { count * Self.bytesOfEntry + keys.count - forgottenBytes }
+    private static let bytesOfEntry = 24
 
     /// False where the counter is there.
     mutating func insert(_ counter: UInt64, _ key: UnsafeRawBufferPointer) -> Bool {

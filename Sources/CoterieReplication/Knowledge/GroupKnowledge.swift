@@ -77,12 +77,13 @@ struct GroupKnowledge {
         isUnadvertised = true
     }
 
-    /// See `Knowledge.isForgotten`.
-    func isForgotten(_ context: VersionVector) -> Bool {
+    /// See `Knowledge.isEverywhere`.
+    func isEverywhere(_ context: VersionVector, others: [MemberNumber]) -> Bool {
         clock.hasLastDots(of: context)
             && context.entries.allSatisfy { entry in
                 index.first(of: entry.replica).map { $0 > entry.counter } ?? true
             }
+            && others.allSatisfy { heard[$0]?.clock.hasLastDots(of: context) == true }
     }
 
     /// The event is safe here.
@@ -116,7 +117,8 @@ struct GroupKnowledge {
         forget(inAll: clocks)
     }
 
-    /// The rule left out (`OmittedRules.forgetting`): one other owner is enough.
+    /// Forgets what this owner and one other have durably. What nobody else has stays: if its record is lost, only the index
+    /// tells which events went with it (`takeBack`).
     mutating func forgetEarly(heldByAnyOf others: [MemberNumber]) {
         for member in others { if let heard = heard[member] { forget(inAll: [durable, heard.clock]) } }
     }

@@ -102,10 +102,30 @@ public final class Knowledge {
         for dot in dots { journal.append((group, dot)) }
     }
 
-    /// Whether every owner has handled, durably, the last event of each entry, as far as this one knows: each is handled
-    /// here, and the index holds no event of its identity up to there. O(entries).
-    func isForgotten(_ context: VersionVector, in group: Group) -> Bool {
-        groups[group]?.isForgotten(context) ?? false
+    /// Whether every owner has handled, durably, the last event of each entry: each is handled here, the index holds no event of its
+    /// identity up to there, and the others have told so. (The index alone proves nothing: it may have forgotten early.)
+    /// O(entries × owners).
+    func isEverywhere(_ context: VersionVector, in group: Group, others: [MemberNumber]) -> Bool {
+        groups[group]?.isEverywhere(context, others: others) ?? false
+    }
+
+    /// Has the largest indexes forget early, until all together have no more than so many bytes or nothing that they may forget.
+    /// - Parameter others: a group's owners besides this one.
+    /// - Returns: how many events were forgotten. O(groups) where there is room.
+    func limitIndexes(to most: Int, others: (Group) -> [MemberNumber]) -> Int {
+        var bytes = groups.values.indices.reduce(0) { $0 + groups.values[$1].index.bytes }
+        guard bytes > most else { return 0 }
+        let sizes = groups.map { (group: $0.key, bytes: $0.value.index.bytes) }
+        var forgotten = 0
+        for (group, size) in sizes.sorted(by: { ($1.bytes, $0.group) < ($0.bytes, $1.group) }) where bytes > most {
+            update(group) { known in
+                let count = known.index.count
+                known.forgetEarly(heldByAnyOf: others(group))
+                forgotten += count - known.index.count
+                bytes -= size - known.index.bytes
+            }
+        }
+        return forgotten
     }
 
     /// A record of the group could not be read: its events are handled, and what they wrote may be gone.

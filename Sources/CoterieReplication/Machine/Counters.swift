@@ -67,6 +67,8 @@ public struct Counters: Equatable, Sendable {
     /// Objects offered to other owners that lacked events of them, and taken from others.
     public var offersMade = 0
     public var offersTaken = 0
+    /// Events that the index forgot for want of room, though an owner may lack them.
+    public var forgottenEarly = 0
     /// Records read by the scrub, ranges compared with another owner, and keys found in different states.
     public var scrubbedKeys = 0
     public var comparedRanges = 0
@@ -115,6 +117,7 @@ public struct Counters: Equatable, Sendable {
             ("discarded_siblings", discardedSiblings), ("sibling_warnings", siblingWarnings),
             ("identity_renewals", renewals), ("corrupt_records", faults), ("causality_faults", causalityFaults),
             ("adverts", adverts), ("pulls", pulls), ("offers_made", offersMade), ("offers_taken", offersTaken),
+            ("forgotten_early", forgottenEarly),
             ("scrubbed_keys", scrubbedKeys), ("compared_ranges", comparedRanges), ("differing_keys", differingKeys),
             ("rounds", rounds), ("markers_reclaimed", reclaimed),
             ("dropped_on_adoption", dropped), ("too_old", tooOld),

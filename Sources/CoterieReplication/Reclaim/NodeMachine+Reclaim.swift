@@ -78,13 +78,18 @@ extension NodeMachine {
                 // All that the slot's owner had when the scan began has to be there first. That may take for ever, and the
                 // others need not wait for it.
                 if othersWait { markers.leaveToNextVersion() } else { markers.putBack(marker) }
-            } else if knowledge.isForgotten(marker.context, in: marker.group) {
+            } else if isEverywhere(marker) {
                 markers.rest(marker, since: rounds.current)
             } else {
                 if marker.group.n == 1 { vouchAlone(for: marker, &effects) }
                 markers.putBack(marker)
             }
         }
+    }
+
+    private func isEverywhere(_ marker: Marker) -> Bool {
+        let others = settings.omitted.contains(.forgetting) ? [] : otherOwners(of: marker.group)
+        return knowledge.isEverywhere(marker.context, in: marker.group, others: others)
     }
 
     /// A record that could not be read at the start may have told of events that the clock lacks since. Other owners would
@@ -110,7 +115,7 @@ extension NodeMachine {
         guard service == .serving, let object = markedObject(result, key, &effects) else { return }
         let isTheSame = object.isMarker && object.context == marker.context
         guard isTheSame || settings.omitted.contains(.exactState) else { return }
-        guard layout.handover(in: marker.group) == nil, knowledge.isForgotten(marker.context, in: marker.group) else {
+        guard layout.handover(in: marker.group) == nil, isEverywhere(marker) else {
             markers.putBack(marker)
             return
         }

@@ -119,7 +119,10 @@ extension NodeMachine {
         case .batch(let items, let next, let clock):
             refill?.receiving(reply.exchange, items, clock: clock, isRefilled: reply.isRefilled)
             for item in items {
-                guard let object = item.object else { continue }
+                guard let object = item.object else {
+                    if service == .serving { isLostAtSource(item.key, part.group, now, &effects) }
+                    continue
+                }
                 let store = Store(
                     exchange: 0, epoch: layout.epoch, round: reply.round, group: part.group, key: item.key,
                     object: object, event: nil, durable: false)
@@ -133,6 +136,14 @@ extension NodeMachine {
             }
             askForMore(&effects)
         }
+    }
+
+    /// The only source of a scan cannot read a record: its clock would vouch here for what has not come. Unless the own record
+    /// is lost too, and vouches for nothing, the scan is given up. A read has the source restore it meanwhile.
+    private func isLostAtSource(_ key: ObjectKey, _ group: Group, _ now: Now, _ effects: inout Effects) {
+        guard corruptKeys[key] == nil else { return }
+        refillFailed(group)
+        restore(group, key, now, &effects)
     }
 
     /// Something that a scan brought, or the sweep behind it, could not be stored: the group is not complete.

@@ -243,7 +243,7 @@ extension NodeMachine {
                     restartTakeover(of: store.group.partition)  // Its owner has all of it.
                     return
                 }
-                if scanned, service == .refilling { stayLost(store.key, store.group, &effects) }
+                if scanned { stayLost(store.key, store.group, &effects) }
                 if member != me { restore(store.group, store.key, now, &effects) }
             }
         } catch {
@@ -251,8 +251,8 @@ extension NodeMachine {
         }
     }
 
-    /// A record that cannot be read while its group is refilled may be readable later, and older than what the refill has brought:
-    /// this store has lost records, and which cannot be told. So it stays lost until all other owners are read.
+    /// A record that cannot be read while its group is scanned may be readable later, and older than the clock that is adopted
+    /// says. So it stays lost until all other owners are read.
     private func stayLost(_ key: ObjectKey, _ group: Group, _ effects: inout Effects) {
         do throws(StorageFailure) {
             try markLost(key, group)

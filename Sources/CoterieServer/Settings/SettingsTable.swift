@@ -134,6 +134,9 @@ public enum SettingsTable {
         .count(
             "replication.pullsAtOnce", \.replication.pullsAtOnce, 1 ... 1_024,
             "How many groups ask for what they lack at once."),
+        .size(
+            "replication.maxIndexBytes", \.replication.maxIndexBytes, 0 ... 64 << 30,
+            "Memory for noting what other owners lack. Whoever lacks more takes whole partitions when it is back."),
         .count(
             "replication.offerInlineBytes", \.replication.offerInlineBytes, 0 ... 64 << 20,
             "Objects above so many bytes are first offered by their digest alone."),

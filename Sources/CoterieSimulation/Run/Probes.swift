@@ -14,7 +14,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     case checkpointUsed, checkpointWritten, compaction, tornTailCut, doubtfulStore, openingFailed, rottenMetadata
     case keyLost, corruptRecord, diskFull, ioError, writableAgain, operatorRestart
     // Identity and refill.
-    case quarantined, refilled, identityRenewed, causalityFault
+    case quarantined, refilled, identityRenewed, causalityFault, forgottenEarly
     // Deletes.
     case roundReached, markerReclaimed, tooOldRefused, droppedOnAdoption
     // Requests.
@@ -129,6 +129,7 @@ extension ProbeCounts {
         reach(.markerReclaimed, times: counters.reclaimed - old.reclaimed)
         reach(.tooOldRefused, times: counters.tooOld - old.tooOld)
         reach(.droppedOnAdoption, times: counters.dropped - old.dropped)
+        reach(.forgottenEarly, times: counters.forgottenEarly - old.forgottenEarly)
         reach(.hintKept, times: counters.hintsKept - old.hintsKept)
         reach(.hintDelivered, times: counters.hintsDelivered - old.hintsDelivered)
         reach(.hintDropped, times: counters.hintsDropped - old.hintsDropped)

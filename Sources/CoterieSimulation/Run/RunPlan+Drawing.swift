@@ -38,6 +38,8 @@ extension RunPlan {
         if options.changesLayouts, options.createsTypes { drawLateTypes(&creations) }
         var disasters = draws.split()
         if options.changesMembers, options.hasDisasters { drawDisaster(&disasters) }
+        var indexes = draws.split()
+        if options.limitsIndexes { replication.maxIndexBytes = indexes.weighted([0: 1, 500: 1, 32 << 20: 6]) }
         giveProbesTime()
         workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)
         checkEvery = options.checkEvery

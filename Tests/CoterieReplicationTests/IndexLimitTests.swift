@@ -1,0 +1,100 @@
+// An owner that is away for long: the others' indexes keep within their room, and it gets everything all the same.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieReplication
+import CoterieRing
+import CoterieWire
+import Testing
+
+@Suite struct IndexLimitTests {
+    private func cluster(room: Int) throws -> TestCluster {
+        var settings = ReplicationSettings.fastRounds()
+        settings.maxIndexBytes = room
+        return try TestCluster(settings: settings)
+    }
+
+    private func status(_ cluster: TestCluster, _ node: Int) -> ExchangeStatus {
+        cluster[node].machine.status(at: cluster.now.monotonic).exchange
+    }
+
+    @Test(arguments: [false, true]) func whoWasAwayTooLongTakesTheContent(othersRestart: Bool) throws {
+        let cluster = try cluster(room: 1_000)
+        cluster.kill(3)
+        for i in 0 ..< 300 {
+            _ = cluster.call(1, put("k\(i)", "v\(i)"))
+            guard i % 10 == 9 else { continue }
+            cluster.pass(.seconds(3))
+            // An event takes more than 24 bytes; the last ten were not known to be elsewhere at the last look.
+            for node in 1 ... 2 { #expect(status(cluster, node).indexedEvents <= 1_000 / 24 + 10) }
+        }
+        #expect(status(cluster, 1).indexedEvents > 0, "what there is room for stays")
+        #expect(cluster[1].machine.counters.forgottenEarly == 300 - status(cluster, 1).indexedEvents)
+        if othersRestart { for node in 1 ... 2 { cluster.restart(node) } }
+        cluster.restart(3)
+        cluster.pass(.seconds(30))
+        for i in 0 ..< 300 { #expect(cluster.held(3, "k\(i)")?.values == ["v\(i)"]) }
+        for node in 1 ... 3 {
+            #expect(status(cluster, node).lackedEvents + status(cluster, node).indexedEvents == 0)
+            #expect(!cluster[node].notes.contains(.quarantined))
+        }
+    }
+
+    @Test func whatNobodyElseHasIsNotForgotten() throws {
+        let cluster = try cluster(room: 0)
+        for node in 2 ... 3 { cluster.kill(node) }
+        for i in 0 ..< 20 {
+            #expect(cluster.call(1, put("k\(i)", "v") { $0.w = .one }).isStored)
+            cluster.pass(.seconds(2))
+        }
+        #expect(status(cluster, 1).indexedEvents == 20)
+    }
+
+    /// The first two owners change "k" and forget the event; the third hears of it, and does not get it.
+    private func outrunTheThird(_ cluster: TestCluster, _ change: () -> Void) {
+        _ = cluster.call(1, put("k", "old") { $0.w = .all })
+        cluster.pass(.seconds(5))
+        cluster.swallow { message, from, to in (message.isStore && to == 3) || (message.isPull && from == 3) }
+        change()
+        cluster.pass(.seconds(5))
+        _ = cluster.call(1, put("other", "v"))
+        cluster.pass(.seconds(30))
+        for node in 1 ... 2 { #expect(status(cluster, node).indexedEvents <= 1) }
+    }
+
+    /// The third owner takes part in the rounds: only its word holds the marker.
+    @Test func aMarkerStaysThoughItsEventIsForgotten() throws {
+        let cluster = try cluster(room: 0)
+        outrunTheThird(cluster) { _ = cluster.call(1, delete("k")) }
+        for node in 1 ... 2 { #expect(cluster.held(node, "k")?.isMarker == true) }
+        cluster.onSend = nil
+        cluster.pass(.seconds(60))
+        #expect(cluster.copies("k") == 0)
+    }
+
+    @Test(arguments: [1, 2]) func noClockIsAdoptedFromWhoCannotReadARecord(source: Int) throws {
+        let cluster = try cluster(room: 0)
+        outrunTheThird(cluster) { _ = cluster.call(1, put("k", "new")) }
+        cluster[source].engine.corrupt.insert(key("k").bytes)
+        cluster.onSend = nil
+        cluster.pass(.seconds(30))
+        #expect(cluster.held(3, "k")?.values.contains("new") == true)
+        #expect(status(cluster, 3).lackedEvents == 0)
+        #expect(!cluster[3].notes.contains(.quarantined))
+    }
+
+    @Test func anOwnRecordThatWasUnreadableMeanwhileIsNotBelievedAgain() throws {
+        let cluster = try cluster(room: 0)
+        outrunTheThird(cluster) { _ = cluster.call(1, put("k", "new")) }
+        cluster[3].engine.corrupt.insert(key("k").bytes)
+        cluster.swallow { message, _, _ in message.isFetch }
+        cluster.pass(.seconds(30))
+        #expect(status(cluster, 3).lackedEvents == 0)
+        cluster[3].engine.corrupt = []
+        cluster.onSend = nil
+        _ = cluster.call(3, get("k") { $0.r = .all })
+        cluster.pass(.seconds(5))
+        #expect(cluster.held(3, "k")?.values.contains("new") == true)
+        #expect(!cluster[3].notes.contains(.quarantined))
+    }
+}
