@@ -4,11 +4,20 @@
 
 import CoteriePrimitives
 
-extension Layout {
+extension Epoch {
     /// Versions that an era has room for; beyond, its numbers could be another era's.
-    private static let versionBits: UInt64 = 20
-    private static let memberBits: UInt64 = 32
+    fileprivate static let versionBits: UInt64 = 20
+    private static let eraShift = 32 + versionBits
 
+    /// How many forced versions lie before this one, itself included.
+    public var era: UInt64 { rawValue >> Self.eraShift }
+
+    fileprivate func nextEra(begunBy member: MemberNumber) -> Epoch {
+        Epoch((era + 1) << Self.eraShift | UInt64(member.rawValue) << Self.versionBits)
+    }
+}
+
+extension Layout {
     /// The first version of an era that `member` begins: the same slots, no moves, and these members lost. They have no vote any
     /// more, and are replaced like others that are lost.
     /// - Parameter joining: new members, so that enough are there to replace them.
@@ -22,16 +31,14 @@ extension Layout {
         for index in next.members.indices where lost.contains(next.members[index].number) {
             next.members[index].standing = .lost
         }
-        let era = epoch.rawValue >> (Self.memberBits + Self.versionBits) + 1
-        next.epoch = Epoch(
-            era << (Self.memberBits + Self.versionBits) | UInt64(member.rawValue) << Self.versionBits)
+        next.epoch = epoch.nextEra(begunBy: member)
         // Former owners that have not learnt of it are still waited for.
         next.hand(over: [])
         return try Layout(next)
     }
 
     /// Whether it is the first version of an era, which nobody has decided.
-    public var isForced: Bool { epoch.rawValue.trailingZeroBitCount >= Self.versionBits }
+    public var isForced: Bool { epoch.rawValue.trailingZeroBitCount >= Epoch.versionBits }
 
     /// Whether the voters that are left without `lost` can decide by themselves.
     public func canDecide(without lost: [MemberNumber]) -> Bool {

@@ -126,9 +126,11 @@ import Testing
     /// - 2615483190985: a node whose disk had been full forced a layout, and undid a newer one that the other survivors had.
     /// - 2061020840915: who left the cluster ended when one other knew of it, and that one lost its disk.
     /// - 17593: a refill waited for a read of the epoch before, and was not looked at again when that was dropped.
+    /// - 4691, 1235: survivors that had got their votes back long before lost them with the forced layout, and nobody could decide.
     @Test(
         arguments: [
             2_615_483_190_985, 889_000_471, 1_720_726_510_684, 5_550_001_408, 5_550_001_919, 2_061_020_840_915, 17_593,
+            4_691, 1_235,
         ] as [UInt64])
     func whatWasFoundBesideDisastersStaysMended(_ seed: UInt64) throws {
         var options = SimulationRun.Options()

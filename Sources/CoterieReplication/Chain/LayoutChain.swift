@@ -20,12 +20,16 @@
 // the version was undecided, it can never have spoken of a later one, and its memory is whole again.
 //
 // Else that version may have been decided, and the voter have spoken of later ones before its store was lost. Its restored vote
-// holds for them too, one after the other, as long as the same voters decide. For of such a later version (d) it has accepted
+// holds for the next one too, if the same voters decide it. For of that version (d) it has accepted
 // nothing that counts: a majority had to promise first, and knew then what was decided before. One of those that it asked was of
 // that majority, and would have told it that newer layout instead of promising. (If that one had lost its store in between, it
 // asked others itself: look at the first who did.) And (e) what it had promised is not counted, as in (c): those that it asked
-// tell of the restored vote in later versions too, and who asks them learns it from them. Where other voters decide, a majority
-// need not contain any of those, and it asks again.
+// tell of the restored vote in later versions too, and who asks them learns it from them. By (d) that version was not decided when
+// the store was lost, which has therefore never spoken of one behind it: from there on the voter's memory is whole. Where other
+// voters decide the next version, a majority need not contain any of those that it asked, and it asks again.
+//
+// It is whole in an era that an operator forces, too: its vote came back with the word of some who were gone for ever before that
+// era began. Else the few survivors would have to give each other their votes back, and might be too few.
 //
 // Only one may have heard that a voter asks for its vote, and the voter lose its store again. It gets its vote with a later ballot,
 // which must be the higher one: else the one that heard of the first goes on saying that the voter's promises are out of date. A

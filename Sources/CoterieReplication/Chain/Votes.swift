@@ -29,9 +29,11 @@ struct Votes: Equatable {
 
     /// The version before is decided: this life of the store has said nothing of this one yet.
     /// - Parameter isFollowing: it comes right behind the one that this voter knew, and the same voters decide it: a vote that it got
-    ///   back holds for it too.
+    ///   back holds for it too, and for all that follow, whoever decides them.
     mutating func begin(_ version: Epoch, voters: [MemberNumber], isFollowing: Bool) {
         guard version > self.version else { return }
+        // Its lost store cannot have known of the second version behind the one that it asked for, nor of a forced one.
+        if isRestored, self.version > pledge.restored.epoch || version.era > self.version.era { isWhole = true }
         self.version = version
         promised = .none
         pledge.accepted = nil
