@@ -92,7 +92,9 @@ import Testing
         #expect(status(cluster, 3).lackedEvents == 0)
         cluster[3].engine.corrupt = []
         cluster.onSend = nil
-        _ = cluster.call(3, get("k") { $0.r = .all })
+        // Over the old record this would show that the own clock vouches for what is not there.
+        let repair = cluster.repair("k", try #require(cluster.held(1, "k")), round: cluster.reclaim(1).round)
+        cluster.deliver(repair, from: 1, to: 3)
         cluster.pass(.seconds(5))
         #expect(cluster.held(3, "k")?.values.contains("new") == true)
         #expect(!cluster[3].notes.contains(.quarantined))
