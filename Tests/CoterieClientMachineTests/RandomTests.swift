@@ -1,5 +1,4 @@
-// Random worlds against the machine's promises. A failing seed is printed. COTERIE_SEEDS=n runs n seeds for each of the
-// eight shares instead of a few.
+// Random worlds against the machine's promises. A failing seed is printed. COTERIE_SEEDS=n runs n times as many.
 
 import CoteriePrimitives
 import CoterieWire
@@ -26,7 +25,9 @@ import Testing
         }
     }
 
-    private var seedsEach: Int { ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap(Int.init) ?? 8 }
+    private var seedsEach: Int {
+        8 * max(1, ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap(Int.init) ?? 1)
+    }
 
     private func run(_ seed: UInt64) -> ToyNetwork {
         var world = ToyNetwork(seed: seed)
