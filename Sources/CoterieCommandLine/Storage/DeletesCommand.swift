@@ -18,7 +18,7 @@ struct DeletesCommand: AsyncParsableCommand {
         discussion: """
             Examples:
               coterie storage deletes --data /tmp/c --keys 1000000
-              coterie storage deletes --data /tmp/c --keys 100000 --most 20000000
+              coterie storage deletes --data /tmp/c --keys 100000 --most 100000000
             """)
 
     @Option(help: ArgumentHelp("The local cluster's directory.", valueName: "dir"), completion: .directory)
@@ -26,10 +26,12 @@ struct DeletesCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How many keys are written and deleted.", valueName: "count")) var keys = 1_000_000
     @Option(
         help: ArgumentHelp(
-            "By how many bytes a node's directory may have grown in the end. A log keeps the segment that it writes, and "
-                + "those that wait for a checkpoint.", valueName: "bytes"))
-    var most = 192 << 20
-    @Option(help: ArgumentHelp("How long to wait for the markers to go, in seconds.", valueName: "seconds"))
+            "By how many bytes a node's directory may have grown in the end. A log keeps the segment that it writes, "
+                + "those that wait for a checkpoint, and up to storage.compactionSpareBytes that are dead.",
+            valueName: "bytes"))
+    var most = (192 + 256) << 20
+    @Option(
+        help: ArgumentHelp("How long to wait for the markers to go, and then for their bytes.", valueName: "seconds"))
     var patience = 1_800
 
     private static let value = String(repeating: "v", count: 100)
@@ -56,6 +58,7 @@ struct DeletesCommand: AsyncParsableCommand {
         }
         await client.close()
         try await waitUntilGone(members)
+        try await waitUntilCompacted(members, directory, before)
         try weigh(members, directory, before)
     }
 
@@ -76,6 +79,17 @@ struct DeletesCommand: AsyncParsableCommand {
             try await Task.sleep(for: .seconds(1))
         }
         Output.standard.line("all markers reclaimed \(Int(Date().timeIntervalSince(began))) s later")
+    }
+
+    /// A log that gets no writes is compacted slowly. Returns when all are small enough, or patience has run out.
+    private func waitUntilCompacted(_ members: [Member], _ directory: LocalDirectory, _ before: [Int]) async throws {
+        let began = Date()
+        while Date().timeIntervalSince(began) <= Double(patience),
+            zip(members, before).contains(where: { weight(of: directory.data($0.name)) > $1 + most })
+        {
+            try await Task.sleep(for: .seconds(1))
+        }
+        Output.standard.line("weighed another \(Int(Date().timeIntervalSince(began))) s later")
     }
 
     private func weigh(_ members: [Member], _ directory: LocalDirectory, _ before: [Int]) throws {
