@@ -35,18 +35,16 @@ struct HandoverMeter {
     private struct Seen {
         var slots = 0
         var left = 0
-        var bytes = 0
-        var lastBytes: Int?
         var rate = 0
     }
 
-    private let bytesBefore: Int
+    private var arrivals: Arrivals?
     private var seen: [String: Seen] = [:]
     private var first: ContinuousClock.Instant?
     private var last: ContinuousClock.Instant?
 
-    /// - Parameter bytesBefore: what is known to have come before the first look.
-    init(bytesBefore: Int = 0) { self.bytesBefore = bytesBefore }
+    /// - Parameter arrivals: what was counted before the first look; nil: counting begins with that.
+    init(after arrivals: Arrivals? = nil) { self.arrivals = arrivals }
 
     /// - Parameter statuses: what members say of themselves; who does not answer keeps its last figures.
     mutating func look(
@@ -56,7 +54,10 @@ struct HandoverMeter {
         first = began
         let span = last.map { ($0.duration(to: now)).seconds }
         last = now
-        for member in layout.members { see(member, statuses.first { $0.node == member.name }, span) }
+        var arrivals = arrivals ?? Arrivals(before: statuses)
+        let came = arrivals.see(statuses)
+        self.arrivals = arrivals
+        for member in layout.members { see(member, came[member.name], span) }
         let elapsed = began.duration(to: now).seconds
         let nodes = seen.keys.sorted().compactMap { name -> HandoverProgress.Node? in
             guard let own = seen[name], own.slots > 0 else { return nil }
@@ -67,21 +68,15 @@ struct HandoverMeter {
         }
         let (slots, left) = (nodes.map(\.slots).reduce(0, +), nodes.map(\.left).reduce(0, +))
         return HandoverProgress(
-            epoch: layout.epoch, slots: slots, left: left, bytes: seen.values.map(\.bytes).reduce(bytesBefore, +),
+            epoch: layout.epoch, slots: slots, left: left, bytes: arrivals.bytes,
             millisecondsLeft: Self.left(slots, left, elapsed), nodes: nodes)
     }
 
-    private mutating func see(_ member: LayoutDescription.Member, _ status: NodeStatus?, _ span: Double?) {
+    private mutating func see(_ member: LayoutDescription.Member, _ came: Int?, _ span: Double?) {
         var own = seen[member.name] ?? Seen()
         own.left = member.arriving ?? 0
         own.slots = max(own.slots, own.left)
-        if let bytes = status?.counters["bytes_taken_over"] {
-            // A process that was restarted counts from zero.
-            let came = max(0, bytes - (own.lastBytes ?? bytes))
-            own.bytes += came
-            if let span, span > 0 { own.rate = Int(Double(came) / span) }
-            own.lastBytes = bytes
-        }
+        if let came, let span, span > 0 { own.rate = Int(Double(came) / span) }
         seen[member.name] = own
     }
 

@@ -42,10 +42,10 @@ struct HandoverWatch: Sendable {
     /// What stands in front of each line.
     var indent = ""
     /// What has come before the watch begins.
-    var bytesBefore = 0
+    var arrivals: Arrivals?
 
     func follow(every interval: TimeFlag = TimeFlag(span: .seconds(1))) async throws {
-        var meter = HandoverMeter(bytesBefore: bytesBefore)
+        var meter = HandoverMeter(after: arrivals)
         var view = HandoverView(output: output, isJSON: isJSON, indent: indent)
         var takers: Set<String> = []
         while true {

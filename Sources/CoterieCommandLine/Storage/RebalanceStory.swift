@@ -201,9 +201,7 @@ final class RebalanceStory: Sendable {
 
     @inline(never)
     private func follow(_ arrivals: Arrivals) async throws {
-        var arrivals = arrivals
-        arrivals.see(try await statuses())
-        try await HandoverWatch(cluster: known(), output: output, indent: "  ", bytesBefore: arrivals.bytes).follow()
+        try await HandoverWatch(cluster: known(), output: output, indent: "  ", arrivals: arrivals).follow()
     }
 
     /// The first node has proposed the layout; it and the second hand slots over, the first of the new ones takes some.

@@ -57,7 +57,7 @@ extension NodeMachine {
             let known = knowledge[group]
             status.indexedEvents += known.index.count
             var isLacking = false
-            for member in layout.preferenceList(for: group).primaries where member != me {
+            for member in otherOwners(of: group) {
                 var peer = peers[member, default: PeerExchange(member: member)]
                 let (here, there) = missing(in: known, and: member)
                 peer.groups += 1

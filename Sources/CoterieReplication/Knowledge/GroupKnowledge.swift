@@ -83,7 +83,12 @@ struct GroupKnowledge {
             && context.entries.allSatisfy { entry in
                 index.first(of: entry.replica).map { $0 > entry.counter } ?? true
             }
-            && others.allSatisfy { heard[$0]?.clock.hasLastDots(of: context) == true }
+            && others.allSatisfy { hasTold($0, of: context) }
+    }
+
+    /// Whether that owner has told that it has the last event of each entry durably.
+    func hasTold(_ owner: MemberNumber, of context: VersionVector) -> Bool {
+        heard[owner]?.clock.hasLastDots(of: context) == true
     }
 
     /// The event is safe here.

@@ -39,10 +39,7 @@ extension NodeMachine {
         var unadvertised: Set<MemberNumber> = []
         for marker in markers.waiting.prefix(Self.sample) {
             let known = knowledge[marker.group]
-            for owner in layout.preferenceList(for: marker.group).primaries where owner != me {
-                let has = known.heard[owner]?.clock.hasLastDots(of: marker.context) ?? false
-                if !has { unadvertised.insert(owner) }
-            }
+            unadvertised.formUnion(otherOwners(of: marker.group).filter { !known.hasTold($0, of: marker.context) })
         }
         status.unadvertised = unadvertised.sorted()
         return status

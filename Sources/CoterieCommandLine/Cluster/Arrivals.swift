@@ -16,7 +16,7 @@ struct Arrivals: Sendable {
     private(set) var objects = 0
     private(set) var bytes = 0
 
-    /// - Parameter before: all members, while nothing moves and nothing is left of an earlier move.
+    /// - Parameter before: from where is counted. For `least`: all members, while nothing moves and nothing is left of an earlier move.
     init(before: [NodeStatus]) {
         for status in before { told[status.node] = Self.figures(of: status) }
         keysBefore = told.mapValues(\.keys)
@@ -28,13 +28,20 @@ struct Arrivals: Sendable {
             keys: status.storage["keys"] ?? 0)
     }
 
-    mutating func see(_ statuses: [NodeStatus]) {
+    /// - Returns: the bytes that have come to each of these since it was seen last.
+    @discardableResult
+    mutating func see(_ statuses: [NodeStatus]) -> [String: Int] {
+        var came: [String: Int] = [:]
         for status in statuses {
             let now = Self.figures(of: status)
-            let last = told.updateValue(now, forKey: status.node) ?? Figures()
+            var last = told.updateValue(now, forKey: status.node) ?? Figures()
+            // A process that was restarted counts from zero.
+            if now.bytes < last.bytes { last = Figures() }
             objects += now.objects - last.objects
             bytes += now.bytes - last.bytes
+            came[status.node] = now.bytes - last.bytes
         }
+        return came
     }
 
     /// Its next life counts from zero. What came since the last look is not counted.
