@@ -8,12 +8,8 @@ import NIOCore
 import Testing
 
 @Suite struct BackgroundWorkTests {
-    private func status(_ cluster: TestCluster, _ number: Int) -> MachineStatus {
-        cluster[number].machine.status(at: cluster.now.monotonic)
-    }
-
     private func kind(_ kind: BackgroundKind, _ cluster: TestCluster, _ number: Int) throws -> BackgroundStatus.Kind {
-        try #require(status(cluster, number).background.kinds.first { $0.kind == kind })
+        try #require(cluster.status(number).background.kinds.first { $0.kind == kind })
     }
 
     /// A node that was away, with so many keys written meanwhile and so small a budget at the others.
@@ -41,14 +37,14 @@ import Testing
         let halfway = held(cluster, 200)
         // Two sources, twenty a second each, and what was saved up.
         #expect(halfway > 10 && halfway < 180)
-        let waits = status(cluster, 1).waiting + status(cluster, 2).waiting
+        let waits = cluster.status(1).waiting + cluster.status(2).waiting
         #expect(waits.contains { $0.what.hasSuffix("questions of exchange") })
         #expect(waits.contains { $0.why == "the budget for background work is used up" })
         #expect(try kind(.exchange, cluster, 1).waits + kind(.exchange, cluster, 2).waits > 0)
         cluster.pass(.seconds(30))
         #expect(held(cluster, 200) == 200)
         #expect(try kind(.exchange, cluster, 1).waiting == 0)
-        #expect(status(cluster, 1).waiting == [])
+        #expect(cluster.status(1).waiting == [])
     }
 
     @Test func nobodyWaitsForWhatAMemberAskedThatIsGone() throws {
@@ -69,10 +65,10 @@ import Testing
         cluster.pass(.seconds(2))
         cluster.restart(3, wiped: true)
         cluster.pass(.seconds(3))
-        #expect(status(cluster, 3).service == .refilling)
+        #expect(cluster.status(3).service == .refilling)
         #expect(held(cluster, 100) < 90)
         cluster.pass(.seconds(60))
-        #expect(status(cluster, 3).service == .serving)
+        #expect(cluster.status(3).service == .serving)
         #expect(held(cluster, 100) == 100)
     }
 
@@ -119,7 +115,7 @@ import Testing
             before = now
             named =
                 named
-                || status(cluster, 1).waiting.contains {
+                || cluster.status(1).waiting.contains {
                     $0.what.hasSuffix("resting deletes") && $0.why == "the budget for background work is used up"
                 }
         }
@@ -127,7 +123,7 @@ import Testing
         #expect(named)
         for i in 0 ..< 100 { #expect(cluster.copies("k\(i)") == 0) }
         #expect(try kind(.reclaim, cluster, 1).operations >= 100)
-        #expect(status(cluster, 1).waiting == [])
+        #expect(cluster.status(1).waiting == [])
     }
 
     @Test func theScrubKeepsToItsShare() throws {

@@ -10,11 +10,7 @@ import NIOCore
 import Testing
 
 @Suite struct ExchangeTests {
-    private func indexed(_ cluster: TestCluster, _ node: Int) -> Int { status(cluster, node).indexedEvents }
-    private func status(_ cluster: TestCluster, _ node: Int) -> ExchangeStatus {
-        cluster[node].machine.status(at: cluster.now.monotonic).exchange
-    }
-
+    private func indexed(_ cluster: TestCluster, _ node: Int) -> Int { cluster.status(node).exchange.indexedEvents }
     @Test func anOwnerThatWasAwayGetsWhatItMissed() throws {
         let cluster = try TestCluster()
         cluster.kill(3)
@@ -25,7 +21,7 @@ import Testing
         for i in 0 ..< 100 where i != 7 { #expect(cluster.held(3, "k\(i)")?.values == ["v\(i)"]) }
         #expect(cluster.held(3, "k7")?.isMarker == true)
         for node in 1 ... 3 {
-            #expect(status(cluster, node).lackedEvents == 0)
+            #expect(cluster.status(node).exchange.lackedEvents == 0)
             #expect(cluster[node].machine.counters.readRepairs == 0)
         }
     }
@@ -124,7 +120,7 @@ import Testing
             return true
         }
         cluster.pass(.seconds(20))
-        #expect(status(cluster, 3).lackedEvents == 0)
+        #expect(cluster.status(3).exchange.lackedEvents == 0)
         #expect(bytes == 0)
     }
 
@@ -148,7 +144,7 @@ import Testing
         cluster.restart(3)
         cluster.pass(.seconds(60))
         for node in 1 ... 3 {
-            #expect(status(cluster, node).lackedEvents == 0)
+            #expect(cluster.status(node).exchange.lackedEvents == 0)
             #expect(indexed(cluster, node) == 0)
             #expect(cluster[node].machine.isServing)
         }

@@ -206,6 +206,28 @@ import Testing
         #expect(cluster.call(owners[0], get("k") { $0.r = .count(3) }).values == ["a"])
     }
 
+    /// Neither can be restored: an acknowledged write may have been on these two alone. They must not ask each other for ever.
+    @Test func twoOwnersThatHaveLostOneRecordComeToRest() throws {
+        let cluster = try TestCluster()
+        _ = cluster.call(1, put("k", "a") { $0.w = .all })
+        for node in 1 ... 2 { cluster[node].engine.corrupt = [key("k").bytes] }
+        var fetches = 0
+        cluster.swallow { message, _, _ in
+            if message.isFetch { fetches += 1 }
+            return false
+        }
+        #expect(cluster.call(3, get("k")).failure != nil)
+        cluster.pass(.seconds(3))
+        #expect(fetches < 50, "the read, and each scrub, ask once")
+        #expect(cluster.call(3, get("k") { $0.r = .one }).values == ["a"])
+        // Who gives one of the two up accepts what the third has.
+        cluster.restart(1, wiped: true)
+        cluster.pass(.seconds(10))
+        _ = cluster.call(3, get("k") { $0.r = .all })
+        cluster.settle()
+        for node in 1 ... 3 { #expect(cluster.held(node, "k")?.values == ["a"]) }
+    }
+
     @Test func aWriteOverACorruptRecordGoesThroughAnotherOwner() throws {
         let cluster = try TestCluster()
         let owners = cluster.owners("k")
@@ -265,7 +287,7 @@ import Testing
     @Test func anEventOfItsOwnThatItDoesNotKnowMakesANewIdentity() throws {
         let cluster = try TestCluster()
         let owner = cluster.owners("k")[0]
-        let identity = cluster[owner].machine.status(at: cluster.now.monotonic).identity
+        let identity = cluster.status(owner).identity
         var object = CausalObject()
         object.write(dot: Dot(identity, 1_000), payload: ByteBuffer(string: "x"), observed: VersionVector())
         let group = cluster.layout.group(for: key("k"), n: 3)
@@ -275,7 +297,7 @@ import Testing
         cluster.feed(
             .peer(.store(store), from: MemberNumber(UInt32(cluster.owners("k")[1]))), to: MemberNumber(UInt32(owner)))
         cluster.settle()
-        let after = cluster[owner].machine.status(at: cluster.now.monotonic).identity
+        let after = cluster.status(owner).identity
         #expect(after.incarnation.sub == identity.incarnation.sub + 1)
         #expect(cluster.call(owner, put("k", "new", context: object.context)).isStored)
         #expect(cluster.call(owner, get("k")).object?.siblings.map(\.dot.replica) == [after])
@@ -327,7 +349,7 @@ import Testing
         let cluster = try TestCluster()
         let two = MemberNumber(2)
         func state() -> MemberStatus? {
-            cluster[1].machine.status(at: cluster.now.monotonic).peers.first { $0.member == two }?.state
+            cluster.status(1).peers.first { $0.member == two }?.state
         }
         #expect(state() == .alive)
         cluster.onSend = { _, from, _ in from != two }

@@ -143,11 +143,11 @@ import Testing
         let back = SlotMove(partition: handover.partition, slot: 0, to: MemberNumber(UInt32(handover.owner)))
         cluster.decide(try cluster.layout.beginning([back], members: cluster.layout.members), at: handover.third)
         cluster.pass(.seconds(3))
-        let identity = cluster[handover.owner].machine.status(at: cluster.now.monotonic).identity
+        let identity = cluster.status(handover.owner).identity
         handover.finalise(at: handover.third)
         cluster.pass(.seconds(3))
         #expect(cluster.held(handover.owner, "k")?.values == ["new"])
-        #expect(cluster[handover.owner].machine.status(at: cluster.now.monotonic).identity != identity)
+        #expect(cluster.status(handover.owner).identity != identity)
         cluster.restart(handover.owner)
         cluster.pass(.seconds(3))
         #expect(handover.read(handover.owner, r: 1).values == ["new"])

@@ -36,7 +36,7 @@ import Testing
         cluster.settle()
         let keeper = try #require(fallbacks.first { cluster[$0].machine.hintsWaiting > 0 })
         #expect(cluster[keeper].machine.hintsWaiting == 1, "the hints of one key and target are one")
-        let status = cluster[keeper].machine.status(at: cluster.now.monotonic).hints
+        let status = cluster.status(keeper).hints
         #expect(status.map { Int($0.target.rawValue) } == [owners[1]])
         #expect(status.first?.waitsFor.contains("is not connected") == true)
         cluster.restart(owners[1])
@@ -91,7 +91,7 @@ import Testing
         #expect(waiting(cluster) == 1)
         if answer != "lost" {
             let keeper = try #require(cluster.numbers.first { cluster[Int($0.rawValue)].machine.hintsWaiting > 0 })
-            let status = cluster[Int(keeper.rawValue)].machine.status(at: cluster.now.monotonic).hints
+            let status = cluster.status(Int(keeper.rawValue)).hints
             #expect(status.first?.waitsFor.contains("tried again in") == true, "\(status)")
         }
         // 500 ms, 1 s, 2 s; or so long as an answer is waited for.
@@ -167,7 +167,7 @@ import Testing
         #expect(cluster.call(fallbacks[0], put("k", "v")).isStored)
         cluster.settle()
         for node in fallbacks {
-            #expect(cluster[node].machine.status(at: cluster.now.monotonic).exchange.indexedEvents == 0)
+            #expect(cluster.status(node).exchange.indexedEvents == 0)
             #expect(cluster.held(node, "k") == nil)
         }
     }

@@ -8,14 +8,11 @@ import CoterieWire
 import Testing
 
 @Suite struct IndexLimitTests {
-    private func cluster(room: Int) throws -> TestCluster {
+    private func cluster(room: Int, _ change: (inout ReplicationSettings) -> Void = { _ in }) throws -> TestCluster {
         var settings = ReplicationSettings.fastRounds()
         settings.maxIndexBytes = room
+        change(&settings)
         return try TestCluster(settings: settings)
-    }
-
-    private func status(_ cluster: TestCluster, _ node: Int) -> ExchangeStatus {
-        cluster[node].machine.status(at: cluster.now.monotonic).exchange
     }
 
     @Test(arguments: [false, true]) func whoWasAwayTooLongTakesTheContent(othersRestart: Bool) throws {
@@ -26,16 +23,16 @@ import Testing
             guard i % 10 == 9 else { continue }
             cluster.pass(.seconds(3))
             // An event takes more than 24 bytes; the last ten were not known to be elsewhere at the last look.
-            for node in 1 ... 2 { #expect(status(cluster, node).indexedEvents <= 1_000 / 24 + 10) }
+            for node in 1 ... 2 { #expect(cluster.status(node).exchange.indexedEvents <= 1_000 / 24 + 10) }
         }
-        #expect(status(cluster, 1).indexedEvents > 0, "what there is room for stays")
-        #expect(cluster[1].machine.counters.forgottenEarly == 300 - status(cluster, 1).indexedEvents)
+        #expect(cluster.status(1).exchange.indexedEvents > 0, "what there is room for stays")
+        #expect(cluster[1].machine.counters.forgottenEarly == 300 - cluster.status(1).exchange.indexedEvents)
         if othersRestart { for node in 1 ... 2 { cluster.restart(node) } }
         cluster.restart(3)
         cluster.pass(.seconds(30))
         for i in 0 ..< 300 { #expect(cluster.held(3, "k\(i)")?.values == ["v\(i)"]) }
         for node in 1 ... 3 {
-            #expect(status(cluster, node).lackedEvents + status(cluster, node).indexedEvents == 0)
+            #expect(cluster.status(node).exchange.lackedEvents + cluster.status(node).exchange.indexedEvents == 0)
             #expect(!cluster[node].notes.contains(.quarantined))
         }
     }
@@ -47,7 +44,7 @@ import Testing
             #expect(cluster.call(1, put("k\(i)", "v") { $0.w = .one }).isStored)
             cluster.pass(.seconds(2))
         }
-        #expect(status(cluster, 1).indexedEvents == 20)
+        #expect(cluster.status(1).exchange.indexedEvents == 20)
     }
 
     /// The first two owners change "k" and forget the event; the third hears of it, and does not get it.
@@ -59,7 +56,7 @@ import Testing
         cluster.pass(.seconds(5))
         _ = cluster.call(1, put("other", "v"))
         cluster.pass(.seconds(30))
-        for node in 1 ... 2 { #expect(status(cluster, node).indexedEvents <= 1) }
+        for node in 1 ... 2 { #expect(cluster.status(node).exchange.indexedEvents <= 1) }
     }
 
     /// The third owner takes part in the rounds: only its word holds the marker.
@@ -79,8 +76,24 @@ import Testing
         cluster.onSend = nil
         cluster.pass(.seconds(30))
         #expect(cluster.held(3, "k")?.values.contains("new") == true)
-        #expect(status(cluster, 3).lackedEvents == 0)
+        #expect(cluster.status(3).exchange.lackedEvents == 0)
         #expect(!cluster[3].notes.contains(.quarantined))
+    }
+
+    @Test func aRecordThatAllSourcesHaveLostKeepsNoOtherAway() throws {
+        let cluster = try cluster(room: 0) { $0.scanBatchBytes = 1_024 }
+        let partition = cluster.layout.partition(for: key("k"))
+        let names = (0 ..< 1_000).map { "z\($0)" }.filter { cluster.layout.partition(for: key($0)) == partition }
+            .prefix(12)
+        outrunTheThird(cluster) {
+            for name in ["k"] + names { _ = cluster.call(1, put(name, String(repeating: "n", count: 200))) }
+        }
+        for source in 1 ... 2 { cluster[source].engine.corrupt.insert(key("k").bytes) }
+        cluster.onSend = nil
+        cluster.pass(.seconds(15))
+        #expect(names.filter { cluster.held(3, $0) == nil } == [])
+        #expect(cluster.held(3, "k")?.values == ["old"], "the last record there is stays")
+        #expect(cluster.status(3).exchange.lackedEvents > 0, "and is known to be behind")
     }
 
     @Test func anOwnRecordThatWasUnreadableMeanwhileIsNotBelievedAgain() throws {
@@ -89,7 +102,7 @@ import Testing
         cluster[3].engine.corrupt.insert(key("k").bytes)
         cluster.swallow { message, _, _ in message.isFetch }
         cluster.pass(.seconds(30))
-        #expect(status(cluster, 3).lackedEvents == 0)
+        #expect(cluster.status(3).exchange.lackedEvents == 0)
         cluster[3].engine.corrupt = []
         cluster.onSend = nil
         // Over the old record this would show that the own clock vouches for what is not there.

@@ -101,7 +101,7 @@ import Testing
             #expect(counters.comparedRanges > 0)
             #expect(counters.differingKeys == 0)
             #expect(counters.readRepairs == 0)
-            #expect(cluster[node].machine.status(at: cluster.now.monotonic).scrub.passes > 0)
+            #expect(cluster.status(node).scrub.passes > 0)
         }
     }
 

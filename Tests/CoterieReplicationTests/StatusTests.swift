@@ -10,16 +10,12 @@ import Testing
 @Suite struct StatusTests {
     private let three = MemberNumber(3)
 
-    private func status(_ cluster: TestCluster, _ number: Int) -> MachineStatus {
-        cluster[number].machine.status(at: cluster.now.monotonic)
-    }
-
     private func peer(_ cluster: TestCluster, _ member: MemberNumber, at viewer: Int) throws -> PeerStatus {
-        try #require(status(cluster, viewer).peers.first { $0.member == member })
+        try #require(cluster.status(viewer).peers.first { $0.member == member })
     }
 
     private func exchange(_ cluster: TestCluster, _ member: MemberNumber, at viewer: Int) throws -> PeerExchange {
-        try #require(status(cluster, viewer).exchange.peers.first { $0.member == member })
+        try #require(cluster.status(viewer).exchange.peers.first { $0.member == member })
     }
 
     @Test func aSuspectIsShownWithItsAccusersAndWhenItIsDead() throws {
@@ -37,20 +33,20 @@ import Testing
         cluster.pass(.seconds(5))
         let dead = try peer(cluster, three, at: 1)
         #expect(dead.state == .dead && dead.cause == .suspicionRanOut || dead.cause == .toldBy(MemberNumber(2)))
-        #expect(status(cluster, 1).membership.counters.deaths == 1)
+        #expect(cluster.status(1).membership.counters.deaths == 1)
     }
 
     @Test func whoHasAllThatTheOthersToldIsInSyncAsOfTheLastTick() throws {
         let cluster = try TestCluster()
-        #expect(status(cluster, 1).exchange.inSyncAgo == nil)
+        #expect(cluster.status(1).exchange.inSyncAgo == nil)
         _ = cluster.call(1, put("k", "v") { $0.w = .all })
         cluster.pass(.seconds(4))
-        #expect(try #require(status(cluster, 1).exchange.inSyncAgo) <= .seconds(1))
+        #expect(try #require(cluster.status(1).exchange.inSyncAgo) <= .seconds(1))
         #expect(try exchange(cluster, three, at: 1).groups >= 16)
         // What is away is not vouched for.
         cluster.kill(3)
         cluster.pass(.seconds(20))
-        #expect(try #require(status(cluster, 1).exchange.inSyncAgo) >= .seconds(20))
+        #expect(try #require(cluster.status(1).exchange.inSyncAgo) >= .seconds(20))
         #expect(try #require(exchange(cluster, MemberNumber(2), at: 1).inSyncAgo) <= .seconds(1))
     }
 
@@ -66,7 +62,7 @@ import Testing
         }
         for key in ["a", "b", "c"] { #expect(cluster.call(1, put(key, "v") { $0.w = .count(2) }).isStored) }
         cluster.pass(.seconds(4))
-        let lacking = status(cluster, 3)
+        let lacking = cluster.status(3)
         #expect(lacking.exchange.missing.reduce(0) { $0 + $1.events } == 6)
         #expect(Set(lacking.exchange.missing.map(\.member)) == [MemberNumber(1), MemberNumber(2)])
         #expect(try exchange(cluster, MemberNumber(1), at: 3).lackedHere == 3)
@@ -77,15 +73,15 @@ import Testing
         cluster.kill(1)
         cluster.kill(2)
         cluster.pass(.seconds(6))
-        let waiting = status(cluster, 3).waiting.filter { $0.what == "events" }
+        let waiting = cluster.status(3).waiting.filter { $0.what == "events" }
         #expect(waiting.map(\.member) == [MemberNumber(1), MemberNumber(2)])
         #expect(waiting.allSatisfy { $0.why == "it is dead, not connected" && $0.span >= .seconds(6) })
         cluster.onSend = nil
         cluster.restart(1)
         cluster.restart(2)
         cluster.pass(.seconds(10))
-        #expect(status(cluster, 3).waiting == [])
-        #expect(status(cluster, 3).exchange.missing == [])
+        #expect(cluster.status(3).waiting == [])
+        #expect(cluster.status(3).exchange.missing == [])
     }
 
     @Test func aRefillNamesTheSourcesThatItWaitsFor() throws {
@@ -95,7 +91,7 @@ import Testing
         cluster.kill(2)
         cluster.restart(3, wiped: true)
         cluster.pass(.seconds(8))
-        let status = status(cluster, 3)
+        let status = cluster.status(3)
         #expect(status.service != .serving)
         #expect(status.serviceFor >= .seconds(7))
         let wait = status.waiting.first { $0.member == MemberNumber(2) }
@@ -104,7 +100,7 @@ import Testing
         #expect(introduction == nil || introduction?.why == "1 of the 2 other members needed have answered")
         cluster.restart(2)
         cluster.pass(.seconds(5))
-        #expect(self.status(cluster, 3).waiting == [])
-        #expect(self.status(cluster, 3).service == .serving)
+        #expect(cluster.status(3).waiting == [])
+        #expect(cluster.status(3).service == .serving)
     }
 }

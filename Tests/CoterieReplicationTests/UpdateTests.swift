@@ -65,13 +65,13 @@ private func elements(_ names: String...) -> [ByteBuffer] { names.map { ByteBuff
         #expect(last.counter == 3)
         for node in 1 ... 3 {
             #expect(cluster.held(node, "k", type: "sets")?.liveDots.map(\.counter) == [1, 2, 3])
-            let exchange = cluster[node].machine.status(at: cluster.now.monotonic).exchange
+            let exchange = cluster.status(node).exchange
             #expect(exchange.indexedEvents == 3, "node \(node) indexes \(exchange.indexedEvents)")
         }
         // All owners have told of all of them: nobody lacks any, and the indexes forget them.
         cluster.pass(.seconds(3))
         for node in 1 ... 3 {
-            let exchange = cluster[node].machine.status(at: cluster.now.monotonic).exchange
+            let exchange = cluster.status(node).exchange
             #expect(exchange.indexedEvents == 0 && exchange.lackedEvents == 0, "node \(node): \(exchange)")
         }
     }
@@ -130,8 +130,8 @@ private func elements(_ names: String...) -> [ByteBuffer] { names.map { ByteBuff
         let cluster = try TestCluster(settings: settings)
         _ = cluster.call(
             1, update("k", ReplicatedSet.self, SetOperation(adds: elements("a", "b", "c"))) { $0.w = .all })
-        #expect(cluster[1].machine.status(at: cluster.now.monotonic).exchange.indexedEvents == 1)
-        #expect(cluster[2].machine.status(at: cluster.now.monotonic).exchange.indexedEvents == 3)
+        #expect(cluster.status(1).exchange.indexedEvents == 1)
+        #expect(cluster.status(2).exchange.indexedEvents == 3)
     }
 
     @Test func anUpdateOnWhatNobodyInReachHasSeenIsNotApplied() throws {

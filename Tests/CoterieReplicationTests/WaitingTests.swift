@@ -9,12 +9,8 @@ import CoterieWire
 import Testing
 
 @Suite struct WaitingTests {
-    private func status(_ cluster: TestCluster, _ number: Int) -> MachineStatus {
-        cluster[number].machine.status(at: cluster.now.monotonic)
-    }
-
     private func waits(_ what: String, _ cluster: TestCluster, _ number: Int) throws -> Waiting {
-        let waiting = status(cluster, number).waiting
+        let waiting = cluster.status(number).waiting
         return try #require(waiting.first { $0.what.hasSuffix(what) }, "\(waiting)")
     }
 
@@ -34,14 +30,14 @@ import Testing
         #expect(cluster.call(owners[0], put("k", "v")).isStored)
         for i in 1 ..< max(2, keys) { _ = cluster.call(owners[0], put("k\(i)", "v")) }
         cluster.settle()
-        let keeper = try #require((1 ... 5).first { !status(cluster, $0).hints.isEmpty })
+        let keeper = try #require((1 ... 5).first { !cluster.status($0).hints.isEmpty })
         return (cluster, owners[1], keeper)
     }
 
     @Test func aHintForAnOwnerThatIsAway() throws {
         let (cluster, owner, keeper) = try hint()
         cluster.pass(.seconds(3))
-        let kept = try #require(status(cluster, keeper).hints.first)
+        let kept = try #require(cluster.status(keeper).hints.first)
         #expect(kept.target == number(owner) && kept.waitsFor == "it is not connected")
         #expect(try #require(kept.since) >= .seconds(3))
     }
@@ -52,7 +48,7 @@ import Testing
         cluster.settle()
         cluster[owner].engine.refusal = .diskFull("told so")
         cluster.pass(.milliseconds(300))
-        let kept = try #require(status(cluster, keeper).hints.first)
+        let kept = try #require(cluster.status(keeper).hints.first)
         #expect(kept.waitsFor.hasPrefix("it answered disk_full; tried again in"), "\(kept)")
         #expect(try #require(kept.since) >= .milliseconds(300))
     }
@@ -63,7 +59,7 @@ import Testing
         let (cluster, owner, _) = try hint(settings, keys: 300)
         cluster.restart(owner)
         cluster.pass(.seconds(2))
-        let kept = (1 ... 5).flatMap { status(cluster, $0).hints }
+        let kept = (1 ... 5).flatMap { cluster.status($0).hints }
         #expect(kept.contains { $0.waitsFor == "the budget for background work is used up" }, "\(kept)")
         #expect(kept.allSatisfy { $0.since.map { $0 >= .seconds(2) } ?? false })
     }
@@ -79,7 +75,7 @@ import Testing
         #expect(start.why == "the nonce of this start is not durable yet" && start.span >= .seconds(2))
         cluster[2].diskHangs = false
         cluster.pass(.seconds(4))
-        #expect(status(cluster, 2).waiting == [])
+        #expect(cluster.status(2).waiting == [])
     }
 
     @Test func aStartThatTheDiskRefuses() throws {
@@ -114,9 +110,9 @@ import Testing
         cluster[3].diskHangs = true
         cluster.onSend = nil
         cluster.pass(.seconds(5))
-        let refill = status(cluster, 2).waiting.first { $0.member == number(3) }
+        let refill = cluster.status(2).waiting.first { $0.member == number(3) }
         #expect(refill?.what.hasSuffix("parts of a refill") == true)
-        #expect(refill?.why == "it answered not_in_sync", "\(status(cluster, 2).waiting)")
+        #expect(refill?.why == "it answered not_in_sync", "\(cluster.status(2).waiting)")
         #expect(try #require(refill).span >= .seconds(4))
     }
 
@@ -131,7 +127,7 @@ import Testing
         #expect(fsync.why == "the disk has not answered" && fsync.span >= .seconds(2))
         cluster[1].diskHangs = false
         cluster.pass(.seconds(3))
-        #expect(status(cluster, 1).waiting == [])
+        #expect(cluster.status(1).waiting == [])
     }
 
     @Test func writesThatAFullDiskRefuses() throws {
@@ -162,7 +158,7 @@ import Testing
         for other in [2, 3] { cluster.disconnect(number(1), number(other)) }
         _ = cluster.ask(1, put("k", "v"))
         cluster.pass(.milliseconds(400))
-        let waiting = status(cluster, 1).waiting.filter { $0.what == "1 requests" }
+        let waiting = cluster.status(1).waiting.filter { $0.what == "1 requests" }
         #expect(waiting.map(\.member) == [number(2), number(3)])
         #expect(waiting.allSatisfy { $0.why == "it is alive, not connected" && $0.span >= .milliseconds(400) })
     }
@@ -180,7 +176,7 @@ import Testing
         #expect(deletes.why == "it is dead, not connected" && deletes.span >= .seconds(18))
         cluster.restart(3)
         cluster.pass(.seconds(30))
-        #expect(status(cluster, 1).waiting == [])
+        #expect(cluster.status(1).waiting == [])
     }
 
     @Test func aRoundThatAMemberHoldsUp() throws {
@@ -190,7 +186,7 @@ import Testing
         cluster.kill(stranger)
         _ = cluster.call(owner, delete("k"))
         cluster.pass(.seconds(20))
-        let round = try #require(status(cluster, owner).waiting.first { $0.what.hasPrefix("round ") })
+        let round = try #require(cluster.status(owner).waiting.first { $0.what.hasPrefix("round ") })
         #expect(round.member == number(stranger) && round.why == "it is dead, not connected")
         #expect(round.span >= .seconds(10) && round.span <= .seconds(20))
     }
@@ -206,11 +202,11 @@ import Testing
         _ = cluster.call(keeper, delete(other) { $0.w = .all })
         cluster.pass(.seconds(20))
         let round = try #require(
-            status(cluster, keeper).waiting.first { $0.what.hasPrefix("round ") && $0.member == nil },
-            "\(status(cluster, keeper).waiting)")
+            cluster.status(keeper).waiting.first { $0.what.hasPrefix("round ") && $0.member == nil },
+            "\(cluster.status(keeper).waiting)")
         #expect(round.why.hasPrefix("hints are kept here from before round"))
         #expect(round.span >= .seconds(10))
-        #expect(try #require(status(cluster, keeper).hints.first).target == number(owner))
+        #expect(try #require(cluster.status(keeper).hints.first).target == number(owner))
     }
 
     // MARK: The scrub
@@ -224,7 +220,7 @@ import Testing
         var scrub: Waiting?
         for _ in 0 ..< 2_000 where (scrub?.span ?? .zero) < .milliseconds(100) {
             cluster.pass(.milliseconds(10))
-            scrub = status(cluster, 1).waiting.first { $0.what == "scrub" && $0.member == nil }
+            scrub = cluster.status(1).waiting.first { $0.what == "scrub" && $0.member == nil }
         }
         #expect(scrub?.why == "the budget for background work is used up")
         #expect(try #require(scrub).span >= .milliseconds(100))
@@ -237,7 +233,7 @@ import Testing
         var scrub: Waiting?
         for _ in 0 ..< 1_000 where scrub == nil {
             cluster.pass(.milliseconds(100))
-            scrub = status(cluster, 1).waiting.first { $0.what == "scrub" }
+            scrub = cluster.status(1).waiting.first { $0.what == "scrub" }
         }
         #expect(scrub?.why == "it compares a range" && scrub?.member != nil)
         #expect(try #require(scrub).span >= .seconds(1))

@@ -11,7 +11,7 @@ import Testing
     private let one = MemberNumber(1)
 
     private func ahead(_ cluster: TestCluster, _ node: Int) -> TimeSpan? {
-        cluster[node].machine.status(at: cluster.now.monotonic).clockAhead
+        cluster.status(node).clockAhead
     }
 
     /// A value is put at one node, and ten seconds later another at one that cannot hear it; who reads all is shown this.
@@ -56,7 +56,7 @@ import Testing
         cluster.pass(.seconds(30))
         #expect(ahead(cluster, 2) == nil && ahead(cluster, 3) == nil)
         #expect(abs((ahead(cluster, 1) ?? .zero).milliseconds - hour.milliseconds) < 100)
-        let peers = cluster[2].machine.status(at: cluster.now.monotonic).peers
+        let peers = cluster.status(2).peers
         #expect(peers.map { (($0.clockAhead?.milliseconds ?? -1) + 500) / 1_000 } == [3_600, 0])
         cluster.skews[one] = .zero
         cluster.pass(.seconds(30))

@@ -120,7 +120,7 @@ extension NodeMachine {
             refill?.receiving(reply.exchange, items, clock: clock, isRefilled: reply.isRefilled)
             for item in items {
                 guard let object = item.object else {
-                    if service == .serving { isLostAtSource(item.key, part.group, now, &effects) }
+                    if service == .serving { isLostAtSource(item.key, part, now, &effects) }
                     continue
                 }
                 let store = Store(
@@ -139,11 +139,12 @@ extension NodeMachine {
     }
 
     /// The only source of a scan cannot read a record: its clock would vouch here for what has not come. Unless the own record
-    /// is lost too, and vouches for nothing, the scan is given up. A read has the source restore it meanwhile.
-    private func isLostAtSource(_ key: ObjectKey, _ group: Group, _ now: Now, _ effects: inout Effects) {
+    /// is lost too, and vouches for nothing, the scan brings the other keys and no clock. A read has the source restore the record
+    /// meanwhile. Where no owner can, this one goes on lacking it, as it does after a pull: its own record may be the last there is.
+    private func isLostAtSource(_ key: ObjectKey, _ part: Refill.Part, _ now: Now, _ effects: inout Effects) {
         guard corruptKeys[key] == nil else { return }
-        refillFailed(group)
-        restore(group, key, now, &effects)
+        refill?.withholdClock(of: part)
+        restore(part.group, key, now, &effects)
     }
 
     /// Something that a scan brought, or the sweep behind it, could not be stored: the group is not complete.

@@ -46,6 +46,8 @@ struct Refill {
         var unreadable: Set<ByteBuffer> = []
         /// Whether the source was refilled itself, and vouches for nothing.
         var isUnvouched = false
+        /// Whether its clock tells of a record that has not come, and is not to be adopted.
+        var isClockWithheld = false
         /// Live events of own objects that the source had handled, and that its object of that key neither holds nor
         /// covers: its marker is gone.
         var lacking: [ByteBuffer: [Dot]] = [:]
@@ -176,11 +178,18 @@ struct Refill {
         if open[part] != nil { open[part]?.lacking[own] = lacking } else { gathered[part]?.lacking[own] = lacking }
     }
 
+    /// The scan goes on to its end, and is then abandoned.
+    mutating func withholdClock(of part: Part) { open[part]?.isClockWithheld = true }
+
     /// The batch is merged, as far as nothing waits for the disk. Returns the part where its group is complete with it.
     mutating func received(_ exchange: UInt64, next: ByteBuffer?) -> Part? {
         guard let part = asked.removeValue(forKey: exchange)?.part, let scanning = open[part] else { return nil }
         if let next {
             open[part]?.start = next
+            return nil
+        }
+        guard !scanning.isClockWithheld else {
+            abandon(part.group)
             return nil
         }
         guard scanning.clock != nil else {

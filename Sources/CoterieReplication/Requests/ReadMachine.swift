@@ -243,13 +243,15 @@ final class ReadMachine {
         owners.firstIndex(of: member).map { standings[$0] == .waiting } ?? asked.contains(member)
     }
 
-    /// The replicas whose answer lacks something of the merged object. Never one that is ahead: `merged` includes it.
+    /// The replicas whose answer lacks something of the merged object. Never one that is ahead: `merged` includes it. Nor
+    /// two whose records are lost: each would read all owners to restore its own, fail on the other, and repair that.
     var stale: [MemberNumber] {
         guard !merged.isEmpty else { return [] }
         return owners.indices.compactMap { index in
             switch standings[index] {
             case .holds(let held): held == mergedDigest ? nil : owners[index]
-            case .lacks, .corrupt: owners[index]
+            case .lacks: owners[index]
+            case .corrupt: standings.count { $0 == .corrupt } == 1 ? owners[index] : nil
             case .leftOut, .waiting, .failed: nil
             }
         }

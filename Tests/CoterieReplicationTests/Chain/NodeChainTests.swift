@@ -54,7 +54,7 @@ import Testing
         cluster.kill(3)
         propose(try next(cluster, at: 1, type: "a"), at: 1, cluster, token: 900)
         cluster.pass(.seconds(2))
-        let waiting = cluster[1].machine.status(at: cluster.now.monotonic).waiting
+        let waiting = cluster.status(1).waiting
         let why = try #require(waiting.first { $0.what == "layout 2" }?.why)
         #expect(why.hasPrefix("2 of 3 voters must answer; silent: n2 (it is ") && why.contains("n3 ("))
         cluster.pass(.seconds(9))

@@ -21,7 +21,7 @@ extension ReplicationSettings {
 }
 
 extension TestCluster {
-    func reclaim(_ number: Int) -> ReclaimStatus { self[number].machine.status(at: now.monotonic).reclaim }
+    func reclaim(_ number: Int) -> ReclaimStatus { status(number).reclaim }
 
     /// How many nodes hold a record of the key.
     func copies(_ name: String) -> Int { owners(name).count { held($0, name) != nil } }

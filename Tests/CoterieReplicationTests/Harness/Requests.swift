@@ -95,6 +95,9 @@ extension TestCluster {
         return numbers.map { Int($0.rawValue) }.first { !owned.contains($0) }!
     }
 
+    /// What a node says of itself now.
+    func status(_ number: Int) -> MachineStatus { self[number].machine.status(at: now.monotonic) }
+
     /// What one replica holds.
     func held(_ number: Int, _ name: String, type: String = "default") -> CausalObject? {
         let group = layout.group(for: key(name, type: type), n: layout.bucketType(named: type)!.n)
