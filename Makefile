@@ -257,12 +257,11 @@ define on-a-cluster
 	$(COTERIE) $(2) --data $$data/c
 endef
 
-# A million deletes leave no more than a constant: the segment that is written, those that wait for a checkpoint, and what is too
-# little to compact.
+# A million deletes leave no more than a constant: the segment that is written, those that wait for a checkpoint.
 deletes: release
 	$(call on-a-cluster,--nodes 3 --durability os --storage-segment-bytes 8MiB --storage-checkpoint-bytes 8MiB \
-	    --storage-compaction-spare-bytes 8MiB --replication-round-interval 1s --replication-markers-remembered 1000000,storage \
-	    deletes --keys 1000000 --most 40000000)
+	    --replication-round-interval 1s --replication-markers-remembered 1000000,storage deletes --keys 1000000 \
+	    --most 40000000)
 
 # Five real processes under load; of writes sent to a node that lives none may be refused.
 trouble: release

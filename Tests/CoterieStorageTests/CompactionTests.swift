@@ -150,6 +150,39 @@ import Testing
         #expect(again.count(in: group(0)) == 0)
     }
 
+    /// The last checkpoint is that of a large index, and less is dead than is spared: no rule that counts on writes would act.
+    @Test(arguments: [false, true]) func anIdleStoreGivesBackWhatWasRemoved(isOpenedAnew: Bool) throws {
+        let disk = SimulatedDisk(seed: 1)
+        var settings = LogEngine.Settings.tiny
+        (settings.compactionSpareBytes, settings.checkpointShare) = (1 << 30, 100)
+        var engine = try LogEngine.open(disk: disk, settings: settings)
+        for number in 0 ..< 3_000 { try engine.commit([put("k\(number)", "value \(number)")], on: disk) }
+        engine.requestCheckpoint()
+        engine.settle(on: disk)
+        let kept = Set(stride(from: 0, to: 3_000, by: 100))
+        for number in 0 ..< 3_000 where !kept.contains(number) { try engine.commit([remove("k\(number)")], on: disk) }
+        if isOpenedAnew { engine = try LogEngine.open(disk: disk, settings: settings) }
+        func tick() {
+            engine.tidyUp()
+            #expect(engine.settleAndCountCompacted(on: disk) <= 33 * settings.compactionStepBytes)
+        }
+        let before = disk.usedBytes
+        for number in 0 ..< 3 * settings.compactionIdleTicks {
+            if number % 10 == 0 { try engine.commit([put("other", "v")], on: disk) }
+            tick()
+        }
+        #expect(engine.statistics.compactions == 0, "while keys change, however few, it spares")
+        for _ in 0 ..< 3 * settings.compactionIdleTicks { tick() }
+        #expect(disk.usedBytes < 16_000, "\(disk.usedBytes) of \(before) bytes are left: \(engine.statistics)")
+        let written = engine.statistics.writtenBytes
+        for _ in 0 ..< 100 { tick() }
+        #expect(engine.statistics.writtenBytes == written, "it has come to rest")
+        engine.checkInvariants()
+        let again = try LogEngine.open(disk: disk, settings: settings)
+        #expect(again.count(in: group(0)) == kept.count + 1)
+        for number in kept { #expect(again.text("k\(number)") == "value \(number)") }
+    }
+
     @Test("L6: a removal outlives the older puts of its key, also when the checkpoint is lost")
     func aRemovalIsNotDroppedWhileAnOlderSegmentMayHoldThePut() throws {
         let disk = SimulatedDisk(seed: 1)

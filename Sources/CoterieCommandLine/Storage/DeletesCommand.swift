@@ -18,7 +18,8 @@ struct DeletesCommand: AsyncParsableCommand {
         discussion: """
             Examples:
               coterie storage deletes --data /tmp/c --keys 1000000
-              coterie storage deletes --data /tmp/c --keys 100000 --most 100000000
+              coterie local up --data /tmp/small --detach --storage-segment-bytes 8MiB
+              coterie storage deletes --data /tmp/small --keys 100000 --most 20000000
             """)
 
     @Option(help: ArgumentHelp("The local cluster's directory.", valueName: "dir"), completion: .directory)
@@ -26,15 +27,14 @@ struct DeletesCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How many keys are written and deleted.", valueName: "count")) var keys = 1_000_000
     @Option(
         help: ArgumentHelp(
-            "By how many bytes a node's directory may have grown in the end. A log keeps the segment that it writes, "
-                + "those that wait for a checkpoint, and up to storage.compactionSpareBytes that are dead.",
-            valueName: "bytes"))
-    var most = (192 + 256) << 20
-    @Option(
-        help: ArgumentHelp("How long to wait for the markers to go, and then for their bytes.", valueName: "seconds"))
+            "By how many bytes a node's directory may have grown in the end. A log keeps the segment that it writes, and "
+                + "those that wait for a checkpoint.", valueName: "bytes"))
+    var most = 192 << 20
+    @Option(help: ArgumentHelp("How long to wait for the markers to go, in seconds.", valueName: "seconds"))
     var patience = 1_800
 
     private static let value = String(repeating: "v", count: 100)
+    private static let compactionPatience = Duration.seconds(180)
 
     func validate() throws {
         guard (1 ... 100_000_000).contains(keys) else {
@@ -58,8 +58,7 @@ struct DeletesCommand: AsyncParsableCommand {
         }
         await client.close()
         try await waitUntilGone(members)
-        try await waitUntilCompacted(members, directory, before)
-        try weigh(members, directory, before)
+        try await waitUntilSmall(members, directory, before)
     }
 
     /// Returns when no node holds a record any more.
@@ -81,27 +80,21 @@ struct DeletesCommand: AsyncParsableCommand {
         Output.standard.line("all markers reclaimed \(Int(Date().timeIntervalSince(began))) s later")
     }
 
-    /// A log that gets no writes is compacted slowly. Returns when all are small enough, or patience has run out.
-    private func waitUntilCompacted(_ members: [Member], _ directory: LocalDirectory, _ before: [Int]) async throws {
-        let began = Date()
-        while Date().timeIntervalSince(began) <= Double(patience),
-            zip(members, before).contains(where: { weight(of: directory.data($0.name)) > $1 + most })
-        {
+    /// A store gives the rest back once it is idle (`storage.compactionIdleTicks`).
+    private func waitUntilSmall(_ members: [Member], _ directory: LocalDirectory, _ before: [Int]) async throws {
+        let began = ContinuousClock().now
+        var grown: [Int]
+        while true {
+            grown = zip(members, before).map { weight(of: directory.data($0.name)) - $1 }
+            if grown.allSatisfy({ $0 <= most }) || ContinuousClock().now - began > Self.compactionPatience { break }
             try await Task.sleep(for: .seconds(1))
         }
-        Output.standard.line("weighed another \(Int(Date().timeIntervalSince(began))) s later")
-    }
-
-    private func weigh(_ members: [Member], _ directory: LocalDirectory, _ before: [Int]) throws {
-        var tooMuch: [String] = []
-        for (member, empty) in zip(members, before) {
-            let now = weight(of: directory.data(member.name))
-            Output.standard.line("\(member.name): \(empty) bytes before, \(now) after")
-            if now > empty + most { tooMuch.append("\(member.name) has grown by \(now - empty) bytes") }
+        let sizes = zip(members, grown).map { "\($0.name) by \(grouped($1))" }.joined(separator: ", ")
+        let text = "\((ContinuousClock().now - began).tenths) after that they have grown: \(sizes) bytes"
+        guard grown.allSatisfy({ $0 <= most }) else {
+            throw CommandFailure(.failed, "\(text); allowed are \(grouped(most))")
         }
-        if !tooMuch.isEmpty {
-            throw CommandFailure(.failed, "\(tooMuch.joined(separator: ", ")); allowed are \(most)")
-        }
+        Output.standard.line(text)
     }
 
     private func weight(of path: String) -> Int {

@@ -15,6 +15,9 @@ extension SettingsTable {
             "storage.compactionSpareBytes", \.storage.compactionSpareBytes, 0 ... 1 << 40,
             "Nothing is compacted while less than this is dead in all; while slots move, four times as much more may die."
         ),
+        .count(
+            "storage.compactionIdleTicks", \.storage.compactionIdleTicks, 1 ... 1_000_000,
+            "After so many times replication.exchangeInterval without a write, nothing is spared any more."),
         .size(
             "storage.compactionStepBytes", \.storage.compactionStepBytes, 64 ... 1 << 30,
             "How much one step of compaction reads."),

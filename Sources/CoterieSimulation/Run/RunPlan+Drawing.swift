@@ -39,7 +39,9 @@ extension RunPlan {
         var disasters = draws.split()
         if options.changesMembers, options.hasDisasters { drawDisaster(&disasters) }
         var indexes = draws.split()
-        if options.limitsIndexes { replication.maxIndexBytes = indexes.weighted([0: 1, 500: 1, 32 << 20: 6]) }
+        if options.limitsIndexes {
+            replication.maxIndexBytes = indexes.weighted([0: 1, 500: 1, replication.maxIndexBytes: 6])
+        }
         giveProbesTime()
         workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)
         checkEvery = options.checkEvery
@@ -214,6 +216,7 @@ extension RunPlan {
         settings.checkpointStepBytes = draws.weighted([64: 1, 1_000: 4, 256 << 10: 4])
         settings.recentBytes = draws.weighted([0: 2, 3_000: 2, 1 << 20: 2])
         settings.refusalsPerProbe = draws.weighted([1: 2, 4: 1, 16: 1])
+        settings.compactionIdleTicks = draws.weighted([1: 1, 30: 2])
         storage = settings
     }
 

@@ -30,9 +30,11 @@ struct CheckpointState {
     }
     var phase = Phase.idle
     var workID: UInt64?
-    /// Size of the last checkpoint, and log bytes since its snapshot.
-    var lastBytes: Int
+    /// About how large the next checkpoint is: as the last one, or less where the index has shrunk since.
+    var cost: Int
+    /// Bytes that were logged since the last snapshot, and those of segments that were drained since.
     var bytesSince: Int
+    var drainedSince = 0
     var isRequested = false
     /// Segments that a durable checkpoint covers: their files may go.
     var removals: [UInt32] = []
@@ -40,7 +42,7 @@ struct CheckpointState {
     var discardsNewFile = false
 
     init(lastBytes: Int, bytesSince: Int) {
-        self.lastBytes = lastBytes
+        cost = lastBytes
         self.bytesSince = bytesSince
     }
 }
@@ -92,8 +94,8 @@ extension LogEngine {
 
     private var checkpointIsDue: Bool {
         checkpoint.isRequested
-            || checkpoint.bytesSince >= max(settings.checkpointBytes, checkpoint.lastBytes * settings.checkpointShare)
-            || removalsAreHeldUp
+            || checkpoint.bytesSince >= max(settings.checkpointBytes, checkpoint.cost * settings.checkpointShare)
+            || (compaction.isIdle && checkpoint.drainedSince > checkpoint.cost) || removalsAreHeldUp
     }
 
     /// Whether the segment behind the oldest one holds little but removals, and waits only for the oldest's file to go
@@ -104,7 +106,7 @@ extension LogEngine {
             let next = segments.numbers.lazy.compactMap({ self.segments[$0] }).first(where: { $0.state != .drained })
         else { return false }
         return next.state == .sealed && next.isDurable && !next.isUnreadable && next.removalBytes > next.length / 4
-            && checkpoint.lastBytes / 4 <= next.length
+            && checkpoint.cost / 4 <= next.length
     }
 
     private func nextCheckpointWork() -> DiskWork? {
@@ -154,6 +156,7 @@ extension LogEngine {
 
     private func takeSnapshot() {
         checkpoint.isRequested = false
+        checkpoint.drainedSince = 0
         do throws(StorageFailure) {
             try beforeCheckpoint? { change throws(StorageFailure) in try apply(Batch(metadata: [change])) }
         } catch {
@@ -201,7 +204,7 @@ extension LogEngine {
             break
         case (.sealing(let snapshot), .done):
             checkpoint.phase = .idle
-            checkpoint.lastBytes = snapshot.bytes
+            checkpoint.cost = snapshot.bytes
             checkpoint.removals += snapshot.covered
             counters.writtenBytes += snapshot.bytes
             counters.checkpoints += 1

@@ -9,6 +9,9 @@
 // Budget: one step reads at most `compactionStepBytes`; steps spend a credit that grows with what callers store; and
 // the next step waits until the copies of the one before are written. Nothing is saved up while no segment is worth it:
 // with credit for a whole one compaction would take the event loop for most of a second, and requests would wait.
+//
+// A store in which no key has changed for `compactionIdleTicks` is *idle*. Nothing dies by itself there, and no write would ever
+// bring the next checkpoint: so it spares nothing, reads faster, and writes a checkpoint for what it has drained.
 
 import CoteriePrimitives
 import NIOCore
@@ -37,6 +40,9 @@ struct CompactionState {
     /// So many bytes were dead when compaction was put off; nil: it is not.
     var deadWhenPutOff: Int?
     private var earnedSinceLook = 0
+    /// Rests since a key has changed.
+    private var quietRests = 0
+    private(set) var isIdle = false
 
     /// Callers have stored so much.
     mutating func earn(_ bytes: Int, _ settings: LogEngine.Settings) {
@@ -51,7 +57,19 @@ struct CompactionState {
     }
 
     /// Time has passed, whatever was stored.
-    mutating func rest(_ settings: LogEngine.Settings) { readCredit = max(readCredit, settings.compactionRestBytes) }
+    mutating func rest(_ settings: LogEngine.Settings) {
+        if !isIdle, quietRests >= settings.compactionIdleTicks { (isIdle, mayHaveCandidate) = (true, true) }
+        quietRests += 1
+        readCredit = max(readCredit, isIdle ? settings.compactionIdleBytes : settings.compactionRestBytes)
+    }
+
+    /// A key has changed, or many are about to.
+    mutating func wake(_ settings: LogEngine.Settings) {
+        quietRests = 0
+        guard isIdle else { return }
+        isIdle = false
+        readCredit = min(readCredit, settings.compactionRestBytes)
+    }
 
     mutating func spend(_ bytes: Int) { readCredit -= bytes }
 }
@@ -59,6 +77,8 @@ struct CompactionState {
 extension LogEngine.Settings {
     /// What compaction may read in each rest of its caller, and at the beginning of a run.
     var compactionRestBytes: Int { 4 * compactionStepBytes }
+    /// What it may read in each rest where the store is idle. Readers may be there: this takes a twentieth of a processor.
+    var compactionIdleBytes: Int { 32 * compactionStepBytes }
     /// So many more bytes may die while compaction is put off.
     var compactionPutOffBytes: Int { 4 * compactionSpareBytes }
 }
@@ -66,11 +86,13 @@ extension LogEngine.Settings {
 extension LogEngine {
     public func tidyUp() {
         compaction.rest(settings)
+        checkpoint.cost = min(checkpoint.cost, index.bytes)
         if compaction.deadWhenPutOff.take() != nil { compaction.mayHaveCandidate = true }
         mayHaveWork = true
     }
 
     public func putOffTidying() {
+        compaction.wake(settings)
         guard compaction.deadWhenPutOff == nil else { return }
         compaction.deadWhenPutOff = segments.all.filter { $0.state != .drained }.reduce(0) { $0 + $1.deadBytes }
     }
@@ -108,9 +130,14 @@ extension LogEngine {
             else { continue }
             let isOldest = segment.number == segments.oldest
             guard isOldest || (segment.removalBytes == 0 && !segment.isUnreadable) else { continue }
-            segments.update(segment.number) { $0.state = .drained }
-            compaction.hasDrained = true
+            drain(segment)
         }
+    }
+
+    private func drain(_ segment: Segment) {
+        segments.update(segment.number) { $0.state = .drained }
+        compaction.hasDrained = true
+        checkpoint.drainedSince += segment.length
     }
 
     /// The segment that is most worth compacting; nil where none is.
@@ -132,7 +159,7 @@ extension LogEngine {
             if segment.length < settings.segmentBytes / 8 { small = (small.first ?? segment.number, small.count + 1) }
         }
         let spare = compaction.deadWhenPutOff.map { $0 + settings.compactionPutOffBytes }
-        let isWorthIt = deadBytes >= spare ?? settings.compactionSpareBytes
+        let isWorthIt = compaction.isIdle || deadBytes >= spare ?? settings.compactionSpareBytes
         if let best, isWorthIt { return best.number }
         // Removals can only be dropped from the oldest segment: where they take a quarter of the log, it is its turn.
         if removals * 4 > total, isWorthIt, let oldest, let segment = segments[oldest],
@@ -280,13 +307,12 @@ extension LogEngine {
     private func finishCompaction(of segment: Segment, _ run: CompactionState.Run) {
         compaction.run = nil
         compaction.mayHaveCandidate = true
-        compaction.hasDrained = true
         counters.compactions += 1
         // A live record that was not met as a record is unreadable too.
-        let isUnreadable = run.isUnreadable || segment.liveRecords > 0
-        segments.update(segment.number) {
-            $0.isUnreadable = $0.isUnreadable || isUnreadable
-            if !isUnreadable { $0.state = .drained }
+        if run.isUnreadable || segment.liveRecords > 0 {
+            segments.update(segment.number) { $0.isUnreadable = true }
+        } else {
+            drain(segment)
         }
     }
 }

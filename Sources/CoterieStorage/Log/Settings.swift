@@ -44,6 +44,9 @@ extension LogEngine {
         /// dies by itself meanwhile, and its segment goes without being read. While slots move four times as much may be added to what
         /// was dead before (`putOffTidying`).
         public var compactionSpareBytes = 256 << 20
+        /// After so many calls of `tidyUp` in which no key has changed, the store is idle: it spares nothing, compacts eight
+        /// times as fast as it else does without writes, and gives the space back at once. Default 30.
+        public var compactionIdleTicks = 30
         /// How much of a segment one step of compaction reads, in bytes. A step is also the longest stretch of
         /// compaction on the event loop: the default of 128 KiB takes a fraction of a millisecond.
         public var compactionStepBytes = 128 << 10
@@ -77,6 +80,7 @@ extension LogEngine {
                 ("segmentBytes", segmentBytes, 256 ... 1 << 30),
                 ("compactionDeadPercent", compactionDeadPercent, 1 ... 100),
                 ("compactionSpareBytes", compactionSpareBytes, 0 ... 1 << 40),
+                ("compactionIdleTicks", compactionIdleTicks, 1 ... 1_000_000),
                 ("compactionStepBytes", compactionStepBytes, 64 ... 1 << 30),
                 ("compactionReadShare", compactionReadShare, 1 ... 1000),
                 ("smallSegmentLimit", smallSegmentLimit, 2 ... 1_000_000),
