@@ -1,5 +1,6 @@
 // A run's end in a word.
 
+import CoterieCausality
 import CoterieHistory
 import CoteriePrimitives
 import CoterieRing
@@ -77,6 +78,34 @@ import Testing
         }
         #expect(report.outcome == .liveness(.unlisted))
         #expect(report.verdict == .liveness(["the bucket default/b cannot be listed"]))
+    }
+
+    /// One owner has handled an event that never was, and tells nobody.
+    @Test func clocksThatStayUnequalAreNamed() throws {
+        var plan = RunPlan.small()
+        plan.bounds.liveness = .seconds(60)
+        let report = try report(plan) { world in
+            while world.stage != .converging, world.step() {}
+            let group = world.place(of: 0)!.group
+            var phantom = PartitionClock()
+            _ = phantom.add(Dot(ReplicaID(member: m(9), incarnation: Incarnation(nonce: 1)), 1))
+            world.nodes[0].machine?.knowledge.update(group) { $0.adopt(phantom) }
+        }
+        #expect(report.outcome == .liveness(.restless))
+        #expect("\(report.verdict)".contains("the clocks of "))
+    }
+
+    @Test func membersThatDoNotFallSilentAreALivenessFailure() throws {
+        var plan = RunPlan.small()
+        plan.bounds.liveness = .seconds(60)
+        let report = try report(plan) { world in
+            while world.stage != .over {
+                _ = world.send(.layoutRequest(LayoutRequest(epoch: world.newest.epoch)), from: world.nodes[0], to: 1)
+                world.run(for: .seconds(1))
+            }
+        }
+        #expect(report.outcome == .liveness(.restless))
+        #expect("\(report.verdict)".contains("layoutRequest is still sent"))
     }
 
     @Test func aBrokenPromiseIsNamedByItsLaw() throws {

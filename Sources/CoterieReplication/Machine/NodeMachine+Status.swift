@@ -157,6 +157,9 @@ extension NodeMachine {
     /// Whether this node sees every other member alive.
     public var seesAllAlive: Bool { !someAreDoubtful }
 
+    /// The events of a group that this replica has handled.
+    public func clock(of group: Group) -> PartitionClock { knowledge.clock(of: group) }
+
     /// Hints that are kept here for others.
     public var hintsWaiting: Int { hints.count }
 

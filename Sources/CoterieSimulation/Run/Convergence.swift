@@ -1,7 +1,7 @@
 // After the faults: all nodes must serve, be connected and see each other alive, and then all owners of each key must come
 // to hold the same bytes, by anti-entropy alone: nothing is read, but for what only a read restores (see `needsReading`).
 // And nothing must be left of what was deleted: all members are there, so that every marker goes. Last, every key is read
-// at r=all. What does not come about in bounded virtual time is named. All this is so too where the layout stands still because
+// at r=all, and the cluster must fall silent (Rest.swift). What does not come about in bounded virtual time is named. All this is so too where the layout stands still because
 // its voters wait for each other.
 
 import CoterieCausality
@@ -33,6 +33,8 @@ struct ConvergenceState {
     var attempts = 0
     /// Until then nothing is looked at: the owners have to exchange something first.
     var lookAgainAt: Int64 = 0
+    /// What was not at rest at the last look, though all keys were equal.
+    var unrest: [String] = []
 }
 
 extension World {
@@ -99,8 +101,13 @@ extension World {
             convergence = state
             if !state.lost.isEmpty { probes.reach(.keyLost) }
             let areHandedOver = hintsAreGone || (!state.lost.isEmpty && hintsAreRefused)
-            if state.pending.isEmpty, areHandedOver, isListed() { return finish(stuck: false) }
-            if now > stageBegan + plan.bounds.liveness.nanoseconds { return finish(stuck: true) }
+            let isDone = state.pending.isEmpty && areHandedOver && isListed()
+            if isDone, hasComeToRest() { return finish(stuck: false) }
+            // They are listened to once at least.
+            let isLate = now > stageBegan + plan.bounds.liveness.nanoseconds
+            if isLate, !isDone || convergence?.unrest.isEmpty == false { return finish(stuck: true) }
+            if isDone { return }
+            state.unrest = []
             // A hint that stays, of a key whose only record is lost, holds up all rounds, and with them every marker.
             let markersGo = hintsAreGone
             let isExchanged =
@@ -250,6 +257,7 @@ extension World {
         }
         if !allMembersAreConnected { lines.append("not all members are connected") }
         if let unlisted { lines.append("the bucket \(unlisted) cannot be listed") }
+        lines += convergence?.unrest ?? []
         if !layoutIsAtRest { lines += describeTransition() }
         if !outsiders.isEmpty { lines.append("somebody is up who is no member any more") }
         for node in members {

@@ -24,6 +24,8 @@ public enum RunOutcome: Hashable, Sendable, CustomStringConvertible {
         case unequal
         /// All owners hold the same, and a bucket cannot be listed.
         case unlisted
+        /// All owners hold the same, and their clocks differ or they do not fall silent.
+        case restless
     }
 
     /// `ok`, `waiting for refill`, `safety: LAW`, `liveness: WHAT`.
@@ -60,6 +62,7 @@ extension World {
         let silent = members.filter { !$0.isServing }
         if silent.isEmpty {
             if !allMembersAreConnected || !allMembersAreAlive { return .liveness(.unconnected) }
+            if convergence?.unrest.isEmpty == false { return .liveness(.restless) }
             return .liveness(unlisted == nil ? .unequal : .unlisted)
         }
         // Who is gone for good is dismissed by a layout that nobody can decide.

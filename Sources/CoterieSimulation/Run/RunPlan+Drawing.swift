@@ -42,6 +42,8 @@ extension RunPlan {
         if options.limitsIndexes {
             replication.maxIndexBytes = indexes.weighted([0: 1, 500: 1, replication.maxIndexBytes: 6])
         }
+        var ends = draws.split()
+        awaitsRest = ends.chance(1, in: 8)
         giveProbesTime()
         workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)
         checkEvery = options.checkEvery

@@ -48,6 +48,8 @@ public struct RunPlan: Hashable, Sendable {
     public var faults = FaultPlan()
     public var transitions = TransitionPlan()
     public var bounds = RunBounds()
+    /// Whether the run goes on, once all owners hold the same, until their clocks are equal and they have fallen silent.
+    public var awaitsRest = true
     /// Invariants are checked at every so many ticks; 0: only at the end.
     public var checkEvery = 0
     public var canary: Canary?

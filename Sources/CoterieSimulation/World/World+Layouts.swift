@@ -182,6 +182,10 @@ extension World {
         guard plan.transitions.isOn, !newest.moves.isEmpty || lacksTypes || members.contains(where: \.isGivenUp) else {
             return false
         }
+        return tooFewVotersRemember
+    }
+
+    var tooFewVotersRemember: Bool {
         let voters = newest.voters
         let knowing = members.count { voters.contains($0.member.number) && $0.machine?.hasItsVotes == true }
         return knowing <= (voters.count - 1) / 2

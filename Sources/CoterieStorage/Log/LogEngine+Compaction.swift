@@ -77,7 +77,7 @@ struct CompactionState {
 extension LogEngine.Settings {
     /// What compaction may read in each rest of its caller, and at the beginning of a run.
     var compactionRestBytes: Int { 4 * compactionStepBytes }
-    /// What it may read in each rest where the store is idle. Readers may be there: this takes a twentieth of a processor.
+    /// What it may read in each rest where the store is idle. Not more, for readers may be there.
     var compactionIdleBytes: Int { 32 * compactionStepBytes }
     /// So many more bytes may die while compaction is put off.
     var compactionPutOffBytes: Int { 4 * compactionSpareBytes }
