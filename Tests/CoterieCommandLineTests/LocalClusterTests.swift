@@ -40,7 +40,8 @@ struct LocalClusterTests {
             defer { index.end() }
             let added = try await Binary.run(["local", "add-node"], in: scratch)
             #expect(added.status == 0 && added.output.contains("n4 is in"), "\(added.output) \(added.errors)")
-            #expect(try await states(scratch)["n4"] == .alive)
+            // It is a member, and probed, a moment before it listens: it may serve before it has refuted a suspicion.
+            #expect(await becomes(.alive, within: 10) { try await states(scratch)["n4"] })
             let get = try await Binary.run(["get", "carts", "alice", "--node", "n4"], in: scratch)
             #expect(get.status == 0 && get.output.contains("milk"), "\(get.errors)")
 
