@@ -26,7 +26,7 @@ extension LogEngine {
             write(change, flags: left == 0 ? flags | RecordHead.last : flags)
             flags = 0
         }
-        if !batch.changes.isEmpty { compaction.wake(settings) }
+        if compaction.quietRests > 0, !batch.changes.isEmpty { compaction.wake(settings) }
         account(written: Int(queue.appliedEnd - start))
     }
 

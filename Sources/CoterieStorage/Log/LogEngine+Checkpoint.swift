@@ -95,7 +95,7 @@ extension LogEngine {
     private var checkpointIsDue: Bool {
         checkpoint.isRequested
             || checkpoint.bytesSince >= max(settings.checkpointBytes, checkpoint.cost * settings.checkpointShare)
-            || (compaction.isIdle && checkpoint.drainedSince > checkpoint.cost) || removalsAreHeldUp
+            || (compaction.isIdle(settings) && checkpoint.drainedSince > checkpoint.cost) || removalsAreHeldUp
     }
 
     /// Whether the segment behind the oldest one holds little but removals, and waits only for the oldest's file to go

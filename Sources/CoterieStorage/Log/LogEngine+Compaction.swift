@@ -41,8 +41,9 @@ struct CompactionState {
     var deadWhenPutOff: Int?
     private var earnedSinceLook = 0
     /// Rests since a key has changed.
-    private var quietRests = 0
-    private(set) var isIdle = false
+    private(set) var quietRests = 0
+
+    func isIdle(_ settings: LogEngine.Settings) -> Bool { quietRests > settings.compactionIdleTicks }
 
     /// Callers have stored so much.
     mutating func earn(_ bytes: Int, _ settings: LogEngine.Settings) {
@@ -58,17 +59,15 @@ struct CompactionState {
 
     /// Time has passed, whatever was stored.
     mutating func rest(_ settings: LogEngine.Settings) {
-        if !isIdle, quietRests >= settings.compactionIdleTicks { (isIdle, mayHaveCandidate) = (true, true) }
+        if quietRests == settings.compactionIdleTicks { mayHaveCandidate = true }
         quietRests += 1
-        readCredit = max(readCredit, isIdle ? settings.compactionIdleBytes : settings.compactionRestBytes)
+        readCredit = max(readCredit, isIdle(settings) ? settings.compactionIdleBytes : settings.compactionRestBytes)
     }
 
     /// A key has changed, or many are about to.
     mutating func wake(_ settings: LogEngine.Settings) {
+        if isIdle(settings) { readCredit = min(readCredit, settings.compactionRestBytes) }
         quietRests = 0
-        guard isIdle else { return }
-        isIdle = false
-        readCredit = min(readCredit, settings.compactionRestBytes)
     }
 
     mutating func spend(_ bytes: Int) { readCredit -= bytes }
@@ -159,7 +158,7 @@ extension LogEngine {
             if segment.length < settings.segmentBytes / 8 { small = (small.first ?? segment.number, small.count + 1) }
         }
         let spare = compaction.deadWhenPutOff.map { $0 + settings.compactionPutOffBytes }
-        let isWorthIt = compaction.isIdle || deadBytes >= spare ?? settings.compactionSpareBytes
+        let isWorthIt = compaction.isIdle(settings) || deadBytes >= spare ?? settings.compactionSpareBytes
         if let best, isWorthIt { return best.number }
         // Removals can only be dropped from the oldest segment: where they take a quarter of the log, it is its turn.
         if removals * 4 > total, isWorthIt, let oldest, let segment = segments[oldest],
