@@ -94,7 +94,7 @@ import Testing
         one.objects = [:]
         one.queued = ["hints": 2]
         let group = Group(partition: PartitionIndex(1), n: 3)
-        one.clocks = [group: ByteBuffer(string: "a")]
+        one.clocks = [group: PartitionClock()]
         let found = Convergence.check([one, two]) { _ in
             owners
         } holders: { _ in

@@ -12,13 +12,12 @@ public struct ReplicaState: Sendable {
     public let member: MemberNumber
     /// By key, as encoded; a key that is not there is absent.
     public var objects: [ObjectKey: ByteBuffer]
-    /// By group, as encoded.
-    public var clocks: [Group: ByteBuffer]
+    public var clocks: [Group: PartitionClock]
     /// What still waits: hints, handovers, repairs, by a name that a person understands.
     public var queued: [String: Int]
 
     public init(
-        member: MemberNumber, objects: [ObjectKey: ByteBuffer] = [:], clocks: [Group: ByteBuffer] = [:],
+        member: MemberNumber, objects: [ObjectKey: ByteBuffer] = [:], clocks: [Group: PartitionClock] = [:],
         queued: [String: Int] = [:]
     ) {
         self.member = member
@@ -59,11 +58,11 @@ public enum Convergence {
             let members = holders(group)
             let clocks = states.filter { members.contains($0.member) }.map { ($0.member, $0.clocks[group]) }
             if Set(clocks.map(\.1)).count > 1 {
-                let who = clocks.map { "\($0.0) \($0.1.map { String($0.crc32(), radix: 16) } ?? "none")" }
+                let who = clocks.map { "\($0.0) has \($0.1.map(String.init(describing:)) ?? "none")" }
                 found.append(
                     Violation(
                         .convergence, key: nil, records: [],
-                        "the clocks of \(group) differ: \(who.joined(separator: ", "))"))
+                        "the clocks of \(group) differ: \(who.joined(separator: "; "))"))
             }
             if found.count >= limit { return found }
         }

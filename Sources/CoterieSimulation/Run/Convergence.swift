@@ -52,7 +52,7 @@ extension World {
                 layoutIsAtRest || votersWaitForEachOther, outsiders.isEmpty
             {
                 beginConverging()
-            } else if now > stageBegan + plan.bounds.liveness.nanoseconds || waitsForRefillInVain {
+            } else if livenessIsOverdue || waitsForRefillInVain {
                 finish(stuck: true)
             }
         case .converging: converge()
@@ -60,6 +60,9 @@ extension World {
         }
         if stage != .over { queue.push(.phase, 0, at: now + Self.phaseStep) }
     }
+
+    /// Whether healing, or converging, has had its time.
+    var livenessIsOverdue: Bool { now > stageBegan + plan.bounds.liveness.nanoseconds }
 
     private func enter(_ next: Stage) {
         stage = next
@@ -101,12 +104,8 @@ extension World {
             convergence = state
             if !state.lost.isEmpty { probes.reach(.keyLost) }
             let areHandedOver = hintsAreGone || (!state.lost.isEmpty && hintsAreRefused)
-            let isDone = state.pending.isEmpty && areHandedOver && isListed()
-            if isDone, hasComeToRest() { return finish(stuck: false) }
-            // They are listened to once at least.
-            let isLate = now > stageBegan + plan.bounds.liveness.nanoseconds
-            if isLate, !isDone || convergence?.unrest.isEmpty == false { return finish(stuck: true) }
-            if isDone { return }
+            if state.pending.isEmpty, areHandedOver, isListed() { return awaitRest() }
+            if livenessIsOverdue { return finish(stuck: true) }
             state.unrest = []
             // A hint that stays, of a key whose only record is lost, holds up all rounds, and with them every marker.
             let markersGo = hintsAreGone
@@ -118,7 +117,7 @@ extension World {
             for key in state.pending where isExchanged || needsReading(key) {
                 askConverging(key, attempt: state.attempts)
             }
-        } else if now > stageBegan + plan.bounds.liveness.nanoseconds {
+        } else if livenessIsOverdue {
             finish(stuck: true)
         }
     }
@@ -230,7 +229,7 @@ extension World {
         enter(.over)
     }
 
-    private func finish(stuck: Bool) {
+    func finish(stuck: Bool) {
         isEqual = !stuck
         if stuck {
             stuckBecause = lookWhatIsPending()
