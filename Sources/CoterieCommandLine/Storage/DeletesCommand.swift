@@ -32,9 +32,11 @@ struct DeletesCommand: AsyncParsableCommand {
     var most = 192 << 20
     @Option(help: ArgumentHelp("How long to wait for the markers to go, in seconds.", valueName: "seconds"))
     var patience = 1_800
+    @Option(
+        help: ArgumentHelp("How long to wait then for their space to be given back, in seconds.", valueName: "seconds"))
+    var compactionPatience = 180
 
     private static let value = String(repeating: "v", count: 100)
-    private static let compactionPatience = Duration.seconds(180)
 
     func validate() throws {
         guard (1 ... 100_000_000).contains(keys) else {
@@ -83,18 +85,17 @@ struct DeletesCommand: AsyncParsableCommand {
     /// A store gives the rest back once it is idle (`storage.compactionIdleTicks`).
     private func waitUntilSmall(_ members: [Member], _ directory: LocalDirectory, _ before: [Int]) async throws {
         let began = ContinuousClock().now
-        var grown: [Int]
         while true {
-            grown = zip(members, before).map { weight(of: directory.data($0.name)) - $1 }
-            if grown.allSatisfy({ $0 <= most }) || ContinuousClock().now - began > Self.compactionPatience { break }
+            let grown = zip(members, before).map { weight(of: directory.data($0.name)) - $1 }
+            let waited = ContinuousClock().now - began
+            let sizes = zip(members, grown).map { "\($0.name) by \(grouped($1))" }.joined(separator: ", ")
+            let text = "\(waited.tenths) after that they have grown: \(sizes) bytes"
+            if grown.allSatisfy({ $0 <= most }) { return Output.standard.line(text) }
+            guard waited < .seconds(compactionPatience) else {
+                throw CommandFailure(.failed, "\(text); allowed are \(grouped(most))")
+            }
             try await Task.sleep(for: .seconds(1))
         }
-        let sizes = zip(members, grown).map { "\($0.name) by \(grouped($1))" }.joined(separator: ", ")
-        let text = "\((ContinuousClock().now - began).tenths) after that they have grown: \(sizes) bytes"
-        guard grown.allSatisfy({ $0 <= most }) else {
-            throw CommandFailure(.failed, "\(text); allowed are \(grouped(most))")
-        }
-        Output.standard.line(text)
     }
 
     private func weight(of path: String) -> Int {
