@@ -31,7 +31,6 @@ struct HandoverCrashTests {
             try #require(haveCome, "\(arrivals.text)")
             let cluster = try scratch.cluster()
             await cluster.kill(cluster.members.filter { $0.name == name })
-            arrivals.wasKilled(name)
             try await run("local start \(name)", in: scratch)
         }
         try await run("cluster throttle --operations 50000", in: scratch)

@@ -5,49 +5,52 @@ import CoterieHTTP
 /// Counts what nodes take over, through their restarts.
 struct Arrivals: Sendable {
     private struct Figures {
-        var objects = 0
-        var bytes = 0
-        var keys = 0
+        /// An incarnation without the count of identities taken within the process.
+        var process: Substring
+        var objects: Int
+        var bytes: Int
+        var keys: Int
+
+        init(_ status: NodeStatus) {
+            process = status.incarnation.prefix { $0 != "." }
+            objects = status.counters["objects_taken_over"] ?? 0
+            bytes = status.counters["bytes_taken_over"] ?? 0
+            keys = status.storage["keys"] ?? 0
+        }
     }
 
-    /// By node, as it told last. One that joins begins with nothing.
+    /// By node, as it told last.
     private var told: [String: Figures] = [:]
     private let keysBefore: [String: Int]
+    private let began: ContinuousClock.Instant
     private(set) var objects = 0
     private(set) var bytes = 0
 
     /// - Parameter before: from where is counted. For `least`: all members, while nothing moves and nothing is left of an earlier move.
-    init(before: [NodeStatus]) {
-        for status in before { told[status.node] = Self.figures(of: status) }
+    init(before: [NodeStatus], at now: ContinuousClock.Instant = .now) {
+        for status in before { told[status.node] = Figures(status) }
         keysBefore = told.mapValues(\.keys)
+        began = now
     }
 
-    private static func figures(of status: NodeStatus) -> Figures {
-        Figures(
-            objects: status.counters["objects_taken_over"] ?? 0, bytes: status.counters["bytes_taken_over"] ?? 0,
-            keys: status.storage["keys"] ?? 0)
-    }
-
+    /// A process that is seen for the first time is counted from zero if it is younger than the count, else from here. What came to
+    /// one between the last look and its end is not counted.
     /// - Returns: the bytes that have come to each of these since it was seen last.
     @discardableResult
-    mutating func see(_ statuses: [NodeStatus]) -> [String: Int] {
+    mutating func see(_ statuses: [NodeStatus], at now: ContinuousClock.Instant = .now) -> [String: Int] {
         var came: [String: Int] = [:]
         for status in statuses {
-            let now = Self.figures(of: status)
-            var last = told.updateValue(now, forKey: status.node) ?? Figures()
-            // A process that was restarted counts from zero.
-            if now.bytes < last.bytes { last = Figures() }
-            objects += now.objects - last.objects
-            bytes += now.bytes - last.bytes
-            came[status.node] = now.bytes - last.bytes
+            let figures = Figures(status)
+            var last = told.updateValue(figures, forKey: status.node)
+            if last?.process != figures.process {
+                last = .milliseconds(status.uptimeMilliseconds) > now - began ? figures : nil
+            }
+            let fresh = figures.bytes - (last?.bytes ?? 0)
+            objects += figures.objects - (last?.objects ?? 0)
+            bytes += fresh
+            came[status.node] = fresh
         }
         return came
-    }
-
-    /// Its next life counts from zero. What came since the last look is not counted.
-    mutating func wasKilled(_ node: String) {
-        told[node]?.objects = 0
-        told[node]?.bytes = 0
     }
 
     /// The keys that nodes have more than before: no fewer objects can have moved.

@@ -54,8 +54,8 @@ struct HandoverMeter {
         first = began
         let span = last.map { ($0.duration(to: now)).seconds }
         last = now
-        var arrivals = arrivals ?? Arrivals(before: statuses)
-        let came = arrivals.see(statuses)
+        var arrivals = arrivals ?? Arrivals(before: statuses, at: now)
+        let came = arrivals.see(statuses, at: now)
         self.arrivals = arrivals
         for member in layout.members { see(member, came[member.name], span) }
         let elapsed = began.duration(to: now).seconds

@@ -213,7 +213,6 @@ final class RebalanceStory: Sendable {
             await pause(.seconds(1))
             arrivals.see(await cluster.statuses())
             await cluster.kill([member])
-            arrivals.wasKilled(member.name)
             output.line("  \(member.name) is killed, when \(grouped(arrivals.objects)) objects have come")
             await pause(.milliseconds(500))
             try await ClusterWatch(cluster: cluster).start(member)
