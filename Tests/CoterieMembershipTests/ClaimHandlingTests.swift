@@ -159,6 +159,26 @@ import Testing
         subject.pass(.seconds(60), answering: Subject.everybody)
         #expect(!subject.sent.contains { $0.to == three || $0.message.claims.contains { $0.member == three } })
     }
+
+    @Test func aNewcomerHasTimeToBeginToListen() {
+        var subject = Subject(members: 3)
+        subject.feed(.membersChanged((1 ... 4).map { MemberNumber($0) }))
+        subject.feed(.requestTimedOut(MemberNumber(4)))
+        subject.pass(.milliseconds(3_900), answering: Subject.everybody(but: 4))
+        #expect(subject.changes.isEmpty)
+        // One that never comes is found out all the same.
+        subject.pass(.seconds(60), answering: Subject.everybody(but: 4))
+        #expect(subject.status(of: 4) == .dead)
+    }
+
+    @Test func aNewcomerThatWasConnectedIsLikeAnyOther() {
+        var subject = Subject(members: 3)
+        subject.feed(.membersChanged((1 ... 4).map { MemberNumber($0) }))
+        subject.feed(.connected(MemberNumber(4)))
+        subject.feed(.disconnected(MemberNumber(4)))
+        subject.pass(.milliseconds(1_100), answering: Subject.everybody(but: 4))
+        #expect(subject.status(of: 4) == .suspect)
+    }
 }
 
 @Suite struct ExchangeTests {

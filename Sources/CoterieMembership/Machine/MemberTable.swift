@@ -18,8 +18,11 @@ public struct Standing: Hashable, Sendable {
     public internal(set) var lastAnswer: Instant?
     /// When a probe of it last began.
     var lastProbe: Instant?
+    /// Whether it has come with a new layout, and has not been connected yet.
+    var isExpected: Bool
 
-    init(_ member: MemberNumber, since: Instant) {
+    init(_ member: MemberNumber, since: Instant, isExpected: Bool = false) {
+        self.isExpected = isExpected
         self.member = member
         self.since = since
     }
@@ -58,6 +61,8 @@ struct MemberTable: Hashable, Sendable {
 
     /// Takes the layout's members: new ones come alive and unheard of, those that left are forgotten.
     mutating func adopt(_ numbers: [MemberNumber], at now: Instant) {
-        members = numbers.map { number in index(of: number).map { members[$0] } ?? Standing(number, since: now) }
+        members = numbers.map { number in
+            index(of: number).map { members[$0] } ?? Standing(number, since: now, isExpected: true)
+        }
     }
 }

@@ -6,6 +6,7 @@ extension MembershipMachine {
     mutating func connected(_ member: MemberNumber, _ now: Instant, _ effects: inout [MembershipEffect]) {
         guard let index = table.index(of: member), member != me else { return }
         table[index].isConnected = true
+        table[index].isExpected = false
         guard phase == .running else { return }
         // It seems to be back: it is told what it has to refute.
         if table[index].status != .alive { doubt(member, now, &effects) }

@@ -43,6 +43,10 @@ extension MembershipMachine {
         _ effects: inout [MembershipEffect]
     ) {
         guard let index = table.index(of: target), !probes.contains(where: { $0.target == target }) else { return }
+        // A newcomer begins to listen once it has learnt that it is in, which may be later than here.
+        if table[index].isExpected, now - table[index].since < settings.confirmedSuspicion(members: table.count) {
+            return
+        }
         table[index].lastProbe = now
         counters.probes += 1
         lastSequence &+= 1
