@@ -275,12 +275,30 @@ import Testing
         let cluster = try TestCluster(settings: settings)
         _ = cluster.call(1, put("k", "a") { $0.w = .all })
         let late = try cluster.loseWriteThatOneNodeHas("b")
+        _ = cluster.call(1, get("k") { $0.r = .all })
         cluster.settle()
         #expect(cluster.held(1, "k")?.values == ["a"])
         cluster.deliver(late, from: 1, to: 2)
         cluster.pass(.seconds(10))
         for node in 1 ... 3 { #expect(cluster.held(node, "k")?.values == ["a", "b"], "node \(node)") }
         #expect(!cluster[1].notes.contains { if case .quarantined = $0 { true } else { false } })
+    }
+
+    /// As before, and another owner is refilled before the loss is found: the clock that it is told still has the write. Had it
+    /// adopted that, it would take the hint for proof of a loss of its own, each time that it came. (Seed 4853 with two bad disks.)
+    @Test func whatOnlyALostRecordHadIsNotVouchedForAfterARefill() throws {
+        let cluster = try TestCluster()
+        _ = cluster.call(1, put("k", "a") { $0.w = .all })
+        let late = try cluster.loseWriteThatOneNodeHas("b")
+        cluster.restart(3, wiped: true)
+        cluster.settle()
+        try #require(cluster.status(3).service == .serving)
+        cluster.deliver(late, from: 1, to: 3)
+        cluster.pass(.seconds(10))
+        _ = cluster.call(1, get("k") { $0.r = .all })
+        cluster.settle()
+        #expect(cluster[3].machine.counters.causalityFaults == 0)
+        for node in 1 ... 3 { #expect(cluster.held(node, "k")?.values == ["a", "b"], "node \(node)") }
     }
 
     /// INV 2, as far as one node can see it: an event of its own that it never minted.

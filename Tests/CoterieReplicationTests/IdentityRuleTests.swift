@@ -38,6 +38,7 @@ import Testing
     ) throws {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         let delayed = try cluster.loseWriteThatOneNodeHas("first")
+        _ = cluster.call(1, get("k") { $0.r = .all })
         #expect(cluster.call(2, put("k", "second")).isStored)
         cluster.settle()
         #expect(cluster.held(1, "k")?.values == ["second"], "what the others have is laid over the lost record")

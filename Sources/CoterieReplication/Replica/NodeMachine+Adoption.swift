@@ -8,6 +8,9 @@
 //   old. A live event that a source has handled and has nothing of was deleted, and its marker reclaimed: it is dropped.
 //   It stays where another source that has handled it holds it: then the first has lost a record, which is not to become
 //   everybody's loss. What is dropped leaves no marker: absence means nothing, and kills nothing elsewhere.
+//
+// A replica that is refilled does not adopt the clock of a source that could not read a record: it may tell of a write that only
+// this record had, and which a hint brings later. What else that source had handled is asked for once the replica serves.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -86,7 +89,9 @@ extension NodeMachine {
 
     private func beginSweep(_ group: Group, _ scans: [Refill.Scanning], _ effects: inout Effects) {
         var clock = PartitionClock()
-        for scan in scans { clock.merge(scan.clock ?? PartitionClock()) }
+        for scan in scans where service != .refilling || scan.unreadable.isEmpty {
+            clock.merge(scan.clock ?? PartitionClock())
+        }
         let count = engine.count(in: group)
         let keys = engine.keys(in: group, from: ByteBuffer(), limit: count).filter { key in
             scans.contains { !$0.seen.contains(key) || $0.lacking[key] != nil }

@@ -49,7 +49,6 @@ extension TestCluster {
         #expect(call(1, put("k", value) { $0.w = .one }).isStored)
         onSend = nil
         self[1].engine.corrupt.insert(key("k").bytes)
-        _ = call(1, get("k") { $0.r = .all })
         return try #require(late)
     }
 
