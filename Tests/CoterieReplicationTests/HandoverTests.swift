@@ -152,4 +152,19 @@ import Testing
         cluster.pass(.seconds(3))
         #expect(handover.read(handover.owner, r: 1).values == ["new"])
     }
+
+    @Test func aRecordThatTheSourceCannotGetBackIsNamedAsTheReason() throws {
+        let handover = try Handover()
+        let cluster = handover.cluster
+        #expect(handover.write(handover.owner, "v", w: 3).isStored)
+        for node in [handover.owner, handover.second] { cluster[node].engine.corrupt = [key("k").bytes] }
+        try handover.begin()
+        cluster.pass(.seconds(5))
+        #expect(
+            handover.status(handover.successor).takeovers.map(\.waitsFor) == ["n\(handover.owner) answered corrupt"])
+        cluster.restart(handover.second, wiped: true)
+        cluster.pass(.seconds(10))
+        #expect(handover.status(handover.successor).mayBeFinalised)
+        #expect(cluster.held(handover.successor, "k")?.values == ["v"])
+    }
 }

@@ -153,6 +153,7 @@ extension NodeMachine {
             if transition.takeovers[group.partition]?.lost.contains(object.key) == true { return }
             // The source has lost the record: it must have it back before its clock is worth anything here.
             takeoverFailed(group)
+            transition.takeovers[group.partition]?.noteLostRecord(in: group, at: source)
             restore(group, object.key, now, &effects)
             return
         }
