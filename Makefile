@@ -10,7 +10,7 @@
 # make scale      how speed changes with replicas, values, clients, nodes, event loops, hot keys and many keys; a node joins (SCALE_FLAGS="--keys 10000000")
 # make parts      what single parts take, in instructions and allocations, against their budget (PARTS_FLAGS=--renew)
 # make profile    notes what runs often, for the optimiser (after large changes; takes as long as a build from nothing)
-# make sim        a minute of simulated clusters under faults, seeds from the commit (FROM=n: from there); planted bugs; changing layouts and members; the types' laws
+# make sim        a minute of simulated clusters under faults, seeds from the commit (FROM=n: from there); planted bugs; changing layouts and members; two bad disks; the types' laws
 # make random     the random tests of single modules with more seeds (SEEDS=n multiplies them)
 # make digests    notes the digests of simulated runs, after a change of what a run does
 # make scenario   the stories of Scenarios/ on the simulator, and directed schedules (SEEDS=n seeds each)
@@ -219,6 +219,8 @@ sim: release
 	$(COTERIE) sim swarm --from $(FROM) --seeds 10000 --minutes 1
 	$(COTERIE) sim swarm --layouts --from $(FROM) --seeds 10000 --minutes 1
 	$(COTERIE) sim swarm --layouts --members --from $(FROM) --seeds 10000 --minutes 1
+	$(COTERIE) sim swarm --two-bad-disks --from $(FROM) --seeds 1000
+	$(COTERIE) sim swarm --two-bad-disks --layouts --from $(FROM) --seeds 500
 
 digests: release
 	$(COTERIE) sim digests > $(DIGESTS).new
@@ -244,6 +246,7 @@ soak: release
 	$(COTERIE) sim swarm --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --members --from $(FROM) --minutes $(MINUTES)
+	$(COTERIE) sim swarm --two-bad-disks --layouts --from $(FROM) --minutes $(MINUTES)
 	@$(COTERIE) demo --keys 100000 --seconds 60
 	@$(MAKE) --no-print-directory deletes
 	@$(MAKE) --no-print-directory trouble

@@ -223,8 +223,8 @@ import Testing
             try RunPlan(scenario("stages: [simulator]\ntimeline:\n  - {get: k}\n\(steps)"))
         }
         #expect(try plan("").faults.losses == .none)
-        #expect(try plan("  - wipe: n2\n").faults.losses == .only(MemberNumber(2)))
-        #expect(try plan("  - rot: n2\n  - {failing reads: n2}\n").faults.losses == .only(MemberNumber(2)))
+        #expect(try plan("  - wipe: n2\n").faults.losses == .only([MemberNumber(2)]))
+        #expect(try plan("  - rot: n2\n  - {failing reads: n2}\n").faults.losses == .only([MemberNumber(2)]))
         #expect(try plan("  - wipe: n1\n  - wipe: n2\n").faults.losses == .inTurn)
         #expect(try plan("  - kill: n1\n").faults.losesTails == false)
         #expect(try plan("  - blackout: all\n").faults.losesTails)

@@ -190,7 +190,7 @@ import Testing
         let world = try world {
             $0.disk.blockingReads = 1_000
             $0.storage.recentBytes = 0
-            $0.faults.losses = .only(MemberNumber(1))
+            $0.faults.losses = .only([MemberNumber(1)])
         }
         world.perform(.failingReads(m(1), permille: 1_000, during: .milliseconds(20)))
         finish(world)
@@ -200,7 +200,7 @@ import Testing
 
     @Test func rotIsFoundAndHealed() throws {
         let world = try world {
-            $0.faults.losses = .only(MemberNumber(1))
+            $0.faults.losses = .only([MemberNumber(1)])
             $0.faults.kinds = [.rot, .kill]
         }
         for file in 0 ..< 40 { world.perform(.rot(m(1), file: file)) }

@@ -79,7 +79,7 @@ import Testing
             _ = try Layout(first: plan.definition)
             #expect(plan.replicas <= plan.nodes)
             for name in plan.workload.bucketTypes { #expect(plan.bucketTypes.contains { $0.name == name }) }
-            if case .only(let weak) = plan.faults.losses { #expect(weak.rawValue <= UInt32(plan.nodes)) }
+            #expect(plan.faults.badDisks.allSatisfy { $0.rawValue <= UInt32(plan.nodes) })
         }
     }
 

@@ -42,6 +42,17 @@ import Testing
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
+    /// - 4853: a replica that was refilled vouched for what only a lost record had, and quarantined itself at each try of its hint.
+    /// - 5251: a large object with one owner was answered from memory, though its record had rotted; the run never ended.
+    /// - 1265: a slot waited for a record that two owners had lost.
+    @Test(arguments: [(4853, false), (5251, false), (1265, true)] as [(UInt64, Bool)])
+    func twoDisksMayRot(_ seed: UInt64, whileLayoutsChange: Bool) throws {
+        var options = SimulationRun.Options()
+        options.hasTwoBadDisks = true
+        options.changesLayouts = whileLayoutsChange
+        expectOK(try SimulationRun(seed: seed, options: options).run())
+    }
+
     /// A write that was held up on its way came between the last read of its key and the last listing of its bucket.
     @Test func aLateWriteIsNoFaultOfAListing() throws {
         var options = SimulationRun.Options()

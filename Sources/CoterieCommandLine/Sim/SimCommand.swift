@@ -41,12 +41,16 @@ struct SimFlags: ParsableArguments {
     @Option(help: "Plant a bug, to see the checkers find it.") var canary: Canary?
     @Flag(help: "Slots are handed over all the time, whatever the seed says.") var layouts = false
     @Flag(help: "With --layouts: members join, leave, are lost and change their weight, too.") var members = false
+    @Flag(help: "Two members' disks rot, instead of one at most.") var twoBadDisks = false
     /// The process that simulates this seed traps: how a crash is told can be tested so.
     @Option(help: .hidden) var trapAt: UInt64?
 
     func validate() throws {
         if let operations, operations < 1 { throw ValidationError("--operations \(operations): at least 1") }
         if members, !layouts { throw ValidationError("--members goes with --layouts") }
+        if members, twoBadDisks {
+            throw ValidationError("--two-bad-disks does not go with --members: the two might become most of the voters")
+        }
     }
 
     var options: SimulationRun.Options {
@@ -55,14 +59,20 @@ struct SimFlags: ParsableArguments {
         options.canary = canary
         options.changesLayouts = layouts
         options.changesMembers = members
+        options.hasTwoBadDisks = twoBadDisks
         return options
     }
 
     /// As they are typed again.
     var words: [String] {
-        (operations.map { ["--operations", "\($0)"] } ?? []) + (canary.map { ["--canary", $0.rawValue] } ?? [])
-            + (layouts ? ["--layouts"] : []) + (members ? ["--members"] : [])
-            + (trapAt.map { ["--trap-at", "\($0)"] } ?? [])
+        var words: [String] = []
+        if let operations { words += ["--operations", "\(operations)"] }
+        if let canary { words += ["--canary", canary.rawValue] }
+        if layouts { words.append("--layouts") }
+        if members { words.append("--members") }
+        if twoBadDisks { words.append("--two-bad-disks") }
+        if let trapAt { words += ["--trap-at", "\(trapAt)"] }
+        return words
     }
 }
 

@@ -60,6 +60,8 @@ private struct Draft {
     func fault(_ kind: FaultKind, _ draws: inout SeededGenerator) -> Fault? {
         guard let member = draws.pick(members) else { return nil }
         let during = span(&draws)
+        let bad = plan.badDisks
+        let weak = bad.isEmpty ? nil : bad[Int(member.rawValue) % bad.count]
         switch kind {
         case .kill: return .kill(member, downFor: during)
         case .powerLoss: return .powerLoss(member, downFor: during)
@@ -94,10 +96,6 @@ private struct Draft {
         case .rot: return weak.map { .rot($0, file: draws.below(1_000)) }
         case .clientRestart: return clients > 0 ? .clientRestart(draws.below(clients)) : nil
         }
-    }
-
-    private var weak: MemberNumber? {
-        if case .only(let member) = plan.losses { member } else { nil }
     }
 
     private func span(_ draws: inout SeededGenerator) -> TimeSpan {

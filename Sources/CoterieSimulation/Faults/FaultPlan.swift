@@ -5,15 +5,15 @@ import CoteriePrimitives
 
 /// The fault mix of a run.
 public struct FaultPlan: Hashable, Sendable {
-    /// Which disks may lose what had been made durable. At any time at most one replica of a key may be without what it
-    /// had acknowledged; what is lost for good is told to the checkers as `Promise.lostDisks`.
+    /// Which disks may lose what had been made durable. How many replicas of a key may be without what they had
+    /// acknowledged at one time is told to the checkers as `Promise.lostDisks`.
     public enum Losses: Hashable, Sendable {
         /// No disk loses what was fsynced.
         case none
         /// Any disk may be lost, one after the other: the next only when the last has been refilled and serves.
         case inTurn
-        /// Only this member's disk is bad: it rots, fails to read, and is lost again and again.
-        case only(MemberNumber)
+        /// Only these members' disks are bad: they rot, fail to read, and are lost again and again.
+        case only([MemberNumber])
     }
 
     public var kinds: [FaultKind] = []
@@ -31,12 +31,17 @@ public struct FaultPlan: Hashable, Sendable {
 
     public init() {}
 
+    /// The members whose disks are bad.
+    public var badDisks: [MemberNumber] {
+        if case .only(let members) = losses { members } else { [] }
+    }
+
     /// Whether machines lose power.
     public var losesPower: Bool { kinds.contains(.powerLoss) || kinds.contains(.blackout) }
 
     /// Whether fsyncs may fail on this member's disk. What a failed fsync has dropped is gone at the next loss of
     /// power, and then the store cannot tell what it was: a disk that does both counts as one that loses.
-    public func mayFailFsyncs(_ member: MemberNumber) -> Bool { !losesPower || losses == .only(member) }
+    public func mayFailFsyncs(_ member: MemberNumber) -> Bool { !losesPower || badDisks.contains(member) }
 
     /// Whether some disk may lose what was acknowledged without fsync.
     public var losesTails: Bool {

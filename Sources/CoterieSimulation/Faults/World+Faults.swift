@@ -20,12 +20,12 @@ extension World {
         case .wipe(let member, _):
             switch plan.faults.losses {
             case .none: return false
-            case .only(let weak): return member == weak && layoutOutlivesADisk
+            case .only(let bad): return bad.contains(member) && layoutOutlivesADisk
             // The next disk may only be lost when all that the last one held is back in its place.
             case .inTurn: return canLoseADisk && layoutOutlivesADisk
             }
-        case .rot(let member, _): return plan.faults.losses == .only(member) && layoutOutlivesADisk
-        case .failingReads(let member, _, _): return plan.faults.losses == .only(member)
+        case .rot(let member, _): return plan.faults.badDisks.contains(member) && layoutOutlivesADisk
+        case .failingReads(let member, _, _): return plan.faults.badDisks.contains(member)
         case .failingFsyncs(let member, _, _): return plan.faults.mayFailFsyncs(member)
         default: return true
         }

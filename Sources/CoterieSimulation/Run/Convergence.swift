@@ -40,6 +40,7 @@ struct ConvergenceState {
 extension World {
     /// Moves from one stage to the next where it is time.
     func lookAtPhase() {
+        if stage == .healing || stage == .converging { operatorEmptiesADisk() }
         switch stage {
         case .bootstrap:
             if members.allSatisfy(\.hasServed), allMembersAreConnected || plan.faults.fromTheStart { beginSafety() }
@@ -64,7 +65,7 @@ extension World {
     /// Whether healing, or converging, has had its time.
     var livenessIsOverdue: Bool { now > stageBegan + plan.bounds.liveness.nanoseconds }
 
-    private func enter(_ next: Stage) {
+    func enter(_ next: Stage) {
         stage = next
         stageBegan = now
         if trace.isOn { trace.add(now, "--", "stage", "\(next)") }
@@ -95,7 +96,9 @@ extension World {
     private func converge() {
         guard now >= convergence?.lookAgainAt ?? .max, var state = convergence else { return }
         if state.asked.isEmpty {
-            state.lost = state.isCorrupt.union(state.failures.keys).filter(isLostForGood)
+            // A large object is answered from memory, and where it has one owner nobody else asks for its record.
+            let alone = state.found.keys.filter { key in owners(of: key).map { stored(key, at: $0) } == [nil] }
+            state.lost = state.isCorrupt.union(state.failures.keys).union(alone).filter(isLostForGood)
             for key in state.lost.sorted() { state.found[key] = CausalObject() }
             // All of them, each time: a late write or a record that rots may part what was equal.
             // (Of a bucket type that never came about there is no key.)
@@ -144,17 +147,6 @@ extension World {
             convergence?.failures[key] = failure.description
             if failure.code == .corrupt { convergence?.isCorrupt.insert(key) }
         case .stored: preconditionFailure("a read is answered as a write")
-        }
-    }
-
-    /// Whether one bad disk, which the plan allows, had the only copy, or a marker that the others have reclaimed. Who has taken
-    /// the slot over since has lost the key too.
-    private func isLostForGood(_ key: Int) -> Bool {
-        guard case .only(let weak) = plan.faults.losses else { return false }
-        return owners(of: key).allSatisfy { owner in
-            let held = stored(key, at: owner)
-            return owner.member.number == weak
-                ? held == nil : held == .some(nil) || (plan.transitions.isOn && held == nil)
         }
     }
 

@@ -44,6 +44,8 @@ extension RunPlan {
         }
         var ends = draws.split()
         awaitsRest = ends.chance(1, in: 8)
+        var rots = draws.split()
+        if options.hasTwoBadDisks { drawTwoBadDisks(&rots) }
         giveProbesTime()
         workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)
         checkEvery = options.checkEvery

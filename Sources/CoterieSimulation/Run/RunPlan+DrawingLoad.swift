@@ -100,7 +100,7 @@ extension RunPlan {
         faults.longest = .milliseconds(Int64(draws.weighted([50: 1, 1_000: 3, 10_000: 1])))
         switch draws.below(3) {
         case 0: faults.losses = .inTurn
-        case 1: faults.losses = .only(MemberNumber(UInt32(1 + draws.below(nodes))))
+        case 1: faults.losses = .only([MemberNumber(UInt32(1 + draws.below(nodes)))])
         default: faults.losses = .none
         }
         let ofLosses: [FaultKind] = [.wipe, .rot, .failingReads]
@@ -118,5 +118,16 @@ extension RunPlan {
         // Most storms end: what comes after them shall be seen too, and not only nodes that start anew all the time.
         // What outnumbers the requests that it could disturb explores nothing more.
         faults.atMost = min(draws.weighted([10: 1, 50: 2, 200: 2, 10_000: 1]), workload.operations)
+    }
+
+    /// Instead of the losses that were drawn. Disks are not wiped: the one that an operator empties would be a third loss.
+    mutating func drawTwoBadDisks(_ draws: inout SeededGenerator) {
+        // A majority of the voters must remember what it has said.
+        if transitions.isOn { nodes = max(nodes, 5) }
+        var members = (1 ... UInt32(nodes)).map { MemberNumber($0) }
+        draws.shuffle(&members)
+        faults.losses = .only(members.prefix(2).sorted())
+        faults.kinds.removeAll { $0 == .wipe || $0 == .rot }
+        faults.kinds.append(.rot)
     }
 }

@@ -67,7 +67,7 @@ extension RunPlan {
             switch faults.losses {
             case .none: "no disk loses what was fsynced"
             case .inTurn: "any disk may be lost, one after the other"
-            case .only(let member): "\(member)'s disk is bad"
+            case .only(let bad): bad.map { "\($0)'s disk is bad" }.joined(separator: ", ")
             }
         let kinds = faults.kinds.map(\.rawValue).joined(separator: ", ")
         return "\(kinds); one each \(faults.interval) on average, up to \(faults.longest) long; \(losses)"

@@ -110,11 +110,11 @@ extension RunPlan {
     public var promise: Promise {
         var promise = Promise()
         promise.copies = faults.losesTails ? .durable : .stored
-        if faults.losses != .none { promise.lostDisks = 1 }
+        if faults.losses != .none { promise.lostDisks = max(1, faults.badDisks.count) }
         // A disk that is wiped takes its hints along, and nobody refills them: in turn, each may have had one copy.
         promise.countsFallbacks = faults.losses != .inTurn
         if transitions.hasDisasters { promise.lostDisks = replicas }
-        if faults.kinds.contains(.rot) { promise.silentLosses = 1 }
+        if faults.kinds.contains(.rot) { promise.silentLosses = max(1, faults.badDisks.count) }
         // Each owner looks at its own copy before it mints; all of them together can go further.
         promise.reclaimsMarkers = true
         // A fallback sees only what it keeps: each time that owners were away it may bring as many again.

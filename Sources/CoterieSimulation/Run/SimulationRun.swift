@@ -25,6 +25,8 @@ public struct SimulationRun: Sendable {
         public var changesLayouts = false
         /// With that members join and leave, too, and have zones and weights.
         public var changesMembers = false
+        /// Two members' disks rot, whatever the seed says.
+        public var hasTwoBadDisks = false
         /// Whether somebody lists buckets meanwhile, where the seed says so. Seeds that were kept before anybody did go without.
         public var lists = true
         /// Whether bucket types are created while the layout changes, where the seed says so. Seeds that were kept before go without.

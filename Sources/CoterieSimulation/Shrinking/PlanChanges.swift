@@ -100,10 +100,11 @@ extension RunPlan {
         if workload.bucketTypes.isEmpty { workload.bucketTypes = [BucketType.defaultName] }
     }
 
-    /// The bad disk is one of those that are left.
+    /// The bad disks are among those that are left.
     private mutating func fitLosses() {
-        guard case .only(let weak) = faults.losses, weak.rawValue > UInt32(nodes) else { return }
-        faults.losses = .only(MemberNumber(UInt32(nodes)))
+        guard case .only(let bad) = faults.losses else { return }
+        let left = bad.enumerated().map { min($1, MemberNumber(UInt32(max(1, nodes - (bad.count - 1 - $0))))) }
+        faults.losses = .only(Set(left).sorted())
     }
 
     private mutating func makeUsual(_ part: PlanChanges.Part) {

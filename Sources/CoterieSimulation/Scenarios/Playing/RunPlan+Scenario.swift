@@ -78,7 +78,7 @@ extension FaultPlan {
         }
         switch losing.count {
         case 0: losses = .none
-        case 1: losses = .only(losing[0])
+        case 1: losses = .only(losing)
         default: losses = .inTurn
         }
     }
