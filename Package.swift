@@ -197,7 +197,7 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ]),
         tests(
-            "Server", uses: ["Primitives", "Ring", "Wire", "Storage", "Replication", "Transport", "Server"],
+            "Server", uses: ["Primitives", "Ring", "Wire", "Storage", "Replication", "Transport", "HTTP", "Server"],
             [nioCore, nioPosix, embedded]),
         tests(
             "CommandLine",

@@ -55,6 +55,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var whenDismissed: (@Sendable () -> Void)?
     /// The layout that the machine acts on, for whoever asks from another thread.
     private let currentLayout: Mutex<Layout>
+    private(set) var transitions = TransitionMeter()
 
     init(
         eventLoop: any EventLoop, member: Member, machine: NodeMachine, network: Network, lanes: DiskLanes,
@@ -81,6 +82,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// Starts the machine; calls back once when it serves.
     func start(whenServing: @escaping @Sendable () -> Void) {
         self.whenServing = whenServing
+        measure(machine.layout)
         feed(.start)
         network.touch()
         inquiry.begin()
@@ -238,7 +240,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     // MARK: Inputs and effects
 
-    private var now: Now {
+    var now: Now {
         let monotonic = Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds))
         // It has milliseconds: more often than that it need not be asked for.
         if monotonic - wallRead >= .milliseconds(1) {
@@ -295,10 +297,15 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         case .adopt(let layout):
             currentLayout.withLock { $0 = layout }
             network.updateLayout(layout)
+            measure(layout)
         case .stopped:
             whenStopped?()
             whenStopped = nil
         }
+    }
+
+    private func measure(_ layout: Layout) {
+        transitions.see(layout.moves, of: member.number, bytes: machine.counters.bytesTakenOver, at: now.monotonic)
     }
 
     private func send(_ message: Message, to member: MemberNumber, patiently: Bool = false) {

@@ -33,13 +33,29 @@ struct HandoverCrashTests {
             await cluster.kill(cluster.members.filter { $0.name == name })
             try await run("local start \(name)", in: scratch)
         }
+        try await lookAtTheProgress(in: scratch)
         try await run("cluster throttle --operations 50000", in: scratch)
         try await run("cluster watch --interval 100ms", in: scratch)
         _ = await adding.end()
+        let isOver = await becomes(true) { try await scratch.cluster().statuses().allSatisfy { $0.transition == nil } }
+        #expect(isOver)
         arrivals.see(try await scratch.cluster().statuses())
         #expect((1_100 ... 1_300).contains(arrivals.least), "\(arrivals.text)")
         // A batch that was under way may come twice.
         #expect(arrivals.objects < arrivals.least + 100, "\(arrivals.text)")
+    }
+
+    /// Each node tells of the move; the one that takes the slot over also of the keys that came before its restart.
+    private func lookAtTheProgress(in scratch: Scratch) async throws {
+        let statuses = try await scratch.cluster().statuses()
+        for status in statuses {
+            #expect(status.transition?.cluster.left == 1, "\(status.node)")
+            #expect(status.transition?.arriving.left == (status.node == "n4" ? 1 : 0), "\(status.node)")
+        }
+        let transition = try #require(statuses.first { $0.node == "n4" }?.transition)
+        let takeover = try #require(transition.takeovers.first)
+        #expect((400 ..< takeover.of).contains(takeover.keys), "\(takeover)")
+        #expect(transition.bytesPerSecond > 0 && transition.bytes < takeover.bytes, "\(transition)")
     }
 
     private func run(_ command: String, in scratch: Scratch) async throws {

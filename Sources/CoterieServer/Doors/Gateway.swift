@@ -112,7 +112,10 @@ struct Gateway: NodeGateway {
             uptimeMilliseconds: (NIODeadline.now() - startedAt).nanoseconds / 1_000_000,
             durability: "\(settings.replication.durability)", engine: settings.engine.rawValue,
             requestsInFlight: status.requestsUnderWay)
-        described.describe(status, names: { layout.member($0)?.name ?? "\($0)" })
+        described.describe(status, names: name(of:))
+        described.transition = core.transitions.describe(
+            status.transition.takeovers, bytes: status.counters.bytesTakenOver, at: core.now.monotonic, names: name(of:)
+        )
         for (name, value) in status.counters.named { described.counters[name] = value }
         for (name, histogram) in latencies.named where histogram.count > 0 {
             described.latencies[name] = LatencySummary(
@@ -147,13 +150,13 @@ extension NetworkStatistics {
 }
 
 extension Gateway {
+    private func name(of member: MemberNumber) -> String { layout.member(member)?.name ?? "\(member)" }
+
     private func deletes(_ status: ReclaimStatus) -> NodeStatus.Deletes {
-        func names(_ members: [MemberNumber]) -> [String] {
-            members.map { layout.member($0)?.name ?? "\($0)" }
-        }
-        return NodeStatus.Deletes(
+        NodeStatus.Deletes(
             round: status.round, wantedRound: status.wantedRound, waiting: status.waiting, resting: status.resting,
-            isSearching: status.isWalking, unadvertised: names(status.unadvertised), behind: names(status.behind),
+            isSearching: status.isWalking, unadvertised: status.unadvertised.map(name(of:)),
+            behind: status.behind.map(name(of:)),
             sinceMilliseconds: status.since?.milliseconds)
     }
 }
