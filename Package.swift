@@ -65,13 +65,14 @@ let package = Package(
         .package(url: "https://github.com/ordo-one/TextTable", from: "0.0.2"),
     ],
     targets: [
-        // C: system zlib, its checksum by the processor, and system calls that Swift's Glibc does not expose.
+        // C: system zlib, its checksum by the processor, prefetching, and system calls that Swift's Glibc does not expose.
         .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"]), .brew(["zlib"])]),
+        .systemLibrary(name: "CCoteriePrefetch"),
         .target(name: "CCoterieSystem"),
         .target(name: "CCoterieChecksum", dependencies: ["CZlib"]),
 
         // Pure: no IO, no clock, no randomness, no Foundation.
-        module("Primitives", uses: ["C_CZlib", "C_CCoterieChecksum"], [nioCore]),
+        module("Primitives", uses: ["C_CZlib", "C_CCoterieChecksum", "C_CCoteriePrefetch"], [nioCore]),
         module("Causality", uses: ["Primitives"], [nioCore]),
         module("Types", uses: ["Primitives", "Causality"], [nioCore]),
         module("Laws", uses: ["Primitives", "Causality", "Types"], [nioCore]),

@@ -1,11 +1,13 @@
 // The shell around the machine: one exhaustive switch over effects, on one event loop.
 //
 // Bytes come in, a burst of frames is decoded, the machine runs in place, and at the end of the tick the disk's work is
-// handed out and every connection that was written to is flushed once. Nothing here decides anything.
+// handed out and every connection that was written to is flushed once. A tick that grows long is ended early. Nothing
+// here decides anything.
 
 import CCoterieSystem
 import CoterieMembership
 import CoteriePrimitives
+import CoterieRESP
 import CoterieReplication
 import CoterieRing
 import CoterieStorage
@@ -31,9 +33,14 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private let logger: Logger
     private let machine: NodeMachine
     private var effects = Effects()
+    /// Messages that wait, at most until the tick's end, so that the machine learns of several before it handles the first. Every other
+    /// input comes behind them.
+    private var arrived: [Input] = []
     /// What effects have led to at once: the machine takes it when it is done with what it handles.
     private var following: [Input] = []
     private var isHandling = false
+    /// When the first and the last input of this tick were handled.
+    private var tick: (began: Instant, last: Instant)?
     /// Who waits for an answer. (In a generic table a bare function would be wrapped at each step.)
     private struct Asker {
         let done: @Sendable (ClientReply) -> Void
@@ -97,10 +104,15 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     /// Asks for a door; calls back on the event loop.
     /// - Parameter context: of whoever asks, for the request's span.
+    /// - Returns: whether it is a write that this node has minted as an owner.
+    @discardableResult
     func ask(
         _ request: consuming ClientRequest, in context: ServiceContext? = nil,
         _ done: @escaping @Sendable (ClientReply) -> Void
-    ) {
+    ) -> Bool {
+        endLongTick()
+        if !arrived.isEmpty { handleArrived() }
+        let ownWrites = machine.ownWrites
         if let spans {
             let span = spans.begin(request, in: context)
             let whenAnswered: @Sendable (ClientReply) -> Void = { reply in
@@ -112,6 +124,13 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             feed(.client(token(done), request))
         }
         network.touch()
+        return machine.ownWrites != ownWrites
+    }
+
+    /// Advice: requests for these keys are about to come.
+    func expect(_ keys: [ExpectedKey]) {
+        for place in keys.indices { machine.expect(keys[place].key, isWrite: keys[place].isWrite) }
+        machine.prefetch()
     }
 
     func setProperties(_ change: PropertiesChange, _ done: @escaping @Sendable (ClientReply) -> Void) {
@@ -175,8 +194,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var instant: Instant { now.monotonic }
     /// The time of day as the machine takes it.
     var wallTime: WallTime { machine.clocks.time(at: now) }
-    /// How many writes this node has minted as an owner.
-    var ownWrites: UInt64 { machine.ownWrites }
 
     var status: MachineStatus { machine.status(at: now.monotonic) }
     var latencies: Latencies { machine.latencies }
@@ -190,11 +207,11 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     func received(_ message: Message, from origin: MessageOrigin) {
         switch origin {
-        case .member(let member): feed(.peer(message, from: member))
+        case .member(let member): arrive(.peer(message, from: member))
         case .client(let connection):
             if case .listPage(let page) = message { return list(page, for: connection) }
             if let spans, case .request(let request) = message { spans.received(request, from: connection) }
-            feed(.connection(message, from: ConnectionToken(rawValue: connection.rawValue)))
+            arrive(.connection(message, from: ConnectionToken(rawValue: connection.rawValue)))
         }
     }
 
@@ -230,7 +247,10 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         feed(.connectionClosed(ConnectionToken(rawValue: connection.rawValue)))
     }
 
-    func tickEnded() { feed(.tickEnded) }
+    func tickEnded() {
+        feed(.tickEnded)
+        tick = nil
+    }
 
     /// What a member has told this node as it tells clients.
     func learn(_ reply: LayoutReply, from member: MemberNumber) {
@@ -251,7 +271,39 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         return Now(monotonic: monotonic, wall: wall)
     }
 
+    /// So many look-ups are about what a processor has under way.
+    private static let mostArrived = 16
+
+    private func arrive(_ input: consuming Input) {
+        arrived.append(input)
+        guard arrived.count == Self.mostArrived else { return }
+        handleArrived()
+        endLongTick()
+    }
+
+    /// With shorter ones there are more sends and fsyncs than the overlap makes up for.
+    private static let longestTick = TimeSpan.milliseconds(1)
+
+    /// Other owners and the disk have nothing to do for a request until its tick ends, and this node then waits for them.
+    private func endLongTick() {
+        if let tick, tick.last - tick.began >= Self.longestTick { network.endTickEarly() }
+    }
+
+    private func handleArrived() {
+        var inputs = exchange(&arrived, with: [])
+        for place in inputs.indices { machine.expect(inputs[place]) }
+        machine.prefetch()
+        for place in inputs.indices { enter(inputs[place]) }
+        inputs.removeAll(keepingCapacity: true)
+        arrived = inputs
+    }
+
     private func feed(_ input: Input) {
+        if !arrived.isEmpty { handleArrived() }
+        enter(input)
+    }
+
+    private func enter(_ input: Input) {
         precondition(!isHandling, "the machine is entered once at a time")
         isHandling = true
         handle(input)
@@ -264,6 +316,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     private func handle(_ input: Input) {
+        let now = now
+        tick = (tick?.began ?? now.monotonic, now.monotonic)
         machine.handle(input, at: now, into: &effects)
         while let effect = effects.next() { perform(effect) }
     }

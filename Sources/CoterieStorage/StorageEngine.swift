@@ -41,6 +41,19 @@ public enum BarrierStrength: UInt8, Hashable, Comparable, Sendable {
     public static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
 }
 
+/// A key that is about to be read, or read and written.
+public struct Access: Sendable {
+    public let group: Group
+    public let key: ByteBuffer
+    public let isWrite: Bool
+
+    public init(_ group: Group, _ key: ByteBuffer, isWrite: Bool) {
+        self.group = group
+        self.key = key
+        self.isWrite = isWrite
+    }
+}
+
 /// One change within a batch.
 public struct Change: Equatable, Sendable {
     public enum Action: Equatable, Sendable {
@@ -151,6 +164,10 @@ public protocol StorageEngine: AnyObject {
     /// `.loaded` event and the next call of `nextWork`. Advice: it changes no answer. O(keys).
     func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int)
 
+    /// Has what these will look at in memory brought into the processor's caches, all side by side. Advice: it changes no answer, and
+    /// neither group nor key need be there. O(accesses × log keys).
+    func prefetch(_ accesses: [Access])
+
     /// Keys of a group in order, from `start` (inclusive) on, at most `limit`. Never touches the disk.
     func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer]
 
@@ -209,6 +226,7 @@ public protocol StorageEngine: AnyObject {
 extension StorageEngine {
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { get(group, key) }
     public func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) {}
+    public func prefetch(_ accesses: [Access]) {}
     public func probeWritable() {}
     public func requestCheckpoint() {}
     public func tidyUp() {}

@@ -52,13 +52,26 @@ public final class EndOfTick: @unchecked Sendable {
         eventLoop.execute { self.end() }
     }
 
+    /// Ends this tick now; what the loop has read besides belongs to the next one. Not from within `whenTouched`.
+    func endEarly() {
+        tell()
+        flushAll()
+    }
+
     private func end() {
-        if isTouched {
-            whenTouched?()
-            isTouched = false
-        }
+        tell()
         // A flush may end connections, and what is then said belongs to the next tick.
         isScheduled = false
+        flushAll()
+    }
+
+    private func tell() {
+        guard isTouched else { return }
+        whenTouched?()
+        isTouched = false
+    }
+
+    private func flushAll() {
         var flushing: [Connection] = []
         swap(&flushing, &dirty)
         for connection in flushing { connection.flush() }

@@ -115,6 +115,13 @@ public final class Network: @unchecked Sendable {
         tick.touch()
     }
 
+    /// Has `tickEnded` called and all that was sent flushed now, though more has come in this tick. The receiver may be called back.
+    public func endTickEarly() {
+        eventLoop.assertInEventLoop()
+        tick.touch()
+        tick.endEarly()
+    }
+
     /// Gives up the connection with a member that does not answer; the dialling end soon tries again.
     public func drop(_ member: MemberNumber) {
         eventLoop.assertInEventLoop()

@@ -20,8 +20,8 @@ enum Rules {
 
     /// What a pure module may import besides our own modules: values and containers.
     private static let harmless: Set<String> = [
-        "NIOCore", "CZlib", "CCoterieChecksum", "DequeModule", "BasicContainers", "OrderedCollections",
-        "HashTreeCollections",
+        "NIOCore", "CZlib", "CCoterieChecksum", "CCoteriePrefetch", "DequeModule", "BasicContainers",
+        "OrderedCollections", "HashTreeCollections",
     ]
 
     /// What single modules may import beyond that, and why.

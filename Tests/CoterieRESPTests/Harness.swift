@@ -27,6 +27,8 @@ final class NodeBehindDoor: RESPNode {
         var time: Int64 = 1_767_322_800_000
         /// Whether writes are made by the node itself.
         var isOwner = true
+        /// Of each announcement: how many requests had come before it, and which of its keys were to be written.
+        var announced: [(after: Int, writes: [Bool])] = []
     }
 
     init(limits: Limits = Limits()) { fake = FakeNode(limits: limits) }
@@ -43,6 +45,10 @@ final class NodeBehindDoor: RESPNode {
         waiting.withLock { $0.append { done(reply) } }
         return request.operation.isWrite && state.withLock { $0.isOwner }
     }
+
+    func expect(_ keys: [ExpectedKey]) { change { $0.announced.append((fake.requests.count, keys.map(\.isWrite))) } }
+
+    var announced: [(after: Int, writes: [Bool])] { state.withLock { $0.announced } }
 
     func list(
         _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void

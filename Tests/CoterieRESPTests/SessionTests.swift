@@ -98,6 +98,22 @@ import Testing
         #expect(many.hasPrefix("-ERR the values are too long"), "\(many.prefix(100))")
     }
 
+    @Test func aPipelinesKeysAreAnnouncedAndItsRefusalsKeepTheirTurn() throws {
+        let client = try Conversation()
+        let heard = try client.say("SET a 1\r\nGET\r\nGET a\r\nPING\r\nSET b 2\r\n*1\r\n:1\r\nSET c 3\r\n")
+        #expect(
+            heard.split(separator: "\r\n").map { $0.prefix(4) } == ["+OK", "-ERR", "$1", "1", "+PON", "+OK", "-ERR"])
+        #expect(client.node.announced.map(\.after) == [0])
+        #expect(client.node.announced.map(\.writes) == [[true, false, true]])
+    }
+
+    @Test func fewCommandsAndFewBytesAreReadAhead() throws {
+        let client = try Conversation()
+        _ = try client.say((0 ..< 20).map { "GET k\($0)\r\n" }.joined())
+        _ = try client.say((0 ..< 3).map { "SET k\($0) \(String(repeating: "v", count: 3_000))\r\n" }.joined())
+        #expect(client.node.announced.map(\.writes.count) == [16, 4, 2, 1])
+    }
+
     @Test func aClientThatSaysQuitIsAnsweredAndSentAway() throws {
         let client = try Conversation()
         #expect(try client.say("SET a 1\r\nQUIT\r\nSET a 2\r\n") == "+OK\r\n+OK\r\n")

@@ -90,6 +90,23 @@ struct ConnectionTests {
         #expect(ticks == 1, "a tick in which nothing came in is only flushed")
     }
 
+    @Test func aTickThatIsEndedEarlyLeavesTheRestOfTheBurstToTheNext() throws {
+        var ticks = 0
+        tick.whenTouched = { ticks += 1 }
+        let tick = tick
+        owner.respond = { connection, message in
+            tick.touch()
+            _ = connection.send(.answer(message.sequence ?? 0))
+            if message.sequence == 29 { tick.endEarly() }
+        }
+        try channel.writeInbound(frames((0 ..< 50).map { .get($0) }))
+        #expect(try written().messages == (0 ..< 30).map { .answer($0) })
+        #expect(ticks == 1)
+        channel.embeddedEventLoop.run()
+        #expect(try written().messages == (30 ..< 50).map { .answer($0) })
+        #expect(ticks == 2 && connection.traffic.flushes == 2)
+    }
+
     @Test func whatIsSentAtTheEndOfTheTickGoesWithTheSameFlush() throws {
         let connection = connection
         tick.whenTouched = { _ = connection.send(.heartbeat(2)) }

@@ -5,6 +5,12 @@ import CoterieRing
 import CoterieWire
 import NIOCore
 
+/// The key of a command that was read, and has not begun yet.
+public struct ExpectedKey: Sendable {
+    public let key: ObjectKey
+    public let isWrite: Bool
+}
+
 /// The node behind the door, for one event loop: everything is called there, and answers there, never before the call returns.
 public protocol RESPNode: AnyObject, Sendable {
     /// The member that this node is.
@@ -18,7 +24,14 @@ public protocol RESPNode: AnyObject, Sendable {
     /// - Returns: whether it is known to be a write that this node has made itself, so that whatever it is asked from now on comes after it.
     func perform(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool
 
+    /// Advice: requests for these keys are likely to come next. It changes no answer.
+    func expect(_ keys: [ExpectedKey])
+
     /// A part of a listing. Exchange and epoch are the node's to fill in.
     func list(
         _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void)
+}
+
+extension RESPNode {
+    public func expect(_ keys: [ExpectedKey]) {}
 }

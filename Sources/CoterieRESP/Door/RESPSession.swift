@@ -8,6 +8,7 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieTransport
 import CoterieWire
+import DequeModule
 import Logging
 import NIOCore
 import Synchronization
@@ -27,8 +28,10 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var reader: CommandReader
     private var answers = AnswerQueue()
     private var window: PipelineWindow
-    /// A command whose turn has not come.
-    private var held: (command: Command, arguments: Arguments, reach: Reach)?
+    /// Commands that were read, and whose turn has not come.
+    private var ahead = Deque<Turn>()
+    /// Empty; kept for its memory.
+    private var expected: [ExpectedKey] = []
     private var context: ChannelHandlerContext?
     private var isBeginning = false
     /// It has had the event loop for long enough: others have their turn before it goes on.
@@ -117,7 +120,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var mayRead: Bool {
         guard let context else { return false }
         if !context.channel.isWritable { return reader.waiting < settings.maxCommandBytes }
-        return !isResting && held == nil && answers.count < window.size
+        return !isResting && ahead.isEmpty && answers.count < window.size
     }
 
     /// Begins what can begin now, and sends what is answered; what leaves makes room for more.
@@ -150,29 +153,31 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         guard !isResting, let eventLoop = context?.eventLoop else { return }
         let end = eventLoop.now + Self.turn
         while let context, context.channel.isWritable, answers.count < window.size {
-            let next: (command: Command, arguments: Arguments, reach: Reach)
-            if let waiting = held.take() {
-                next = waiting
-            } else if let command = nextCommand() {
-                next = command
-            } else {
-                return
+            if ahead.isEmpty { readAhead() }
+            switch ahead.popFirst() {
+            case nil: return
+            case .refusal(let error): answer(.error(error))
+            case .end(let error):
+                answer(.error(error))
+                stopReading()
+            case .command(let command, let arguments, let reach):
+                guard answers.admits(reach) else { return ahead.prepend(.command(command, arguments, reach)) }
+                begin(command, arguments, reach)
             }
-            guard answers.admits(next.reach) else {
-                held = next
-                return
-            }
-            client.door.commands.add(1, ordering: .relaxed)
-            let step: Step
-            do throws(RESPError) {
-                step = try next.command.perform(client)(next.arguments)
-            } catch {
-                step = .answer(.error(error))
-            }
-            // HELLO is answered in the version that it has chosen.
-            perform(step, answers.begin(next.reach, client.version))
             if eventLoop.now >= end { return rest() }
         }
+    }
+
+    private func begin(_ command: Command, _ arguments: Arguments, _ reach: Reach) {
+        client.door.commands.add(1, ordering: .relaxed)
+        let step: Step
+        do throws(RESPError) {
+            step = try command.perform(client)(arguments)
+        } catch {
+            step = .answer(.error(error))
+        }
+        // HELLO is answered in the version that it has chosen.
+        perform(step, answers.begin(reach, client.version))
     }
 
     /// Commands on large keys take milliseconds each: with a pipeline of them one client would stop the node.
@@ -186,58 +191,35 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         }
     }
 
-    /// The next command that there is; others are answered here.
-    private func nextCommand() -> (command: Command, arguments: Arguments, reach: Reach)? {
-        while !isEnding, answers.count < window.size {
-            let words: [ByteBuffer]
+    /// Reads the next few commands, and tells the node their keys: it looks for all of them at once.
+    private func readAhead() {
+        let waiting = reader.waiting
+        while !isEnding, ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
             do throws(ProtocolFault) {
-                guard let next = try reader.next() else { return nil }
-                words = next
-            } catch {
-                end(with: .error(.bad("\(error)")))
-                return nil
-            }
-            var arguments = Arguments(words)
-            guard let command = Command.named(words[0]) else {
-                if Self.isBrowser(arguments) {
-                    end(with: .error(.bad("this is no HTTP server")))
-                } else {
-                    answer(.error(Refused.error(for: arguments)))
+                guard let words = try reader.next() else { break }
+                let turn = Turn(words)
+                if case .command(_, _, .key(let key, let isWrite)) = turn {
+                    expected.append(ExpectedKey(key: key, isWrite: isWrite))
                 }
-                continue
+                ahead.append(turn)
+            } catch {
+                ahead.append(.end(.bad("\(error)")))
+                break
             }
-            guard command.words.contains(words.count) else {
-                answer(.error(.bad("wrong number of arguments for '\(command.name.lowercased())' command")))
-                continue
-            }
-            guard words.count <= Self.mostKeys || !command.hasManyKeys else {
-                answer(
-                    .error(
-                        .bad("too many keys for '\(command.name.lowercased())' command: at most \(Self.mostKeys) words")
-                    ))
-                continue
-            }
-            let reach = command.reach(of: &arguments)
-            return (command, arguments, reach)
         }
-        return nil
+        guard !expected.isEmpty else { return }
+        client.node.expect(expected)
+        expected.removeAll(keepingCapacity: true)
     }
 
-    /// Of a command that names many keys: each is a request of its own, and others wait until all have begun.
-    private static let mostKeys = 65_536
-
-    /// A page that makes its reader's browser speak to this port could otherwise give commands in the lines behind these.
-    private static func isBrowser(_ arguments: Arguments) -> Bool { ["POST", "HOST:"].contains(arguments.word(0)) }
+    /// What is read ahead is not counted among the bytes that clients hold.
+    private static let mostAhead = (commands: 16, bytes: 4 << 10)
 
     private func answer(_ value: RESPValue) { answers.answer(answers.begin(.nothing, client.version), value) }
 
-    private func end(with value: RESPValue) {
-        answer(value)
-        stopReading()
-    }
-
     private func stopReading() {
         isEnding = true
+        ahead.removeAll()
         reader = CommandReader(maxBytes: 0, maxArguments: 0)
     }
 
@@ -359,7 +341,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     private func closeIfDone() {
-        guard let context, !isClosing, !isResting, answers.isEmpty, held == nil,
+        guard let context, !isClosing, !isResting, answers.isEmpty, ahead.isEmpty,
             isEnding || isInputClosed && context.channel.isWritable
         else { return }
         isClosing = true
@@ -373,7 +355,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private func watch() {
         guard let context else { return }
         let isPartial =
-            reader.waiting > 0 && answers.isEmpty && held == nil && !isResting && context.channel.isWritable
+            reader.waiting > 0 && answers.isEmpty && ahead.isEmpty && !isResting && context.channel.isWritable
         let isIdle = answers.isEmpty && settings.idleTimeout > .zero
         let limit = isPartial || isClosing ? settings.commandTimeout : isIdle ? settings.idleTimeout : nil
         let now = context.eventLoop.now
@@ -396,7 +378,6 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     /// Ends the connection when what is under way is answered.
     private func end() {
         stopReading()
-        held = nil
         closeIfDone()
     }
 }

@@ -114,6 +114,8 @@ public final class NodeMachine {
     var barriers = Barriers()
     /// Empty; kept for its memory.
     var spareEvents: [StorageEvent] = []
+    /// What the next inputs will look at, until it is prefetched.
+    var expected: [Access] = []
     var hints: HintTable
     var hintLoads = HintLoads()
     var deliveries: [MemberNumber: HintDelivery] = [:]

@@ -197,6 +197,8 @@ extension ObjectStore: StorageEngine {
         engine.readAhead(of: ticket, keys, bytes: bytes)
     }
 
+    func prefetch(_ accesses: [Access]) { engine.prefetch(accesses) }
+
     func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
         engine.keys(in: group, from: start, limit: limit)
     }

@@ -31,10 +31,10 @@ final class DoorGateway: RiakNode, RESPNode, @unchecked Sendable {
     }
 
     func perform(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool {
-        let before = core.ownWrites
-        ask(request, done)
-        return core.ownWrites != before
+        core.ask(request, done)
     }
+
+    func expect(_ keys: [ExpectedKey]) { core.expect(keys) }
 
     func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
         done((core.effectiveProperties(bucket: bucket, of: type), core.overriddenProperties(bucket: bucket)))

@@ -42,6 +42,18 @@ struct Branch: Sendable {
         }
     }
 
+    /// Of a search in the key's page.
+    @inline(__always)
+    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer) {
+        let page = page(for: key)
+        switch step {
+        // With as many slots as most pages have.
+        case .way:
+            pages.withUnsafeBytes { $0.prefetchObject(referredToAt: page * MemoryLayout<Page>.stride, count: 640) }
+        case .target: pages[page].bytes.withUnsafeBytes { PageView($0).prefetchCell(of: key) }
+        }
+    }
+
     /// Negative, zero or positive as the first key sorts before, equals or sorts behind `key`.
     @inline(__always)
     func compareFirstKey(with key: UnsafeRawBufferPointer) -> Int { pages[0].compareKey(at: 0, with: key) }

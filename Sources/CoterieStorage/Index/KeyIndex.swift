@@ -34,6 +34,12 @@ struct KeyIndex: Sendable {
         return indexes[place].keys.find(key)
     }
 
+    /// Of `find` and `set`.
+    @inline(__always)
+    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group) {
+        if let place = place(of: group) { indexes[place].keys.prefetch(step, of: key) }
+    }
+
     mutating func set(_ group: Group, _ key: UnsafeRawBufferPointer, _ location: Location) -> Location? {
         let place = makePlace(for: group)
         let old = indexes[place].keys.set(key, location)

@@ -73,14 +73,33 @@ struct RecentRecords: ~Copyable {
     @inline(__always)
     func value(of key: UnsafeRawBufferPointer, in group: Group, end: UInt64) -> ByteBuffer? {
         guard !newest.isEmpty else { return nil }
+        guard let start = start(ofNewest: Self.hash(group, key), end: end) else { return nil }
+        return bytes.withVeryUnsafeBytes { raw in
+            ParsedRecord(head: RecordHead(.put, in: raw, at: start), start: start).value(of: key, in: group, raw)
+        }
+    }
+
+    /// Of `value`.
+    @inline(__always)
+    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group, end: UInt64) {
+        guard !newest.isEmpty else { return }
         let hash = Self.hash(group, key)
+        switch step {
+        case .way: newest.withUnsafeBytes { $0.prefetch(at: first(of: hash) * MemoryLayout<Put>.stride) }
+        case .target:
+            guard let start = start(ofNewest: hash, end: end) else { return }
+            // How long it is stands in the record itself; the processor follows a longer one by itself.
+            bytes.withVeryUnsafeBytes { $0.prefetch(at: start, count: Self.bytesPerPlace + 64) }
+        }
+    }
+
+    /// Where the newest put lies whose key has this hash, if it is here.
+    @inline(__always)
+    private func start(ofNewest hash: UInt64, end: UInt64) -> Int? {
         let first = first(of: hash)
         let put = newest[first].isOf(hash) ? newest[first] : newest[first + 1]
         guard put.isOf(hash), put.end > 0, put.end - 1 + UInt64(capacity) >= end else { return nil }
-        return bytes.withVeryUnsafeBytes { raw in
-            let start = Int((put.end - 1) % UInt64(capacity))
-            return ParsedRecord(head: RecordHead(.put, in: raw, at: start), start: start).value(of: key, in: group, raw)
-        }
+        return Int((put.end - 1) % UInt64(capacity))
     }
 
     /// Hands the put that lies at `location` of the log to `body`; nil where it is not here. `end`: of the log. O(1).

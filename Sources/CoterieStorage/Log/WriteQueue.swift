@@ -117,6 +117,12 @@ struct WriteQueue: ~Copyable {
         key.withUnsafeReadableBytes { recent.value(of: $0, in: group, end: appliedEnd) }
     }
 
+    /// Of `recentValue`.
+    @inline(__always)
+    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group) {
+        recent.prefetch(step, of: key, in: group, end: appliedEnd)
+    }
+
     /// Hands a put that was appended lately to `body`; nil where it is not in memory any more.
     @inline(__always)
     func readRecent<Value>(_ location: Location, _ body: (UnsafeRawBufferPointer) -> Value?) -> Value? {

@@ -1,0 +1,38 @@
+// What a client's words come to, before anything is done about them.
+
+import NIOCore
+
+/// One command of a pipeline, read and waiting for its turn.
+enum Turn {
+    case command(Command, Arguments, Reach)
+    /// It is answered with this.
+    case refusal(RESPError)
+    /// And nothing behind it is looked at.
+    case end(RESPError)
+
+    /// - Parameter words: one at least.
+    init(_ words: [ByteBuffer]) {
+        var arguments = Arguments(words)
+        guard let command = Command.named(words[0]) else {
+            self =
+                Self.isBrowser(arguments)
+                ? .end(.bad("this is no HTTP server")) : .refusal(Refused.error(for: arguments))
+            return
+        }
+        if !command.words.contains(words.count) {
+            self = .refusal(.bad("wrong number of arguments for '\(command.name.lowercased())' command"))
+        } else if words.count > Self.mostKeys, command.hasManyKeys {
+            self = .refusal(
+                .bad("too many keys for '\(command.name.lowercased())' command: at most \(Self.mostKeys) words"))
+        } else {
+            let reach = command.reach(of: &arguments)
+            self = .command(command, arguments, reach)
+        }
+    }
+
+    /// Of a command that names many keys: each is a request of its own, and others wait until all have begun.
+    private static let mostKeys = 65_536
+
+    /// A page that makes its reader's browser speak to this port could otherwise give commands in the lines behind these.
+    private static func isBrowser(_ arguments: Arguments) -> Bool { ["POST", "HOST:"].contains(arguments.word(0)) }
+}

@@ -1,0 +1,29 @@
+// Prefetching is told of keys that nobody has checked, and takes short cuts through pages: it must stay within them.
+
+import CoteriePrimitives
+import CoterieSimulation
+import NIOCore
+import Testing
+
+@testable import CoterieStorage
+
+@Suite struct PrefetchTests {
+    @Test(arguments: [0, 4_000, 1 << 20]) func anyKeyMayBeAnnounced(recentBytes: Int) throws {
+        let disk = SimulatedDisk(seed: 1)
+        var settings = LogEngine.Settings.still
+        settings.recentBytes = recentBytes
+        let engine = try LogEngine.open(disk: disk, settings: settings)
+        let stored = (0 ..< 600).map { "a long common prefix/\($0)" }
+        // Before all, behind all, between two, and shorter than what a page's keys share.
+        let absent = ["", "a", "a long common prefix/", "a long common prefix/3x", "a long common prefix/~", "z"]
+        let accesses = [group(0), group(1), group(4_000, n: 200)].flatMap { group in
+            (stored + absent).map { Access(group, bytes($0), isWrite: true) }
+        }
+        engine.prefetch(accesses)
+        try engine.commit(stored.map { put($0, "of \($0)") }, on: disk)
+        let operations = disk.operations
+        engine.prefetch(accesses)
+        #expect(disk.operations == operations && engine.nextWork() == nil)
+        #expect(stored.allSatisfy { engine.text($0) == "of \($0)" } && absent.allSatisfy { engine.text($0) == nil })
+    }
+}
