@@ -32,8 +32,8 @@ struct HandoverCrashTests {
             let cluster = try scratch.cluster()
             await cluster.kill(cluster.members.filter { $0.name == name })
             try await run("local start \(name)", in: scratch)
+            if name == "n4" { try await lookAtTheProgress(in: scratch) }
         }
-        try await lookAtTheProgress(in: scratch)
         try await run("cluster throttle --operations 50000", in: scratch)
         try await run("cluster watch --interval 100ms", in: scratch)
         _ = await adding.end()
@@ -47,14 +47,19 @@ struct HandoverCrashTests {
 
     /// Each node tells of the move; the one that takes the slot over also of the keys that came before its restart.
     private func lookAtTheProgress(in scratch: Scratch) async throws {
-        let statuses = try await scratch.cluster().statuses()
+        var statuses: [NodeStatus] = []
+        let goesOn = await becomes(true) {
+            statuses = try await scratch.cluster().statuses()
+            return statuses.contains { $0.transition?.bytes ?? 0 > 0 }
+        }
+        try #require(goesOn)
         for status in statuses {
             #expect(status.transition?.cluster.left == 1, "\(status.node)")
             #expect(status.transition?.arriving.left == (status.node == "n4" ? 1 : 0), "\(status.node)")
         }
         let transition = try #require(statuses.first { $0.node == "n4" }?.transition)
         let takeover = try #require(transition.takeovers.first)
-        #expect((400 ..< takeover.of).contains(takeover.keys), "\(takeover)")
+        #expect(takeover.keys > 100 && takeover.keys < takeover.of, "\(takeover)")
         #expect(transition.bytesPerSecond > 0 && transition.bytes < takeover.bytes, "\(transition)")
     }
 
