@@ -141,7 +141,7 @@ let package = Package(
                 "C_CCoterieSystem",
             ],
             [
-                nioCore, nioPosix, logging, .product(name: "NIOHTTP1", package: "swift-nio"),
+                nioCore, nioPosix, logging, deque, .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "Yams", package: "Yams"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Histogram", package: "hdrhistogram-swift"),
@@ -212,7 +212,9 @@ let package = Package(
             ]),
         tests(
             "DataCommand",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "HTTP", "Server", "Client", "CommandLine"],
+            uses: [
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Lab", "HTTP", "Server", "Client", "CommandLine",
+            ],
             [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
         tests(
             "History", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "History"], [nioCore]),

@@ -11,8 +11,8 @@ import NIOPosix
     import Darwin
 #endif
 
-enum DialFailure {
-    static func text(_ error: any Error) -> String {
+package enum DialFailure {
+    package static func text(_ error: any Error) -> String {
         switch error {
         case let error as IOError where error.errnoCode == ECONNREFUSED: "connection refused (nothing listens there)"
         case let error as IOError: String(cString: strerror(error.errnoCode))

@@ -1,59 +1,39 @@
 #!/usr/bin/env python3
-"""A cluster of three beside a plain redis-server, under the same redis-benchmark in one sitting: `make bench`.
+"""A cluster of three beside a plain redis-server, and all that is asked of its speed: `make bench`.
 
-Every load runs for both in turn, several times; what is told are medians, the spread between the slowest and the fastest
+Every load runs for all targets in turn, several times; what is told are medians, the spread between the slowest and the fastest
 round, and the processor time that an operation takes in each process. Nothing but Python's standard library is needed.
 """
 
 import argparse
 import contextlib
 import json
-import os
-import platform
-import re
-import socket
 import subprocess
 import sys
 import tempfile
 import time
+from functools import partial
 from statistics import median
 
-KEYS = 100_000
-VALUE_BYTES = 100
-CLIENTS = 50
-# What is asked of a ratio to Redis at least, and what is aimed at.
-LOADS = [
-    ("SET", 1, 0.45, 0.7),
-    ("GET", 1, 0.5, 0.75),
-    ("SET", 16, 0.25, 0.6),
-    ("GET", 16, 0.35, 0.7),
-]
+from clusters import ONE_NODE, cluster, machine, redis_server, resident_bytes
+from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
+from marks import marks, show
+
+WORKLOADS = {"SET": "put", "GET": "get"}
 
 
 def main():
     options = parse_options()
-    with contextlib.ExitStack() as stack:
-        scratch = stack.enter_context(tempfile.TemporaryDirectory())
-        redis = stack.enter_context(redis_server())
-        nodes = stack.enter_context(cluster(options.coterie, f"{scratch}/three", nodes=3))
-        idle_bytes = [resident_bytes(pid) for pid in nodes.pids]
-        targets = [redis, nodes] + ([nodes.through_all()] if not options.quick else [])
-        loads = compare(targets, options)
-        memory = (idle_bytes, [resident_bytes(pid) for pid in nodes.pids])
-        native = [] if options.quick else native_client(options, f"{scratch}/three")
-        nodes.stop()
-        launches = [launch_seconds(options.coterie, f"{scratch}/five-{i}") for i in range(options.rounds)]
-    report = {
-        "machine": machine(),
-        "loads": loads,
-        "nativeClient": native,
-        "launchOfFiveSeconds": {"median": median(launches), "all": launches},
-        "residentBytes": {"idle": median(memory[0]), f"with{KEYS}Keys": median(memory[1])},
-    }
+    with tempfile.TemporaryDirectory() as scratch:
+        report = {"machine": machine()} | beside_redis(options, scratch)
+        if not options.quick:
+            report |= by_itself(options, scratch)
+    tell("")
+    report["marks"] = marks(report)
     with open(options.json, "w", encoding="utf-8") as file:
         json.dump(report, file, indent=2)
     show(report)
-    print(f"\nall figures: {options.json}")
+    print(f"all figures: {options.json}")
 
 
 def parse_options():
@@ -61,226 +41,164 @@ def parse_options():
     parser.add_argument("--coterie", default=".build/release/coterie", help="the binary")
     parser.add_argument("--rounds", type=int, default=3, help="how often each load runs")
     parser.add_argument("--seconds", type=float, default=1.5, help="about how long each time")
+    parser.add_argument("--keys", type=int, default=10_000_000, help="how many keys are many; 0: that is left out")
     parser.add_argument("--quick", action="store_true", help="the four loads through one node, nothing else")
     parser.add_argument("--json", default="bench-results.json", help="where all figures go")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.keys and options.keys <= KEYS:
+        parser.error(f"--keys {options.keys}: more than {KEYS}, or 0")
+    return options
 
 
-# What is measured
+def tell(step):
+    """What is being measured, on a line that is written over."""
+    if sys.stderr.isatty():
+        print(f"\r\033[K{step}", end="", file=sys.stderr, flush=True)
 
 
-class Target:
-    """Processes that serve Redis' protocol, and the ports at which clients come."""
-
-    def __init__(self, name, pids, ports, stop=lambda: None):
-        self.name, self.pids, self.ports, self.stop = name, pids, ports, stop
-
-    def through_all(self):
-        return Target(f"{self.name}, clients at all nodes", self.pids, self.all_ports)
+# Beside Redis
 
 
-@contextlib.contextmanager
-def redis_server():
-    port = free_port()
-    arguments = ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"]
-    process = subprocess.Popen(arguments, stdout=subprocess.DEVNULL)
-    try:
-        await_port(port, process)
-        yield Target("redis", [process.pid], [port])
-    finally:
-        process.kill()
-        process.wait()
+def beside_redis(options, scratch):
+    with contextlib.ExitStack() as stack:
+
+        def three(name):
+            return stack.enter_context(cluster(options.coterie, f"{scratch}/{name}", nodes=3))
+
+        redis, nodes = stack.enter_context(redis_server()), three("three")
+        report = {"idleBytes": median(map(resident_bytes, nodes.pids))}
+        runs = under_redis_benchmark([redis, nodes.through_one()] + ([] if options.quick else [nodes]), options)
+        if options.quick:
+            return report | {"loads": in_turn(runs, options)}
+        # Clusters of their own, so that each has as many keys.
+        strings, values = Bench(options, three("strings"), "redis"), three("values")
+        runs += through_doors([strings] + [Bench(options, values, door) for door in ("native", "riak", "http")])
+        report["loads"] = in_turn(runs, options)
+        report["atHalf"] = at_half(report["loads"], Bench(options, redis, "redis"), strings, options)
+        return report
 
 
-@contextlib.contextmanager
-def cluster(coterie, directory, nodes, settings=()):
-    up = [coterie, "local", "up", "--data", directory, "--nodes", str(nodes), "--base-port", "0", "--detach"]
-    told = subprocess.run(up + ["--durability", "fsync", *settings], check=True, capture_output=True, text=True).stdout
-    is_up = True
-
-    def stop():
-        nonlocal is_up
-        if is_up:
-            subprocess.run([coterie, "local", "down", "--data", directory], check=True, stdout=subprocess.DEVNULL)
-        is_up = False
-
-    try:
-        # Redis' clients come 1000 ports below the peers.
-        ports = [int(port) - 1_000 for port in re.findall(r"peer \S+:(\d+)", told)]
-        pids = [int(open(f"{directory}/n{i + 1}/pid", encoding="utf-8").read().split()[0]) for i in range(nodes)]
-        target = Target("coterie", pids, ports[:1], stop)
-        target.all_ports = ports
-        yield target
-    finally:
-        stop()
+def under_redis_benchmark(targets, options):
+    """What is to be run: command, pipeline, target's name, how. One warming run each tells how many requests fill the time."""
+    runs = []
+    for target in targets:
+        tell(f"warming up: {target.name}")
+        for command, pipeline, _, _ in LOADS:
+            count = 2 * KEYS if command == "SET" and pipeline > 1 else KEYS // 5
+            count = int(options.seconds * run_load(target, command, pipeline, count)["perSecond"])
+            runs.append((command, pipeline, target.name, partial(run_load, target, command, pipeline, count)))
+    return runs
 
 
-def launch_seconds(coterie, directory):
+def through_doors(benches):
+    """The pipelined loads from `coterie bench`. The native client has as many requests under way on one connection to each node."""
+    runs = []
+    for bench in benches:
+        tell(f"warming up: door {bench.door}")
+        bench.run("get", "--keys", KEYS, "--blind", "")
+        connections = 1 if bench.door == "native" else CLIENTS
+        for command, pipeline, _, _ in LOADS:
+            if pipeline > 1:
+                flags = loaded("--connections", connections, "--pipeline", CLIENTS * pipeline // connections)
+                runs.append((command, pipeline, f"door {bench.door}", partial(bench.run, WORKLOADS[command], *flags)))
+    return runs
+
+
+def loaded(*more):
+    return ["--keys", KEYS, "--blind", "", "--no-preload", "", *more]
+
+
+def in_turn(runs, options):
+    """Runs of one load follow each other, so that a slow minute of the machine is slow for all targets."""
+    order = [load[:2] for load in LOADS]
+    runs = sorted(runs, key=lambda run: order.index(run[:2]))
+    rounds = [[] for _ in runs]
+    for number in range(options.rounds):
+        for (command, pipeline, target, run), results in zip(runs, rounds):
+            tell(f"round {number + 1} of {options.rounds}: {command}, pipeline of {pipeline}: {target}")
+            results.append(run())
+    return [{"command": run[0], "pipeline": run[1], "target": run[2]} | summary(results) for run, results in zip(runs, rounds)]
+
+
+def summary(results):
+    rates = [result["perSecond"] for result in results]
+    return {
+        "perSecond": round(median(rates)),
+        "slowest": round(min(rates)),
+        "fastest": round(max(rates)),
+        "p99Milliseconds": median(result["p99"] for result in results),
+        "processorMicroseconds": [round(median(one), 1) for one in zip(*(result["processor"] for result in results))],
+        "clientMicroseconds": round(median(result["client"] for result in results), 1) if "client" in results[0] else None,
+    }
+
+
+def at_half(loads, redis, nodes, options):
+    """An open loop at half of what one node has answered of each load. Redis at the same rate shows what the machine adds."""
+    redis.run("get", "--keys", KEYS)
+    rows = []
+    for load in loads:
+        if load["target"] != ONE_NODE:
+            continue
+        rate = load["perSecond"] // 2
+        tell(f"open loop: {load['command']}, {rate:,} requests/s")
+        flags = [WORKLOADS[load["command"]], *loaded("--connections", CLIENTS, "--pipeline", load["pipeline"], "--rate", rate)]
+        p99s = [(nodes.run(*flags, "--node", "n1")["p99"], redis.run(*flags)["p99"]) for _ in range(options.rounds)]
+        row = {"command": load["command"], "pipeline": load["pipeline"], "perSecond": rate}
+        rows.append(row | dict(zip(["p99Milliseconds", "ofRedis"], map(median, zip(*p99s)))))
+    return rows
+
+
+# By itself
+
+
+def by_itself(options, scratch):
+    tell("five nodes start")
+    report = {"launchSeconds": median(launch_seconds(options, f"{scratch}/five-{i}") for i in range(options.rounds))}
+    tell("a fourth node joins")
+    report["joinSeconds"] = join_seconds(options, f"{scratch}/join")
+    tell("one replica and three")
+    report["costOfThreeReplicas"] = cost_of_three_replicas(options, f"{scratch}/replicas")
+    if options.keys:
+        tell(f"{options.keys:,} keys")
+        rows, memory = many_keys(options, f"{scratch}/keys")
+        put, get = [many["perSecond"] / few["perSecond"] for few, many in zip(rows[:2], rows[2:])]
+        report["manyKeys"] = {"keys": options.keys, "bytesPerMillion": memory, "put": put, "get": get}
+    return report
+
+
+def launch_seconds(options, directory):
     """From the command to the last of five nodes that serves."""
     began = time.monotonic()
-    with cluster(coterie, directory, nodes=5):
+    with cluster(options.coterie, directory, nodes=5):
         return time.monotonic() - began
 
 
-# Loads
+def join_seconds(options, directory):
+    """From the command to the last slot that the fourth node has taken over, while requests go on."""
+    with cluster(options.coterie, directory, nodes=3) as target:
+        bench = Bench(options, target)
+        bench.run("get", "--keys", KEYS)
+        command = bench.command("mixed", "--keys", KEYS, "--duration", "60s", "--rate", 3_000, "--no-preload", "", "--blind", "")
+        load = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        try:
+            time.sleep(1)
+            began = time.monotonic()
+            subprocess.run([options.coterie, "local", "add-node", "--data", directory], check=True, stdout=subprocess.DEVNULL)
+            return time.monotonic() - began
+        finally:
+            load.kill()
+            load.wait()
 
 
-def compare(targets, options):
-    """Runs every load on every target in turn; one warming run each tells how many requests fill the time."""
-    rates = {}
-    for target in targets:
-        for command, pipeline, _, _ in LOADS:
-            count = 2 * KEYS if command == "SET" and pipeline > 1 else KEYS // 5
-            rates[target.name, command, pipeline] = run_load(target, command, pipeline, count)["perSecond"]
-    rounds = {key: [] for key in rates}
-    for _ in range(options.rounds):
-        for command, pipeline, _, _ in LOADS:
-            for target in targets:
-                key = (target.name, command, pipeline)
-                rounds[key].append(run_load(target, command, pipeline, int(rates[key] * options.seconds)))
-    redis = targets[0].name
-    loads = []
-    for command, pipeline, least, aim in LOADS:
-        base = median(run["perSecond"] for run in rounds[redis, command, pipeline])
-        for target in targets:
-            runs = rounds[target.name, command, pipeline]
-            rate = median(run["perSecond"] for run in runs)
-            loads.append(
-                {
-                    "load": f"{command}, pipeline of {pipeline}",
-                    "target": target.name,
-                    "perSecond": round(rate),
-                    "slowest": round(min(run["perSecond"] for run in runs)),
-                    "fastest": round(max(run["perSecond"] for run in runs)),
-                    "p99Milliseconds": median(run["p99"] for run in runs),
-                    "processorMicroseconds": [
-                        round(median(run["processor"][i] for run in runs), 1) for i in range(len(target.pids))
-                    ],
-                    "ratio": None if target.name == redis else round(rate / base, 3),
-                    "least": least,
-                    "aim": aim,
-                }
-            )
-    return loads
+def cost_of_three_replicas(options, directory):
+    """Processor time of all nodes for a write with n=3, by that with n=1."""
+    with cluster(options.coterie, directory, nodes=3) as target:
+        bench = Bench(options, target)
 
+        def cost(n):
+            return sum(bench.run("put", "--type", f"lww_n{n}")["processor"])
 
-def run_load(target, command, pipeline, count):
-    """One run of redis-benchmark, or of one at each port with its share of the clients."""
-    share = len(target.ports)
-    before = [processor_seconds(pid) for pid in target.pids]
-    began = time.monotonic()
-    runs = [
-        subprocess.Popen(
-            ["redis-benchmark", "-p", str(port), "-t", command.lower(), "-P", str(pipeline), "--csv"]
-            + ["-c", str(CLIENTS // share), "-n", str(count // share), "-d", str(VALUE_BYTES), "-r", str(KEYS)],
-            stdout=subprocess.PIPE,
-            stderr=subprocess.DEVNULL,
-            text=True,
-        )
-        for port in target.ports
-    ]
-    lines = [run.communicate()[0].strip().splitlines()[-1] for run in runs]
-    seconds = time.monotonic() - began
-    if any(run.returncode for run in runs) or not all(line.startswith(f'"{command}"') for line in lines):
-        sys.exit(f"redis-benchmark failed on {target.name}: {lines}")
-    used = [processor_seconds(pid) - was for pid, was in zip(target.pids, before)]
-    return {
-        "perSecond": count / seconds,
-        "p99": max(float(line.split(",")[6].strip('"')) for line in lines),
-        "processor": [1e6 * one / count for one in used],
-    }
-
-
-def native_client(options, directory):
-    """The native protocol: the highest rate of a closed loop, then the latency of an open one at half of it."""
-    measured = []
-    for workload in ["put", "get"]:
-        common = [options.coterie, "bench", "--data", directory, "--workload", workload, "--r", "2", "--w", "2"]
-        common += ["--keys", str(KEYS), "--value-size", str(VALUE_BYTES), "--warmup", "1s", "--duration", "3s", "--json"]
-
-        def run(*more):
-            return json.loads(subprocess.run(common + list(more), check=True, capture_output=True).stdout)["total"]
-
-        highest = run("--pipeline", "200")["perSecond"]
-        half = run("--rate", str(int(highest / 2)))
-        measured.append(
-            {
-                "load": workload,
-                "perSecond": round(highest),
-                "atHalf": {"p50Milliseconds": half["p50"] / 1_000, "p99Milliseconds": half["p99"] / 1_000},
-            }
-        )
-    return measured
-
-
-# What the system tells
-
-
-def processor_seconds(pid):
-    """Of all threads, in user and system mode: fields 14 and 15 of proc_pid_stat(5)."""
-    with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
-        fields = file.read().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
-def resident_bytes(pid):
-    with open(f"/proc/{pid}/statm", encoding="utf-8") as file:
-        return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-
-
-def machine():
-    with open("/proc/cpuinfo", encoding="utf-8") as file:
-        model = re.search(r"model name\s*: (.*)", file.read())
-    redis = subprocess.run(["redis-server", "--version"], check=True, capture_output=True, text=True).stdout
-    return {
-        "processor": model.group(1) if model else platform.machine(),
-        "cores": os.cpu_count(),
-        "system": platform.platform(),
-        "redis": redis.split(" sha")[0].strip(),
-    }
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
-def await_port(port, process):
-    while process.poll() is None:
-        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), timeout=1):
-            return
-        time.sleep(0.01)
-    sys.exit("redis-server did not start")
-
-
-# For people
-
-
-def show(report):
-    head = ["load", "target", "requests/s", "spread", "p99 ms", "CPU µs per request", "× Redis", "at least", "aim"]
-    rows = []
-    for load in report["loads"]:
-        is_redis = load["ratio"] is None
-        spread = (load["fastest"] - load["slowest"]) / load["perSecond"] / 2
-        rows.append(
-            [load["load"], load["target"], f"{load['perSecond']:,}", f"± {spread:.0%}", f"{load['p99Milliseconds']:.2f}"]
-            + [" + ".join(f"{one:.1f}" for one in load["processorMicroseconds"])]
-            + (["", "", ""] if is_redis else [f"{load['ratio']:.2f}", f"{load['least']}", f"{load['aim']}"])
-        )
-    widths = [max(len(row[i]) for row in [head] + rows) for i in range(len(head))]
-    for row in [head] + rows:
-        cells = [cell.ljust(width) if i < 2 else cell.rjust(width) for i, (cell, width) in enumerate(zip(row, widths))]
-        print("  ".join(cells).rstrip())
-    print()
-    for run in report["nativeClient"]:
-        half = run["atHalf"]
-        print(
-            f"native client, {run['load']}: {run['perSecond']:,} requests/s; "
-            f"at half of it p50 {half['p50Milliseconds']:.2f} ms, p99 {half['p99Milliseconds']:.2f} ms"
-        )
-    print(f"a cluster of five serves after {report['launchOfFiveSeconds']['median']:.2f} s")
-    print("resident: " + ", ".join(f"{name} {size / 1e6:.0f} MB" for name, size in report["residentBytes"].items()))
+        return median(cost(3) / cost(1) for _ in range(options.rounds))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How a cluster's speed changes with replicas, values, clients, nodes, event loops, hot keys and the number of keys: `make scale`.
+"""How a cluster's speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys and the number of keys: `make scale`.
 
 Each curve is one table: the rate, its share of the curve's highest as a bar, latency, and the processor time that all nodes
 together take for a request. The load comes from `coterie bench` on the same machine, so that rates are relative; where both
@@ -11,15 +11,13 @@ import contextlib
 import json
 import pathlib
 import subprocess
-import sys
 import tempfile
 import time
 from statistics import median
 
-from compare import KEYS, LOADS, cluster, processor_seconds, resident_bytes, run_load
+from clusters import cluster, processor_seconds
+from loads import KEYS, LOADS, Bench, many_keys, run_load
 from memory_limit import memory_limit
-
-JOIN_KEYS = 100_000
 
 
 def main():
@@ -27,7 +25,7 @@ def main():
     curves = {}
     with tempfile.TemporaryDirectory() as scratch:
         with cluster(options.coterie, f"{scratch}/three", nodes=3) as three:
-            bench = Bench(options, f"{scratch}/three", three.pids)
+            bench = Bench(options, three)
             curves["replicas of each key"] = [
                 bench.row(f"{what}, n={n}", what, "--type", f"lww_n{n}") for what in ("put", "get") for n in (1, 2, 3)
             ]
@@ -39,10 +37,17 @@ def main():
                 ]  # fmt: skip
             ]
             curves["requests under way"] = [
-                bench.row(f"{what}, {3 * pipeline}", what, "--connections", "1", "--pipeline", str(pipeline))
+                bench.row(f"{what}, {pipeline:,}", what, "--connections", 1, "--pipeline", pipeline)
                 for what in ("put", "get")
                 for pipeline in (1, 10, 100, 1_000)
             ]
+            strings = Bench(options, three, "redis")
+            curves["connections to one node"] = [
+                strings.row(f"{what}, {count:,}", what, "--node", "n1", "--connections", count, "--pipeline", 1)
+                for what in ("put", "get")
+                for count in (1, 10, 100, 1_000, 10_000)
+            ]
+            curves["workloads of YCSB"] = [bench.row(f"ycsb-{letter}", f"ycsb-{letter}") for letter in "abcdf"]
             curves["how keys are drawn"] = [
                 bench.row(f"{what}, {name}", what, *more)
                 for what in ("put", "get")
@@ -52,20 +57,18 @@ def main():
         curves["nodes"] = []
         for nodes in options.nodes:
             with cluster(options.coterie, f"{scratch}/{nodes}", nodes=nodes) as target:
-                bench = Bench(options, f"{scratch}/{nodes}", target.pids)
+                bench = Bench(options, target)
                 curves["nodes"] += [bench.row(f"{what}, {nodes} nodes", what) for what in ("put", "get")]
         curves["event loops of each node"] = event_loops(options, f"{scratch}/loops")
         curves["keys"], memory = many_keys(options, f"{scratch}/keys")
         if beyond := beyond_memory(options, f"{scratch}/beyond"):
             curves["records, in sizes of the memory"] = beyond
-        join = join_seconds(options, f"{scratch}/join")
-    report = {"curves": curves, "bytesPerMillionKeys": memory, "joinSeconds": join}
+    report = {"curves": curves, "bytesPerMillionKeys": memory}
     with open(options.json, "w", encoding="utf-8") as file:
         json.dump(report, file, indent=2)
     for title, rows in curves.items():
         table(title, rows)
     print(f"a node's memory for a million keys of {options.keys:,}: {memory / 1e6:.0f} MB")
-    print(f"a fourth node has its share of {JOIN_KEYS:,} keys, under load, after {join:.1f} s")
     print(f"\nall figures: {options.json}")
 
 
@@ -78,35 +81,6 @@ def parse_options():
     parser.add_argument("--nodes", type=int, nargs="*", default=[3, 5, 7, 9], help="sizes of clusters")
     parser.add_argument("--json", default="scale-results.json", help="where all figures go")
     return parser.parse_args()
-
-
-class Bench:
-    """`coterie bench` on one cluster."""
-
-    def __init__(self, options, directory, pids):
-        self.options, self.directory, self.pids = options, directory, pids
-
-    def command(self, workload, *more):
-        flags = {"--type": "lww", "--keys": "10000", "--duration": f"{round(1_000 * self.options.seconds)}ms", "--warmup": "500ms"}
-        flags |= dict(zip(more[::2], more[1::2]))
-        words = [word for flag in flags.items() for word in flag if word]
-        return [self.options.coterie, "bench", "--data", self.directory, "--workload", workload, "--json"] + words
-
-    def run(self, workload, *more):
-        ran = subprocess.run(self.command(workload, *more), capture_output=True, text=True)
-        if ran.returncode != 0:
-            sys.exit(f"{' '.join(ran.args)}\nended with {ran.returncode}: {ran.stderr or ran.stdout}")
-        return json.loads(ran.stdout)
-
-    def row(self, name, workload, *more):
-        report = self.run(workload, *more)
-        nodes = [one for one in report["processors"] if one["process"] != "client"]
-        return {
-            "name": name,
-            "perSecond": round(report["total"]["perSecond"]),
-            "p99Milliseconds": report["total"]["p99"] / 1_000,
-            "processorMicroseconds": round(sum(one["microsecondsPerOperation"] for one in nodes), 1),
-        }
 
 
 def hot_counter(target):
@@ -129,7 +103,7 @@ def event_loops(options, directory):
     """The loads of `make bench` on clusters with 1, 2 and 4 event loops in each node, in turn; medians of five rounds."""
     with contextlib.ExitStack() as stack:
         targets = {
-            loops: stack.enter_context(cluster(options.coterie, f"{directory}{loops}", 3, ["--event-loops", str(loops)]))
+            loops: stack.enter_context(cluster(options.coterie, f"{directory}{loops}", 3, ["--event-loops", str(loops)])).through_one()
             for loops in (1, 2, 4)
         }
         for target in targets.values():
@@ -162,23 +136,6 @@ def thread_nanoseconds(pid):
     return {task.name: int((task / "schedstat").read_text().split()[0]) for task in pathlib.Path(f"/proc/{pid}/task").iterdir()}
 
 
-def many_keys(options, directory):
-    """The same load on few and on many keys, and what many keys take in memory."""
-    with cluster(options.coterie, directory, nodes=3) as target:
-        bench = Bench(options, directory, target.pids)
-        few = 100_000
-        rows = [bench.row(f"{what}, {few:,}", what, "--keys", str(few)) for what in ("put", "get")]
-        before = max(map(resident_bytes, target.pids))
-        # Blind: the load is to remember nothing of each key.
-        rows += [
-            bench.row(f"{what}, {options.keys:,}", what, "--keys", str(options.keys), "--blind", "") for what in ("get", "put")
-        ]
-        # Memory for what was under way is given back after a while.
-        time.sleep(10)
-        grown = max(map(resident_bytes, target.pids)) - before
-        return rows, grown / (options.keys - few) * 1e6
-
-
 def beyond_memory(options, directory):
     """The same load while less and less of the records fits the memory of the nodes; nothing where it cannot be limited."""
     keys, size = options.large_keys, 4 << 10
@@ -190,36 +147,13 @@ def beyond_memory(options, directory):
         with contextlib.ExitStack() as stack:
             with limit.inside():
                 target = stack.enter_context(cluster(options.coterie, directory, nodes=3))
-            bench = Bench(options, directory, target.pids)
+            bench = Bench(options, target)
             more = ["--keys", str(keys), "--value-size", str(size)]
             bench.run("get", *more)
             for share in (0.5, 2, 4, 8):
                 limit.set(int(3 * keys * size / share))
                 rows += [bench.row(f"{what}, {share:g} ×", what, *more, "--no-preload", "", "--blind", "") for what in ("get", "put")]
         return sorted(rows, key=lambda row: row["name"].split(",")[0])
-
-
-def join_seconds(options, directory):
-    """From the command to the last slot that the fourth node has taken over, while requests go on."""
-    with cluster(options.coterie, directory, nodes=3) as target:
-        bench = Bench(options, directory, target.pids)
-        bench.run("get", "--keys", str(JOIN_KEYS))
-        load = bench.command("mixed", "--keys", str(JOIN_KEYS), "--duration", "60s", "--rate", "3000")
-        with contextlib.closing(Background(load)):
-            time.sleep(1)
-            began = time.monotonic()
-            subprocess.run(
-                [options.coterie, "local", "add-node", "--data", directory], check=True, stdout=subprocess.DEVNULL)
-            return time.monotonic() - began
-
-
-class Background:
-    def __init__(self, command):
-        self.process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-
-    def close(self):
-        self.process.kill()
-        self.process.wait()
 
 
 def table(title, rows):

@@ -22,7 +22,7 @@ struct EventLoopsTests {
 
     @Test(arguments: [1, 4]) func pipelinesOfManyConnectionsKeepTheirOrder(loops: Int) async throws {
         try await withCluster(loops: loops) { cluster in
-            let port = LocalCluster.respPort(of: cluster.members[0])
+            let port = LocalCluster.respPort(beside: cluster.members[0].peer)
             try await withThrowingTaskGroup(of: Void.self) { tasks in
                 for client in 0 ..< 6 {
                     tasks.addTask {
@@ -48,7 +48,7 @@ struct EventLoopsTests {
             let requests = [
                 frame(32, "default", (15, 1)), frame(21, "b", (16, 3)), frame(21, "b", (17, 1)), frame(19, "b"),
             ]
-            var answer = try await askRiak(LocalCluster.riakPort(of: cluster.members[0]), requests)
+            var answer = try await askRiak(LocalCluster.riakPort(beside: cluster.members[0].peer), requests)
             let stored: [UInt8] = [0, 0, 0, 1, 22]
             #expect(answer.readBytes(length: 15) == stored + stored + stored)
             // Fields 15, 16 and 17 of RpbBucketProps.

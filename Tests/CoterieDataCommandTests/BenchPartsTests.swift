@@ -1,5 +1,6 @@
 import ArgumentParser
 import CoterieClient
+import CoterieLab
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
@@ -35,16 +36,32 @@ import Testing
     }
 
     @Test func everyKeyCanBeDrawnAndIsItsOwn() throws {
-        for distribution in KeyDistribution.allCases {
+        for distribution in RequestMix.Popularity.allCases {
             var command = try BenchCommand.parse(["--keys", "50", "--distribution", distribution.rawValue])
             command.seed = 3
-            let keys = KeySpace(BenchPlan(command, try KnownCluster(list: "h:1")))
+            let keys = KeySpace(try BenchPlan(command, KnownCluster(list: "h:1")))
             #expect(Set((0 ..< 50).map { keys[$0] }).count == 50)
             #expect(keys[7] == ObjectKey(type: "default", bucket: "bench", key: "k07"))
             var generator = SeededGenerator(seed: 1)
             let drawn = Set((0 ..< 20_000).map { _ in keys.draw(&generator) })
             #expect(drawn == Set(0 ..< 50), "\(distribution)")
         }
+    }
+
+    @Test func theLatestKeyIsDrawnMostOnceItIsStored() throws {
+        var keys = KeySpace(try plan("--workload", "ycsb-d", "--keys", "50"))
+        var generator = SeededGenerator(seed: 1)
+        func favourite() -> Int? {
+            let drawn = (0 ..< 2_000).map { _ in keys.draw(&generator) }
+            return Dictionary(grouping: drawn) { $0 }.max { $0.value.count < $1.value.count }?.key
+        }
+        let (first, second) = (keys.add(of: 7), keys.add(of: 7))
+        #expect(Set([keys[49], keys[first], keys[second]]).count == 3)
+        #expect(favourite() == 49)
+        keys.isInserted(second)
+        #expect(favourite() == second)
+        keys.isInserted(first)
+        #expect(favourite() == first)
     }
 
     @Test func aProcessNameMayHoldAnything() {
@@ -66,18 +83,37 @@ import Testing
     @Test func whatABenchCannotDoIsRefused() {
         for arguments in [
             ["--reads", "101"], ["--keys", "0"], ["--rate", "0"], ["--theta", "1"], ["--duration", "0s"],
-            ["--connections", "2", "--threads", "4"], ["--pids", "x"], ["--workload", "scan"], ["--count", "0"],
+            ["--connections", "2", "--threads", "4"], ["--pids", "x"], ["--count", "0"], ["--door", "cellar"],
+            ["--connections", "65"], ["--door", "redis", "--type", "lww"],
+            ["--door", "http", "--connections", "1000", "--pipeline", "1001"],
         ] {
             #expect(throws: (any Error).self, "\(arguments)") { try BenchCommand.parse(arguments) }
         }
     }
 
-    @Test func aWorkloadOfGetsReadsAlways() throws {
-        let cluster = try KnownCluster(list: "h:1,h:2")
-        #expect(BenchPlan(try BenchCommand.parse(["--workload", "get"]), cluster).reads == 100)
-        #expect(BenchPlan(try BenchCommand.parse(["--workload", "put"]), cluster).reads == 0)
-        #expect(BenchPlan(try BenchCommand.parse(["--reads", "95"]), cluster).reads == 95)
-        #expect(BenchPlan(try BenchCommand.parse([]), cluster).clientSettings.problem == nil)
+    @Test func aWorkloadDecidesWhatIsNotSaid() throws {
+        for (workload, operation) in [("get", RequestMix.Operation.read), ("put", .update)] {
+            let mix = try plan("--workload", workload).mix
+            #expect([0, 0.5, 0.999].allSatisfy { mix.operation(for: $0) == operation })
+        }
+        #expect(try plan("--reads", "95").title.hasPrefix("95 % get, 5 % put, 100-byte values, 100,000 keys (uniform)"))
+        #expect(try plan("--workload", "ycsb-b").mix == .b)
+        #expect(try plan("--workload", "ycsb-b", "--distribution", "uniform").mix.popularity == .uniform)
+        #expect(try plan().clientSettings.problem == nil)
+        let refusal = #expect(throws: CommandFailure.self) { try plan("--workload", "mixt") }
+        #expect("\(try #require(refusal))".contains("one of put, get, mixed, ycsb-a"))
+    }
+
+    @Test func runsThroughOtherDoorsAreBlindAndPileNoSiblingsUp() throws {
+        #expect(try !plan().isBlind)
+        for door in ["riak", "http"] {
+            let plan = try plan("--door", door)
+            #expect(plan.isBlind && plan.type == "lww")
+        }
+    }
+
+    private func plan(_ arguments: String...) throws -> BenchPlan {
+        try BenchPlan(BenchCommand.parse(arguments), KnownCluster(list: "h:1,h:2"))
     }
 
     @Test func numbersAreGrouped() {

@@ -1,6 +1,7 @@
 // A benchmark, fully decided.
 
 import CoterieClient
+import CoterieLab
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -8,13 +9,13 @@ import CoterieWire
 
 /// What a run does. A value: the same for all threads.
 struct BenchPlan: Sendable {
-    var seeds: [Endpoint]
+    var door: BenchDoor
+    /// Of the door; never empty.
+    var endpoints: [Endpoint]
     var routing: ClientSettings.Routing
-    var workload: Workload
-    /// Of 100 requests.
-    var reads: Int
+    var mix: RequestMix
+    /// At the beginning; inserts add some.
     var keys: Int
-    var distribution: KeyDistribution
     var theta: Double
     var valueSize: Int
     /// Where it is less than `valueSize`, each value is of some size between them.
@@ -28,27 +29,22 @@ struct BenchPlan: Sendable {
     var connections: Int
     var pipeline: Int
     var threads: Int
+    var timeout: TimeSpan
     var options: RequestOptions
     var isBlind: Bool
     var preloads: Bool
     var seed: UInt64
 
-    init(_ command: BenchCommand, _ cluster: KnownCluster) {
-        seeds = cluster.nodes.compactMap(\.peerToTry)
+    init(_ command: BenchCommand, _ cluster: KnownCluster) throws {
+        door = command.door
+        endpoints = cluster.nodes.compactMap(door.endpoint)
         routing = cluster.isChosen ? .seeds : .owners
-        workload = command.workload
-        reads =
-            switch command.workload {
-            case .put: 0
-            case .get: 100
-            case .mixed: command.reads
-            }
-        keys = command.keys
-        distribution = command.distribution
+        mix = try command.mix()
+        keys = command.keys ?? mix.keys ?? 100_000
         theta = command.theta
-        valueSize = command.valueSize
-        leastValueSize = command.valueSize
-        type = command.type
+        valueSize = command.valueSize ?? mix.valueSize ?? 100
+        leastValueSize = valueSize
+        type = command.type ?? door.usualType
         bucket = command.bucket
         duration = command.duration.span
         warmup = command.warmup.span
@@ -61,10 +57,16 @@ struct BenchPlan: Sendable {
         options.r = command.r?.quorum
         options.w = command.w?.quorum
         options.dw = command.dw?.quorum
-        options.timeout = command.timeout.span
-        isBlind = command.blind
-        preloads = command.preload && (reads > 0 || !command.blind)
+        timeout = command.timeout.span
+        options.timeout = timeout
+        isBlind = command.blind || door != .native
+        preloads = command.preload && (mix.reads || !isBlind)
         seed = command.seed
+    }
+
+    /// Those that were chosen.
+    var quorums: [(name: String, value: Quorum)] {
+        [("r", options.r), ("w", options.w), ("dw", options.dw)].compactMap { name, value in value.map { (name, $0) } }
     }
 
     /// Requests under way in a closed loop.
@@ -75,6 +77,9 @@ struct BenchPlan: Sendable {
 
     /// How many requests an open loop may have under way: what comes on top is counted as refused.
     static let maxOpenInFlight = 100_000
+
+    /// How long connections are waited for; then the run begins with those that there are.
+    var connectionPatience: TimeSpan { clientSettings.connectTimeout * 2 + .milliseconds(Int64(connections)) }
 
     var clientSettings: ClientSettings {
         var settings = ClientSettings()
@@ -91,15 +96,9 @@ struct BenchPlan: Sendable {
 
     /// One line about what is done.
     var title: String {
-        let what =
-            switch workload {
-            case .put: "put"
-            case .get: "get"
-            case .mixed: "\(reads) % get, \(100 - reads) % put"
-            }
-        let skew = distribution == .zipfian ? "zipfian \(theta)" : "uniform"
-        let quorums = [("r", options.r), ("w", options.w), ("dw", options.dw)]
-            .compactMap { name, value in value.map { "\(name)=\($0)" } }.joined(separator: " ")
+        let what = mix.name == "mixed" ? "\(Int(mix.read)) % get, \(Int(mix.update)) % put" : mix.name
+        let skew = mix.popularity == .uniform ? "uniform" : "\(mix.popularity) \(theta)"
+        let quorums = quorums.map { "\($0.name)=\($0.value)" }.joined(separator: " ")
         return "\(what), \(valueSize)-byte values, \(grouped(keys)) keys (\(skew)), type \(type)"
             + (quorums.isEmpty ? "" : ", \(quorums)")
     }
@@ -108,13 +107,19 @@ struct BenchPlan: Sendable {
         let until = count.map { "\(grouped($0)) requests" } ?? SettingText.text(of: duration)
         let client =
             "\(threads) thread\(threads == 1 ? "" : "s"), "
-            + "\(connections) connection\(connections == 1 ? "" : "s") to each node"
+            + "\(grouped(connections)) connection\(connections == 1 ? "" : "s") to "
+            + (door == .native ? "each node" : "the door \(door)")
         let warmup = SettingText.text(of: warmup)
         if let rate { return "open loop: \(grouped(Int(rate))) requests/s, \(client), \(until) after \(warmup)" }
         return
-            "closed loop: \(inFlight) requests under way (\(connections) × \(pipeline)), "
+            "closed loop: \(grouped(inFlight)) requests under way (\(grouped(connections)) × \(pipeline)), "
             + "\(client), \(until) after \(warmup)"
     }
+}
+
+extension RequestMix {
+    /// Whether any key is read.
+    var reads: Bool { read + readModifyWrite > 0 }
 }
 
 /// `1,234,567`.

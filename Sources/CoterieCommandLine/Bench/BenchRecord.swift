@@ -1,7 +1,5 @@
 // What a run has counted.
 
-import CoterieClient
-import CoterieClientMachine
 import CoteriePrimitives
 import CoterieWire
 import Histogram
@@ -36,12 +34,19 @@ struct BenchRecord: Sendable {
         if isRead { gets.record(value) } else { puts.record(value) }
     }
 
-    mutating func failed(_ failure: Failure) {
+    /// A read has found so many values.
+    mutating func found(_ values: Int) {
+        if values == 0 { notFound += 1 }
+        if values > 1 { siblings += 1 }
+        maxSiblings = max(maxSiblings, values)
+    }
+
+    mutating func failed(_ failure: BenchFailure) {
         switch failure.outcome {
         case .notApplied: notApplied += 1
         case .unknown: unknown += 1
         }
-        let code = failure.code.description
+        let code = failure.code
         errors[code] = ((errors[code]?.count ?? 0) + 1, errors[code]?.example ?? failure.message)
     }
 

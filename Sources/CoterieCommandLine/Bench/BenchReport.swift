@@ -1,5 +1,6 @@
 // What a run has shown, for people and for scripts.
 
+import CoterieLab
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
@@ -55,10 +56,9 @@ struct BenchReport: Encodable {
     }
 
     struct Parameters: Encodable {
-        let workload: Workload
-        let reads: Int
+        let door: BenchDoor
+        let workload: RequestMix
         let keys: Int
-        let distribution: KeyDistribution
         let theta: Double?
         let valueSize: Int
         let type: String
@@ -145,8 +145,8 @@ struct BenchReport: Encodable {
 extension BenchReport.Parameters {
     init(_ plan: BenchPlan) {
         self.init(
-            workload: plan.workload, reads: plan.reads, keys: plan.keys, distribution: plan.distribution,
-            theta: plan.distribution == .zipfian ? plan.theta : nil, valueSize: plan.valueSize, type: plan.type,
+            door: plan.door, workload: plan.mix, keys: plan.keys,
+            theta: plan.mix.popularity == .uniform ? nil : plan.theta, valueSize: plan.valueSize, type: plan.type,
             loop: plan.rate == nil ? "closed" : "open", rate: plan.rate, connections: plan.connections,
             pipeline: plan.pipeline, threads: plan.threads, r: plan.options.r?.description,
             w: plan.options.w?.description, dw: plan.options.dw?.description, isBlind: plan.isBlind, seed: plan.seed,

@@ -34,12 +34,7 @@ struct BenchRun {
         var loops = group.makeIterator()
         for number in 0 ..< plan.threads {
             guard let loop = loops.next() else { break }
-            workers.append(
-                try await loop.submit {
-                    let client = LoopClient(seeds: plan.seeds, settings: plan.clientSettings, eventLoop: loop)
-                    client.start()
-                    return BenchWorker(plan, keys, number: number, client: client)
-                }.get())
+            workers.append(try await loop.submit { BenchWorker(plan, keys, number: number, on: loop) }.get())
         }
         let crew = BenchCrew(workers: workers)
         do {
@@ -53,7 +48,7 @@ struct BenchRun {
     }
 
     private func measure(_ crew: BenchCrew) async throws -> BenchReport {
-        let layout = try await crew.connect(atMost: plan.clientSettings.connectTimeout * 2)
+        let layout = try await crew.connect(atMost: plan.connectionPatience)
         let progress = BenchProgress(isShown: showsProgress, crew: crew)
         let signals = SignalWatch()
         if plan.preloads {
@@ -123,7 +118,7 @@ struct BenchCrew: Sendable {
             }
             let all = known
             for worker in workers { try await worker.client.eventLoop.submit { worker.know(all) }.get() }
-        } catch let failure as Failure {
+        } catch let failure as BenchFailure {
             throw CommandFailure(.failed, "the keys cannot be loaded: \(failure)")
         }
     }
@@ -191,14 +186,6 @@ struct BenchCrew: Sendable {
     }
 
     func close() async throws {
-        for worker in workers {
-            let loop = worker.client.eventLoop
-            try await loop.flatSubmit {
-                let closed = loop.makePromise(of: Void.self)
-                worker.client.close { closed.succeed() }
-                worker.client.abort()
-                return closed.futureResult
-            }.get()
-        }
+        for worker in workers { try await worker.client.eventLoop.flatSubmit { worker.client.close() }.get() }
     }
 }

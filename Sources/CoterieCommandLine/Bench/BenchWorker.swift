@@ -2,17 +2,14 @@
 // promise or a closure for each request.
 
 import CoterieCausality
-import CoterieClient
-import CoterieClientMachine
+import CoterieLab
 import CoteriePrimitives
-import CoterieTypes
-import CoterieWire
 import Foundation
 import Histogram
 import NIOCore
 
-/// Drives one `LoopClient`. Confined to its event loop.
-final class BenchWorker: CompletionReceiver, @unchecked Sendable {
+/// Drives one client. Confined to its event loop.
+final class BenchWorker: BenchReceiver, @unchecked Sendable {
     /// What a worker does at a time.
     enum Activity {
         case idle
@@ -25,13 +22,17 @@ final class BenchWorker: CompletionReceiver, @unchecked Sendable {
     private struct Flight {
         var start: Int64
         var key: Int32
-        var isRead: Bool
+        var operation: RequestMix.Operation
+
+        var isRead: Bool { operation == .read || operation == .readModifyWrite }
     }
 
-    let client: LoopClient
+    let client: any BenchClient
     private let plan: BenchPlan
-    private let keys: KeySpace
+    private var keys: KeySpace
     private let number: Int
+    /// Of the keys that it inserts. Not of the seed: a second run would find them there.
+    private let origin = UInt64.random(in: 0 ..< 1 << 40)
     private var generator: SeededGenerator
     private let values: ByteBuffer
     /// What this worker has last seen of each key; empty of a blind run.
@@ -50,18 +51,20 @@ final class BenchWorker: CompletionReceiver, @unchecked Sendable {
     private var whenLoaded: EventLoopPromise<[VersionVector]>?
     private var loadFailures = 0
 
+    /// Begins to connect. On that event loop.
     /// - Parameter number: which of `plan.threads`.
-    init(_ plan: BenchPlan, _ keys: KeySpace, number: Int, client: LoopClient) {
+    init(_ plan: BenchPlan, _ keys: KeySpace, number: Int, on eventLoop: any EventLoop) {
         self.plan = plan
         self.keys = keys
         self.number = number
-        self.client = client
+        client = plan.door.client(plan, number: number, on: eventLoop)
         generator = SeededGenerator(seed: plan.seed &+ UInt64(number) &* 0x9e37_79b9)
         var pool = ByteBuffer()
         // Values are slices of one random pool: they differ, and cost nothing to make.
         for _ in 0 ..< (plan.valueSize + 65_536) / 8 + 1 { pool.writeInteger(generator.next()) }
         values = pool
         contexts = Array(repeating: VersionVector(), count: plan.isBlind ? 0 : keys.count)
+        client.start(for: self)
     }
 
     private var eventLoop: any EventLoop { client.eventLoop }
@@ -134,22 +137,16 @@ final class BenchWorker: CompletionReceiver, @unchecked Sendable {
     // MARK: Requests
 
     private func issue(at start: Int64) {
-        let key = keys.draw(&generator)
-        submit(key, isRead: plan.reads == 100 || (plan.reads > 0 && generator.below(100) < plan.reads), start)
+        let operation = plan.mix.operation(for: generator.unit())
+        guard operation == .insert else { return submit(operation, keys.draw(&generator), start) }
+        if !plan.isBlind { contexts.append(VersionVector()) }
+        submit(operation, keys.add(of: origin), start)
     }
 
-    private func submit(_ key: Int, isRead: Bool, _ start: Int64) {
-        let operation: CoterieWire.Operation
-        if isRead {
-            operation = .get
-        } else {
-            let offset = generator.below(65_536)
-            var length = plan.valueSize
-            if plan.leastValueSize < length { length -= generator.below(length - plan.leastValueSize + 1) }
-            let value = values.getSlice(at: offset, length: length) ?? ByteBuffer()
-            operation = .put(Content(value), context: plan.isBlind ? nil : contexts[key], condition: nil)
-        }
-        let flight = Flight(start: start, key: Int32(truncatingIfNeeded: key), isRead: isRead)
+    private func submit(_ operation: RequestMix.Operation, _ key: Int, _ start: Int64) {
+        let flight = Flight(start: start, key: Int32(truncatingIfNeeded: key), operation: operation)
+        var request = BenchRequest(key: keys[key], value: flight.isRead ? nil : drawValue())
+        if !flight.isRead, !plan.isBlind { request.context = contexts[key] }
         let slot: Int
         if let free = freeFlights.popLast() {
             slot = free
@@ -159,28 +156,30 @@ final class BenchWorker: CompletionReceiver, @unchecked Sendable {
             flights.append(flight)
         }
         underWay += 1
-        client.submit(
-            ClientRequest(key: keys[key], operation: operation, options: plan.options), tag: UInt64(slot), to: self)
+        client.submit(request, tag: slot)
     }
 
-    func completed(_ tag: UInt64, _ completion: Completion) {
-        let slot = Int(tag)
+    private func drawValue() -> ByteBuffer {
+        let offset = generator.below(65_536)
+        var length = plan.valueSize
+        if plan.leastValueSize < length { length -= generator.below(length - plan.leastValueSize + 1) }
+        return values.getSlice(at: offset, length: length) ?? ByteBuffer()
+    }
+
+    func answered(_ slot: Int, _ answer: BenchAnswer) {
         let flight = flights[slot]
         freeFlights.append(slot)
         underWay -= 1
         let now = Self.now
-        let failure = note(completion, flight, now)
+        let hasSucceeded = see(answer, flight)
+        if case .loading = activity { return loaded(flight, answer) }
+        count(answer, flight, now)
+        let writeFollows = hasSucceeded && flight.operation == .readModifyWrite
         switch activity {
-        case .closedLoop:
-            if now >= measureUntil || countLeft <= 0 {
-                stop()
-            } else if failure == nil {
-                issue(at: now)
-            } else {
-                issueSoon()
-            }
-        case .loading: loaded(flight, completion, failure)
-        case .openLoop, .idle: finishIfDone()
+        case .closedLoop where now >= measureUntil || countLeft <= 0: stop()
+        case .closedLoop where writeFollows, .openLoop where writeFollows: submit(.update, Int(flight.key), now)
+        case .closedLoop: if hasSucceeded { issue(at: now) } else { issueSoon() }
+        case .loading, .openLoop, .idle: finishIfDone()
         }
     }
 
@@ -193,43 +192,34 @@ final class BenchWorker: CompletionReceiver, @unchecked Sendable {
         }
     }
 
-    private func note(_ completion: Completion, _ flight: Flight, _ now: Int64) -> Failure? {
-        let failure = completion.failure
-        if failure == nil, case .answered(let reply, _) = completion { see(reply, flight) }
-        let isOpen = plan.rate != nil
-        let counted = isOpen ? flight.start : now
-        guard case .loading = activity else {
-            guard counted >= measureFrom, counted < measureUntil, countLeft > 0 else { return failure }
-            countLeft -= 1
-            if let failure {
-                record.failed(failure)
-                interval.failures += 1
-            } else {
-                record.succeeded(isRead: flight.isRead, nanoseconds: now - flight.start)
-                if case .answered(let reply, _) = completion { countValues(reply) }
-                interval.operations += 1
-                interval.total += 1
-                interval.latencies.record(UInt64(max(now - flight.start, 0)))
-            }
-            return failure
-        }
-        return failure
-    }
-
-    private func see(_ reply: ClientReply, _ flight: Flight) {
-        if plan.isBlind { return }
-        switch reply.result {
-        case .stored(let context, _): contexts[Int(flight.key)] = context
-        case .object(let object): contexts[Int(flight.key)] = object.context
-        case .failed: break
+    /// Notes what an answer tells of its key.
+    /// - Returns: whether it is no failure.
+    private func see(_ answer: BenchAnswer, _ flight: Flight) -> Bool {
+        switch answer {
+        case .failed: return false
+        case .found(_, let context), .stored(let context):
+            if !plan.isBlind, let context { contexts[Int(flight.key)] = context }
+            if flight.operation == .insert { keys.isInserted(Int(flight.key)) }
+            return true
         }
     }
 
-    private func countValues(_ reply: ClientReply) {
-        guard case .object(let object) = reply.result else { return }
-        if object.siblings.isEmpty { record.notFound += 1 }
-        if object.siblings.count > 1 { record.siblings += 1 }
-        record.maxSiblings = max(record.maxSiblings, object.siblings.count)
+    private func count(_ answer: BenchAnswer, _ flight: Flight, _ now: Int64) {
+        let counted = plan.rate == nil ? now : flight.start
+        guard counted >= measureFrom, counted < measureUntil, countLeft > 0 else { return }
+        countLeft -= 1
+        switch answer {
+        case .failed(let failure):
+            record.failed(failure)
+            interval.failures += 1
+            return
+        case .found(let values, _): record.found(values)
+        case .stored: break
+        }
+        record.succeeded(isRead: flight.isRead, nanoseconds: now - flight.start)
+        interval.operations += 1
+        interval.total += 1
+        interval.latencies.record(UInt64(max(now - flight.start, 0)))
     }
 
     private func finishIfDone() {
@@ -260,15 +250,13 @@ final class BenchWorker: CompletionReceiver, @unchecked Sendable {
     private func loadNext() {
         guard case .loading(let key) = activity, key < keys.count else { return }
         activity = .loading(next: key + plan.threads)
-        submit(key, isRead: !plan.isBlind, Self.now)
+        submit(plan.isBlind ? .update : .read, key, Self.now)
     }
 
-    private func loaded(_ flight: Flight, _ completion: Completion, _ failure: Failure?) {
-        if let failure { return loadAgain(flight, failure) }
-        if flight.isRead, plan.reads > 0, case .answered(let reply, _) = completion,
-            case .object(let object) = reply.result, object.siblings.count != 1
-        {
-            return submit(Int(flight.key), isRead: false, Self.now)
+    private func loaded(_ flight: Flight, _ answer: BenchAnswer) {
+        if case .failed(let failure) = answer { return loadAgain(flight, failure) }
+        if plan.mix.reads, case .found(let values, _) = answer, values != 1 {
+            return submit(.update, Int(flight.key), Self.now)
         }
         interval.operations += 1
         interval.total += 1
@@ -276,7 +264,7 @@ final class BenchWorker: CompletionReceiver, @unchecked Sendable {
         finishLoadingIfDone()
     }
 
-    private func loadAgain(_ flight: Flight, _ failure: Failure) {
+    private func loadAgain(_ flight: Flight, _ failure: BenchFailure) {
         loadFailures += 1
         guard loadFailures <= 1_000 else {
             activity = .idle
@@ -288,7 +276,7 @@ final class BenchWorker: CompletionReceiver, @unchecked Sendable {
         eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(5)) {
             self.underWay -= 1
             guard case .loading = self.activity else { return }
-            self.submit(Int(flight.key), isRead: flight.isRead, Self.now)
+            self.submit(flight.operation, Int(flight.key), Self.now)
         }
     }
 

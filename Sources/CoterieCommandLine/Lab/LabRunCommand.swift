@@ -137,7 +137,7 @@ extension LabRunCommand {
     }
 
     private func choose() throws -> Choice {
-        let workload = try Self.mix(self.workload)
+        let workload = try RequestMix.chosen(by: self.workload)
         let faults = try faults.map { try LabFaults(file: $0) }
         let nodes = nodes ?? faults?.scenario.cluster.nodes ?? 5
         if let faults, let told = self.faults {
@@ -161,22 +161,6 @@ extension LabRunCommand {
         return Choice(
             workload: workload, faults: faults, nodes: nodes, sweep: sweep, latency: try profile(),
             plan: plan(workload))
-    }
-
-    private static func mix(_ text: String) throws -> RequestMix {
-        do throws(RejectedText) {
-            if let known = try RequestMix(named: text) { return known }
-            guard let bytes = FileManager.default.contents(atPath: text) else {
-                let names = RequestMix.core.map(\.name)
-                throw RejectedText(
-                    "is neither a file nor one of \(names.joined(separator: ", "))"
-                        + NearestName.suggestion(for: text, among: names))
-            }
-            let name = URL(fileURLWithPath: text).lastPathComponent
-            return try RequestMix(properties: String(decoding: bytes, as: UTF8.self), name: name)
-        } catch {
-            throw CommandFailure(.usage, "--workload \(text): \(error.reason)")
-        }
     }
 
     private func profile() throws -> LatencyProfile? {

@@ -97,8 +97,8 @@ struct LocalCluster: Sendable {
             executable: executable,
             arguments: [
                 "serve", "--config", directory.clusterFile, "--node", member.name, "--data",
-                directory.data(member.name), "--riak-port", "\(Self.riakPort(of: member))", "--resp-port",
-                "\(Self.respPort(of: member))",
+                directory.data(member.name), "--riak-port", "\(Self.riakPort(beside: member.peer))", "--resp-port",
+                "\(Self.respPort(beside: member.peer))",
             ],
             environment: Self.withoutSettings, log: directory.log(member.name))
         let pid: Int32
@@ -125,15 +125,15 @@ struct LocalCluster: Sendable {
     }
 
     /// Where a node of a local cluster serves Riak's protocol buffers: 8201 beside the peer port 7101.
-    static func riakPort(of member: Member) -> Int { member.peer.port + 1_100 }
+    static func riakPort(beside peer: Endpoint) -> Int { peer.port + 1_100 }
 
     /// And where it serves Redis' clients: 6101.
-    static func respPort(of member: Member) -> Int { member.peer.port - 1_000 }
+    static func respPort(beside peer: Endpoint) -> Int { peer.port - 1_000 }
 
     /// Fails where one of the node's ports is taken.
     func checkPorts(of member: Member) throws {
-        let riak = Endpoint(host: member.http.host, port: Self.riakPort(of: member))
-        let resp = Endpoint(host: member.http.host, port: Self.respPort(of: member))
+        let riak = Endpoint(host: member.http.host, port: Self.riakPort(beside: member.peer))
+        let resp = Endpoint(host: member.http.host, port: Self.respPort(beside: member.peer))
         for (what, endpoint) in [("peer", member.peer), ("http", member.http), ("riak", riak), ("resp", resp)] {
             guard let problem = PortCheck.problem(listeningOn: endpoint) else { continue }
             throw CommandFailure(

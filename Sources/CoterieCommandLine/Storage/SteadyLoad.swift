@@ -1,7 +1,6 @@
 // Load at a steady rate, measured in phases: reads and writes of many keys, each counted from the moment it was due.
 
 import ArgumentParser
-import CoterieClient
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -27,7 +26,7 @@ struct SteadyLoad: Sendable {
             "--type", "lww", "--bucket", "rebalance", "--r", "2", "--w", "2", "--blind", "--pipeline", "8",
             "--warmup", "1s", "--duration", SettingText.text(of: min(calm, .seconds(10))),
         ])
-        var plan = BenchPlan(command, KnownCluster(file: cluster.file, path: cluster.directory.clusterFile))
+        var plan = try BenchPlan(command, KnownCluster(file: cluster.file, path: cluster.directory.clusterFile))
         plan.rate = rate
         plan.preloads = preloads
         plan.leastValueSize = valueSizes.lowerBound
@@ -47,13 +46,9 @@ struct SteadyLoad: Sendable {
         let plan = try plan(rate: rate, preloads: false)
         let space = KeySpace(plan)
         let loop = group.next()
-        let worker = try await loop.submit {
-            let client = LoopClient(seeds: plan.seeds, settings: plan.clientSettings, eventLoop: loop)
-            client.start()
-            return BenchWorker(plan, space, number: 0, client: client)
-        }.get()
+        let worker = try await loop.submit { BenchWorker(plan, space, number: 0, on: loop) }.get()
         let crew = BenchCrew(workers: [worker])
-        _ = try await crew.connect(atMost: plan.clientSettings.connectTimeout * 2)
+        _ = try await crew.connect(atMost: plan.connectionPatience)
         return crew
     }
 }

@@ -2,7 +2,7 @@
 // it.
 
 /// Decodes and encodes arbitrary bytes: buckets and keys need not be UTF-8.
-enum PercentCoding {
+package enum PercentCoding {
     /// Decodes `%XX` and `+` (a space). nil, with the offset, where a `%` is not followed by two hexadecimal digits.
     static func decode(_ raw: ArraySlice<UInt8>) -> Result<[UInt8], BadEscape> {
         var out: [UInt8] = []
@@ -24,7 +24,7 @@ enum PercentCoding {
     }
 
     /// Encodes everything but letters, digits and `- . _ ~`: a space is `%20`, a plus `%2B`, a slash `%2F`.
-    static func encode(_ bytes: some Sequence<UInt8>) -> String {
+    package static func encode(_ bytes: some Sequence<UInt8>) -> String {
         var out: [UInt8] = []
         for byte in bytes {
             if isUnreserved(byte) {

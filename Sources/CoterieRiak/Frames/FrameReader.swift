@@ -5,9 +5,9 @@ import NIOCore
 
 /// One message as it came.
 package struct RiakFrame: Hashable, Sendable {
-    let code: UInt8
+    package let code: UInt8
     /// Protocol buffers; a slice of what was received.
-    let body: ByteBuffer
+    package let body: ByteBuffer
 }
 
 /// Bytes that cannot be frames: the connection ends.
@@ -61,7 +61,7 @@ package struct FrameReader: Sendable {
 
 extension ByteBuffer {
     /// Appends a frame whose body `write` writes.
-    mutating func writeFrame(_ code: UInt8, _ write: (inout ByteBuffer) -> Void = { _ in }) {
+    package mutating func writeFrame(_ code: UInt8, _ write: (inout ByteBuffer) -> Void = { _ in }) {
         let start = writerIndex
         writeInteger(0 as UInt32)
         writeInteger(code)

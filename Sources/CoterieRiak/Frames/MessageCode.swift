@@ -1,7 +1,7 @@
 // The byte behind a frame's length that says what its body is (Riak's protocol buffers API, "Message codes").
 
 /// What a client may send.
-enum RequestCode: UInt8, CaseIterable, Sendable {
+package enum RequestCode: UInt8, CaseIterable, Sendable {
     case ping = 1
     case getClientID = 3
     case setClientID = 5
@@ -24,7 +24,7 @@ enum RequestCode: UInt8, CaseIterable, Sendable {
     case updateTyped = 82
 
     /// The code of its answer.
-    var answer: UInt8 {
+    package var answer: UInt8 {
         switch self {
         case .getBucketType: Self.getBucket.answer
         case .setBucketType: Self.setBucket.answer
@@ -33,7 +33,7 @@ enum RequestCode: UInt8, CaseIterable, Sendable {
     }
 }
 
-enum AnswerCode {
+package enum AnswerCode {
     /// An error: instead of any answer.
-    static let error: UInt8 = 0
+    package static let error: UInt8 = 0
 }

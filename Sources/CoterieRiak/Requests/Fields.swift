@@ -22,13 +22,13 @@ struct RiakError: Error, Hashable, Sendable {
 }
 
 /// The symbolic quorums: numbers from the top of 32 bits.
-enum SymbolicQuorum {
+package enum SymbolicQuorum {
     static let one: UInt32 = 4_294_967_294
     static let quorum: UInt32 = 4_294_967_293
     static let all: UInt32 = 4_294_967_292
     static let `default`: UInt32 = 4_294_967_291
 
-    static func code(of quorum: Quorum) -> UInt32 {
+    package static func code(of quorum: Quorum) -> UInt32 {
         switch quorum {
         case .one: one
         case .quorum: Self.quorum

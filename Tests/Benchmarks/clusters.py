@@ -1,0 +1,89 @@
+"""What is measured: local clusters and a redis-server, and what the system tells of their processes."""
+
+import contextlib
+import os
+import platform
+import re
+import socket
+import subprocess
+import sys
+import time
+
+# Names of targets.
+REDIS = "redis"
+ONE_NODE = "coterie, clients at one node"
+ALL_NODES = "coterie, clients at all nodes"
+
+
+class Target:
+    """Processes that serve Redis' protocol, and the ports at which clients come. `directory`: of a local cluster."""
+
+    def __init__(self, name, pids, ports, directory=None):
+        self.name, self.pids, self.ports, self.directory = name, pids, ports, directory
+
+    def through_one(self):
+        return Target(ONE_NODE, self.pids, self.ports[:1], self.directory)
+
+
+@contextlib.contextmanager
+def redis_server():
+    port = free_port()
+    arguments = ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"]
+    process = subprocess.Popen(arguments, stdout=subprocess.DEVNULL)
+    try:
+        await_port(port, process)
+        yield Target(REDIS, [process.pid], [port])
+    finally:
+        process.kill()
+        process.wait()
+
+
+@contextlib.contextmanager
+def cluster(coterie, directory, nodes, settings=()):
+    up = [coterie, "local", "up", "--data", directory, "--nodes", str(nodes), "--base-port", "0", "--detach"]
+    told = subprocess.run(up + ["--durability", "fsync", *settings], check=True, capture_output=True, text=True).stdout
+    try:
+        # Redis' clients come 1000 ports below the peers.
+        ports = [int(port) - 1_000 for port in re.findall(r"peer \S+:(\d+)", told)]
+        pids = [int(open(f"{directory}/n{i + 1}/pid", encoding="utf-8").read().split()[0]) for i in range(nodes)]
+        yield Target(ALL_NODES, pids, ports, directory)
+    finally:
+        subprocess.run([coterie, "local", "down", "--data", directory], check=True, stdout=subprocess.DEVNULL)
+
+
+def processor_seconds(pid):
+    """Of all threads, in user and system mode: fields 14 and 15 of proc_pid_stat(5)."""
+    with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
+        fields = file.read().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def resident_bytes(pid):
+    with open(f"/proc/{pid}/statm", encoding="utf-8") as file:
+        return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+
+
+def machine():
+    with open("/proc/cpuinfo", encoding="utf-8") as file:
+        model = re.search(r"model name\s*: (.*)", file.read())
+    redis = subprocess.run(["redis-server", "--version"], check=True, capture_output=True, text=True).stdout
+    return {
+        "processor": model.group(1) if model else platform.machine(),
+        "cores": os.cpu_count(),
+        "system": platform.platform(),
+        "redis": redis.split(" sha")[0].strip(),
+    }
+
+
+def free_port():
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return probe.getsockname()[1]
+
+
+def await_port(port, process):
+    while process.poll() is None:
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), timeout=1):
+            return
+        time.sleep(0.01)
+    sys.exit("redis-server did not start")

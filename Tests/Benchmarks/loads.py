@@ -1,0 +1,103 @@
+"""The two load generators, `redis-benchmark` and `coterie bench`, and the measurements that `make bench` and `make scale` share."""
+
+import json
+import subprocess
+import sys
+import time
+
+from clusters import cluster, processor_seconds, resident_bytes
+
+KEYS = 100_000
+VALUE_BYTES = 100
+CLIENTS = 50
+# What is asked of a ratio to Redis at least, and what is aimed at.
+LOADS = [
+    ("SET", 1, 0.45, 0.7),
+    ("GET", 1, 0.5, 0.75),
+    ("SET", 16, 0.25, 0.6),
+    ("GET", 16, 0.35, 0.7),
+]
+
+
+def run_load(target, command, pipeline, count):
+    """One run of redis-benchmark, or of one at each port with its share of the clients."""
+    share = len(target.ports)
+    before = [processor_seconds(pid) for pid in target.pids]
+    began = time.monotonic()
+    runs = [
+        subprocess.Popen(
+            ["redis-benchmark", "-p", str(port), "-t", command.lower(), "-P", str(pipeline), "--csv"]
+            + ["-c", str(CLIENTS // share), "-n", str(count // share), "-d", str(VALUE_BYTES), "-r", str(KEYS)],
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+            text=True,
+        )
+        for port in target.ports
+    ]
+    lines = [run.communicate()[0].strip().splitlines()[-1] for run in runs]
+    seconds = time.monotonic() - began
+    if any(run.returncode for run in runs) or not all(line.startswith(f'"{command}"') for line in lines):
+        sys.exit(f"redis-benchmark failed on {target.name}: {lines}")
+    used = [processor_seconds(pid) - was for pid, was in zip(target.pids, before)]
+    return {
+        "perSecond": count / seconds,
+        "p99": max(float(line.split(",")[6].strip('"')) for line in lines),
+        "processor": [1e6 * one / count for one in used],
+    }
+
+
+class Bench:
+    """`coterie bench` on one target. Flags come in pairs; one that has no value is followed by an empty one."""
+
+    def __init__(self, options, target, door="native"):
+        self.options, self.target, self.door = options, target, door
+
+    def command(self, workload, *more):
+        flags = {"--door": self.door, "--keys": "10000", "--warmup": "500ms"}
+        flags["--duration"] = f"{round(1_000 * self.options.seconds)}ms"
+        flags["--pids"] = ",".join(map(str, self.target.pids))
+        flags |= {"--data": self.target.directory} if self.target.directory else {"--node": f"127.0.0.1:{self.target.ports[0]}"}
+        flags |= {} if self.door == "redis" else {"--type": "lww"}
+        flags |= dict(zip(more[::2], more[1::2]))
+        words = [str(word) for flag in flags.items() for word in flag if word]
+        return [self.options.coterie, "bench", "--workload", workload, "--json"] + words
+
+    def run(self, workload, *more):
+        """What `run_load` tells, and the client's own processor time. Requests that fail are not counted, and warned of."""
+        ran = subprocess.run(self.command(workload, *more), capture_output=True, text=True)
+        if ran.returncode != 0:
+            sys.exit(f"{' '.join(ran.args)}\nended with {ran.returncode}: {ran.stderr or ran.stdout}")
+        report = json.loads(ran.stdout)
+        for error in report["errors"]:
+            print(f"\n{error['count']:,} × {error['code']} ({error['example']}) of {' '.join(ran.args[1:])}", file=sys.stderr)
+        *nodes, client = [one["microsecondsPerOperation"] for one in report["processors"]]
+        total = report["total"]
+        return {"perSecond": total["perSecond"], "p99": total["p99"] / 1_000, "processor": nodes, "client": client}
+
+    def row(self, name, workload, *more):
+        run = self.run(workload, *more)
+        return {
+            "name": name,
+            "perSecond": round(run["perSecond"]),
+            "p99Milliseconds": run["p99"],
+            "processorMicroseconds": round(sum(run["processor"]), 1),
+        }
+
+
+def many_keys(options, directory):
+    """The same load on few and on many keys: rows of put and get with few, then with many; and bytes of memory for a million."""
+    with cluster(options.coterie, directory, nodes=3) as target:
+        bench = Bench(options, target)
+
+        def rows(keys):
+            # Blind: the load is to remember nothing of each key. The gets write all of them first.
+            get, put = [bench.row(f"{what}, {keys:,}", what, "--keys", keys, "--blind", "") for what in ("get", "put")]
+            return [put, get]
+
+        few = rows(KEYS)
+        before = max(map(resident_bytes, target.pids))
+        many = rows(options.keys)
+        # Memory for what was under way is given back after a while.
+        time.sleep(10)
+        grown = max(map(resident_bytes, target.pids)) - before
+        return few + many, grown / (options.keys - KEYS) * 1e6

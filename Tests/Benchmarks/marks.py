@@ -1,0 +1,69 @@
+"""What is asked of Coterie's speed, beside what `compare.py` has measured; and its tables."""
+
+from clusters import ALL_NODES, ONE_NODE, REDIS
+from loads import LOADS
+
+
+def marks(report):
+    """One for each figure of which something is asked."""
+    found = []
+
+    def at_least(measure, measured, unit, least, aim=None):
+        found.append({"measure": measure, "measured": measured, "unit": unit, "asked": least, "aim": aim, "isMet": measured >= least})
+
+    def at_most(measure, measured, unit, most, aim):
+        at_least(measure, measured, unit, most, aim)
+        found[-1]["isMet"] = measured <= most
+
+    rates = {(load["command"], load["pipeline"], load["target"]): load["perSecond"] for load in report["loads"]}
+    for command, pipeline, least, aim in LOADS:
+        ratio = rates[command, pipeline, ONE_NODE] / rates[command, pipeline, REDIS]
+        at_least(f"{name(command, pipeline)}, against Redis", ratio, "×", least, aim)
+    for row in report.get("atHalf", []):
+        load = f"{name(row['command'], row['pipeline'])}, {row['perSecond']:,}/s (Redis: {row['ofRedis']:.1f} ms)"
+        at_most(f"p99 at half of {load}", row["p99Milliseconds"], "ms", 3, 1)
+    for (command, pipeline, target), rate in rates.items():
+        if target == "door native":
+            best = max(rates[command, pipeline, one] for one in (ONE_NODE, ALL_NODES))
+            at_least(f"native client, against the faster {name(command, pipeline)}", rate / best, "×", 1)
+    at_most("memory of an idle node", report["idleBytes"] / 1e6, "MB", 40, 20)
+    if "launchSeconds" in report:
+        at_most("five nodes, from the launch until they serve", report["launchSeconds"], "s", 1, 0.3)
+        at_most("a fourth node joins, with 100,000 keys, under load", report["joinSeconds"], "s", 10, 3)
+        at_most("processor time of a write with 3 replicas, against 1", report["costOfThreeReplicas"], "×", 2.6, 2.1)
+    if many := report.get("manyKeys"):
+        at_most(f"memory for a million keys, of {many['keys']:,}", many["bytesPerMillion"] / 1e6, "MB", 150, 60)
+        for what in ("put", "get"):
+            at_least(f"{what} with {many['keys']:,} keys, against 100,000", many[what], "×", 0.7, 0.95)
+    return found
+
+
+def name(command, pipeline):
+    return command if pipeline == 1 else f"{command}, pipeline of {pipeline}"
+
+
+def show(report):
+    rows = [["load", "target", "requests/s", "spread", "p99 ms", "CPU µs per request", "of the client"]]
+    for load in report["loads"]:
+        spread = (load["fastest"] - load["slowest"]) / load["perSecond"] / 2
+        rows.append(
+            [name(load["command"], load["pipeline"]), load["target"], f"{load['perSecond']:,}", f"± {spread:.0%}"]
+            + [f"{load['p99Milliseconds']:.2f}", " + ".join(f"{one:.1f}" for one in load["processorMicroseconds"])]
+            + [str(load["clientMicroseconds"] or "")]
+        )
+    table(rows, left=2)
+    rows = [["what is asked", "measured", "at least", "aim", ""]]
+    for mark in report["marks"]:
+        unit = mark["unit"]
+        figures = [f"{mark['measured']:.{2 if mark['measured'] < 10 else 1}f} {unit}", f"{mark['asked']} {unit}"]
+        rows.append([mark["measure"], *figures, f"{mark['aim']} {unit}" if mark["aim"] else "", "met" if mark["isMet"] else "MISSED"])
+    table(rows, left=1)
+
+
+def table(rows, left):
+    """So many columns stand to the left, the others to the right."""
+    widths = [max(map(len, column)) for column in zip(*rows)]
+    for row in rows:
+        cells = [cell.ljust(width) if i < left else cell.rjust(width) for i, (cell, width) in enumerate(zip(row, widths))]
+        print("  ".join(cells).rstrip())
+    print()

@@ -1,0 +1,109 @@
+// `coterie bench` on real nodes: what it counts has happened, through each door. Nothing here is about speed.
+
+import CoterieHTTP
+import CoterieRing
+import Foundation
+import NIOCore
+import Testing
+
+@testable import CoterieCommandLine
+
+@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
+struct BenchTests {
+    /// What is looked at of `--json`.
+    private struct Report: Decodable {
+        struct Row: Decodable { let operations: Int }
+        struct Outcomes: Decodable { let ok, notFound, notApplied, unknown: Int }
+        struct Refusal: Decodable { let code, example: String }
+
+        let get, put: Row?
+        let outcomes: Outcomes
+        let errors: [Refusal]
+        let maxSiblings: Int
+    }
+
+    private func bench(_ words: String, in scratch: Scratch) async throws -> Report {
+        let arguments = ("bench --json --warmup 0 " + words).split(separator: " ").map(String.init)
+        let ran = try await Binary.run(arguments, in: scratch)
+        try #require(!ran.output.isEmpty, "\(words): \(ran.errors)")
+        return try JSONDecoder().decode(Report.self, from: Data(ran.output.utf8))
+    }
+
+    @Test func whatIsPutThroughADoorIsThere() async throws {
+        try await Scratch.withCluster { scratch in
+            let member = try scratch.cluster().members[0]
+            for door in BenchDoor.allCases {
+                let common = "--door \(door) --bucket b/\(door) --keys 10 --value-size 300 --count 200 --threads 2"
+                let before = try await bench("\(common) --workload get --no-preload", in: scratch)
+                #expect(before.outcomes.ok == 200 && before.outcomes.notFound == 200, "\(door)")
+                let puts = try await bench("\(common) --workload put --blind --w all", in: scratch)
+                #expect(puts.put?.operations == 200 && puts.get == nil && puts.errors.isEmpty, "\(door)")
+                let after = try await bench("\(common) --workload get --no-preload --r 1 --rate 1000", in: scratch)
+                #expect(after.outcomes.ok == 200 && after.outcomes.notFound == 0, "\(door)")
+                #expect((after.maxSiblings > 1) == (door == .native), "\(door)")
+            }
+            // As others see it.
+            let port = LocalCluster.respPort(beside: member.peer)
+            #expect(try await askRedis(port, ["STRLEN b/redis:k7"], lines: 1) == [":300"])
+            for door in ["riak", "http"] {
+                let read = HTTPCall(endpoint: member.http, path: "/types/lww/buckets/b%2F\(door)/keys/k7")
+                #expect(try await read.perform().body.readableBytes == 300, "\(door)")
+            }
+            let ofSiblings = "--type default --bucket b/native --keys 10 --workload get --no-preload --count 200"
+            let most = try await bench(ofSiblings, in: scratch).maxSiblings
+            for door in ["riak", "http"] {
+                #expect(try await bench("--door \(door) \(ofSiblings)", in: scratch).maxSiblings == most, "\(door)")
+            }
+        }
+    }
+
+    @Test func quorumsAndRefusalsPassEachDoor() async throws {
+        try await Scratch.withCluster { scratch in
+            for door in BenchDoor.allCases {
+                for flags in ["--workload get --r 4", "--workload put --w 4", "--workload put --dw 4"] {
+                    let refused = try await bench("--door \(door) \(flags) --no-preload --count 5", in: scratch)
+                    #expect(refused.outcomes.ok == 0 && refused.outcomes.notApplied == 5, "\(door) \(flags)")
+                    #expect(refused.errors.first?.example.contains("4") == true, "\(door) \(flags)")
+                }
+            }
+        }
+    }
+
+    @Test func theWorkloadsOfYCSBDoWhatTheySay() async throws {
+        try await Scratch.withCluster { scratch in
+            // One at a time: nothing is concurrent, so a sibling would come of a put without its context.
+            let alone = "--keys 20 --connections 1 --pipeline 1"
+            let changed = try await bench("--workload ycsb-f --count 300 \(alone)", in: scratch)
+            #expect((70 ... 130).contains(changed.put?.operations ?? 0) && changed.maxSiblings == 1)
+            // Twice: the second run inserts other keys.
+            for _ in 0 ..< 2 {
+                let inserted = try await bench("--workload ycsb-d --count 400 --keys 20", in: scratch)
+                #expect((5 ... 40).contains(inserted.put?.operations ?? 0))
+                #expect(inserted.outcomes.notFound == 0 && inserted.maxSiblings == 1)
+            }
+        }
+    }
+
+    @Test func aRunEndsThoughANodeIsSilent() async throws {
+        try await Scratch.withCluster { scratch in
+            #expect(try await Binary.run(["local", "pause", "n3"], in: scratch).status == 0)
+            let report = try await bench(
+                "--door riak --node n3 --workload put --connections 2 --pipeline 3 --timeout 200ms --count 6",
+                in: scratch)
+            #expect(report.outcomes.ok == 0 && report.outcomes.unknown == 6)
+            #expect(report.errors.map(\.code) == ["timeout"])
+        }
+    }
+
+    @Test func aDoorThatIsNotThereIsNamed() async throws {
+        try await Scratch.withCluster(nodes: 1) { scratch in
+            let member = try scratch.cluster().members[0]
+            let other = ["bench", "--door", "redis", "--node", "localhost:\(member.http.port)", "--w", "1"]
+            let foreign = try await Binary.run(other, in: scratch)
+            #expect(foreign.status != 0 && foreign.errors.contains("does not answer as the door redis does"))
+            #expect(try await Binary.run(["local", "kill", "n1"], in: scratch).status == 0)
+            let nobody = try await Binary.run(["bench", "--door", "riak"], in: scratch)
+            #expect(nobody.status != 0 && nobody.errors.contains("nothing listens there"), "\(nobody.errors)")
+        }
+    }
+}
