@@ -61,7 +61,8 @@ struct BenchTests {
         try await Scratch.withCluster { scratch in
             for door in BenchDoor.allCases {
                 for flags in ["--workload get --r 4", "--workload put --w 4", "--workload put --dw 4"] {
-                    let refused = try await bench("--door \(door) \(flags) --no-preload --count 5", in: scratch)
+                    let refused = try await bench(
+                        "--door \(door) \(flags) --keys 10 --no-preload --count 5", in: scratch)
                     #expect(refused.outcomes.ok == 0 && refused.outcomes.notApplied == 5, "\(door) \(flags)")
                     #expect(refused.errors.first?.example.contains("4") == true, "\(door) \(flags)")
                 }
@@ -88,7 +89,7 @@ struct BenchTests {
         try await Scratch.withCluster { scratch in
             #expect(try await Binary.run(["local", "pause", "n3"], in: scratch).status == 0)
             let report = try await bench(
-                "--door riak --node n3 --workload put --connections 2 --pipeline 3 --timeout 200ms --count 6",
+                "--door riak --node n3 --workload put --keys 10 --connections 2 --pipeline 3 --timeout 200ms --count 6",
                 in: scratch)
             #expect(report.outcomes.ok == 0 && report.outcomes.unknown == 6)
             #expect(report.errors.map(\.code) == ["timeout"])
@@ -98,11 +99,13 @@ struct BenchTests {
     @Test func aDoorThatIsNotThereIsNamed() async throws {
         try await Scratch.withCluster(nodes: 1) { scratch in
             let member = try scratch.cluster().members[0]
-            let other = ["bench", "--door", "redis", "--node", "localhost:\(member.http.port)", "--w", "1"]
+            let other = [
+                "bench", "--door", "redis", "--node", "localhost:\(member.http.port)", "--w", "1", "--keys", "10",
+            ]
             let foreign = try await Binary.run(other, in: scratch)
             #expect(foreign.status != 0 && foreign.errors.contains("does not answer as the door redis does"))
             #expect(try await Binary.run(["local", "kill", "n1"], in: scratch).status == 0)
-            let nobody = try await Binary.run(["bench", "--door", "riak"], in: scratch)
+            let nobody = try await Binary.run(["bench", "--door", "riak", "--keys", "10"], in: scratch)
             #expect(nobody.status != 0 && nobody.errors.contains("nothing listens there"), "\(nobody.errors)")
         }
     }
