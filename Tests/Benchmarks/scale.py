@@ -41,12 +41,6 @@ def main():
                 for what in ("put", "get")
                 for pipeline in (1, 10, 100, 1_000)
             ]
-            strings = Bench(options, three, "redis")
-            curves["connections to one node"] = [
-                strings.row(f"{what}, {count:,}", what, "--node", "n1", "--connections", count, "--pipeline", 1)
-                for what in ("put", "get")
-                for count in (1, 10, 100, 1_000, 10_000)
-            ]
             curves["workloads of YCSB"] = [bench.row(f"ycsb-{letter}", f"ycsb-{letter}") for letter in "abcdf"]
             curves["how keys are drawn"] = [
                 bench.row(f"{what}, {name}", what, *more)
@@ -54,6 +48,7 @@ def main():
                 for name, more in [("uniform", []), ("zipfian 0.99", ["--distribution", "zipfian"]), ("one key", ["--keys", "1"])]
             ]
             curves["one counter"] = [hot_counter(three)]
+        curves["connections to one node"] = connections(options, f"{scratch}/connections")
         curves["nodes"] = []
         for nodes in options.nodes:
             with cluster(options.coterie, f"{scratch}/{nodes}", nodes=nodes) as target:
@@ -81,6 +76,18 @@ def parse_options():
     parser.add_argument("--nodes", type=int, nargs="*", default=[3, 5, 7, 9], help="sizes of clusters")
     parser.add_argument("--json", default="scale-results.json", help="where all figures go")
     return parser.parse_args()
+
+
+def connections(options, directory):
+    """Each with one request under way. The doors share the files that a node may open, so the others are given few."""
+    few = ["--http-max-connections", "100", "--riak-max-connections", "100"]
+    with cluster(options.coterie, directory, 3, few) as target:
+        bench = Bench(options, target, "redis")
+        return [
+            bench.row(f"{what}, {count:,}", what, "--node", "n1", "--connections", count, "--pipeline", 1)
+            for what in ("put", "get")
+            for count in (1, 10, 100, 1_000, 10_000)
+        ]
 
 
 def hot_counter(target):
