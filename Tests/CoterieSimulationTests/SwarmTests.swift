@@ -53,6 +53,11 @@ import Testing
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
+    /// A coordinator lost its record, was restored without the write that it was carrying, and still counted itself.
+    @Test func aLostCopyIsNoAcknowledgement() throws {
+        expectOK(try SimulationRun(seed: 1_182_407_892_382, options: SimulationRun.Options()).run())
+    }
+
     /// A write that was held up on its way came between the last read of its key and the last listing of its bucket.
     @Test func aLateWriteIsNoFaultOfAListing() throws {
         var options = SimulationRun.Options()

@@ -55,6 +55,7 @@ extension NodeMachine {
         corruptKeys[key] = losses
         counters.faults += 1
         if let group { knowledge.recordLost(in: group) }
+        withdrawFromWrites(of: key)
         effects.append(.note(.recordCorrupt(fault)))
         renewIdentity("a record that it minted on is lost", &effects)
     }

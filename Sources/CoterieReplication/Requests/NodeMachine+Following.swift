@@ -76,5 +76,8 @@ extension NodeMachine {
         spread(
             coordination, machine.object, machine.object.encoded(), machine.event, keptFor: nil,
             round: machine.round, next, now, &effects)
+        if machine.hasLostOwnCopy, case .writing(let successor)? = requests[next]?.phase {
+            successor.ownCopyIsLost(by: me)
+        }
     }
 }

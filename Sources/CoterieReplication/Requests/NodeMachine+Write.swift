@@ -246,6 +246,17 @@ extension NodeMachine {
         }
     }
 
+    /// The own record of a key is lost. It is restored from the other owners, who may answer before a write under way has
+    /// reached them: this node does not count towards such a write's quorum any more. O(requests under way).
+    func withdrawFromWrites(of key: ObjectKey) {
+        for slot in requests.ids {
+            guard let coordination = requests[slot], case .writing(let machine) = coordination.phase,
+                !coordination.isFallback, coordination.request.key == key
+            else { continue }
+            machine.ownCopyIsLost(by: me)
+        }
+    }
+
     /// A write's time is up: it is applied here and perhaps elsewhere.
     func writeIsDue(
         _ coordination: Coordination, _ machine: WriteMachine, _ slot: UInt64, _ now: Now, _ effects: inout Effects

@@ -119,6 +119,16 @@ struct WriteQuorum: Equatable {
         return verdict
     }
 
+    /// What an owner has answered counts as a failure after all.
+    mutating func withdraw(_ answer: Responder.Answer) {
+        guard answer == .stored || answer == .durable else { return }
+        stored -= 1
+        primary -= 1
+        guard answer == .durable else { return }
+        durable -= 1
+        durablePrimary -= 1
+    }
+
     /// Of the fsynced copies those that count towards dw.
     private var durableCounted: Int { durableOwnersOnly ? durablePrimary : durable }
 

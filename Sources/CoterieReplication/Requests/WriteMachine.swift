@@ -24,6 +24,8 @@ final class WriteMachine {
     private(set) var responders: [Responder] = []
     /// One bit for each of the owners.
     private var answered: UInt32 = 0
+    /// Whether the coordinator has lost the record that it wrote.
+    private(set) var hasLostOwnCopy = false
     /// See `Haste`.
     var countedOn: UInt32 = 0
     private(set) var underWay: SlotInHandover?
@@ -79,6 +81,19 @@ final class WriteMachine {
         standIns[index].hasAnswered = true
         responders.append(Responder(member: member, role: .fallback, answer: answer))
         return quorum.add(answer, role: .fallback)
+    }
+
+    /// The coordinator has lost the record: its slot has failed, whatever it has acknowledged or is about to. The next answer
+    /// brings the verdict.
+    func ownCopyIsLost(by coordinator: MemberNumber) {
+        hasLostOwnCopy = true
+        guard let place = place(of: coordinator) else { return }
+        guard let index = responders.firstIndex(where: { $0.member == owners[place] && $0.role == .primary }) else {
+            _ = add(.failed, from: coordinator)
+            return
+        }
+        quorum.withdraw(responders[index].answer)
+        responders[index].answer = .failed
     }
 
     /// The next fallback that can be asked to stand in for this owner; nil where there is none.
