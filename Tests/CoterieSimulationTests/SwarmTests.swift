@@ -45,7 +45,8 @@ import Testing
     /// - 4853: a replica that was refilled vouched for what only a lost record had, and quarantined itself at each try of its hint.
     /// - 5251: a large object with one owner was answered from memory, though its record had rotted; the run never ended.
     /// - 1265: a slot waited for a record that two owners had lost.
-    @Test(arguments: [(4853, false), (5251, false), (1265, true)] as [(UInt64, Bool)])
+    /// - 927808750863: hints for a lost record held up the rounds when one owner had reclaimed a marker and the other had not.
+    @Test(arguments: [(4853, false), (5251, false), (1265, true), (927_808_750_863, false)] as [(UInt64, Bool)])
     func twoDisksMayRot(_ seed: UInt64, whileLayoutsChange: Bool) throws {
         var options = SimulationRun.Options()
         options.hasTwoBadDisks = true

@@ -180,7 +180,7 @@ extension World {
     var hintsAreGone: Bool { members.allSatisfy { $0.machine?.hintsWaiting == 0 } }
 
     /// Whether all that is kept is refused by its target: the only copy of the key is gone there, which an operator decides.
-    private var hintsAreRefused: Bool {
+    var hintsAreRefused: Bool {
         members.allSatisfy { node in
             let status = node.machine?.status(at: node.clock.now(at: now).monotonic)
             return status?.hints.allSatisfy { $0.refused == $0.count } == true
