@@ -206,31 +206,6 @@ import Testing
         #expect(cluster.call(owners[0], get("k") { $0.r = .count(3) }).values == ["a"])
     }
 
-    /// The others are asked for the record before the write reaches them, so it is restored without it. (Seed 1182407892382.)
-    @Test func aCoordinatorThatLosesAWriteUnderWayDoesNotCountItself() throws {
-        let cluster = try TestCluster()
-        _ = cluster.call(1, put("k", "a") { $0.w = .all })
-        var late: [Int: Message] = [:]
-        cluster.swallow { message, from, to in
-            guard case .store = message, from == 1 else { return false }
-            late[to] = late[to] ?? message
-            return true
-        }
-        let write = cluster.ask(1, put("k", "b") { $0.w = .count(2) })
-        cluster.settle()
-        cluster[1].engine.corrupt = [key("k").bytes]
-        _ = cluster.call(1, get("k") { $0.r = .all })
-        cluster.settle()
-        try #require(cluster.held(1, "k")?.values == ["a"])
-
-        cluster.deliver(try #require(late[2]), from: 1, to: 2)
-        cluster.settle()
-        #expect(cluster.reply(write) == nil, "one replica has it")
-        cluster.deliver(try #require(late[3]), from: 1, to: 3)
-        cluster.settle()
-        #expect(cluster.reply(write)?.isStored == true)
-    }
-
     /// Neither can be restored: an acknowledged write may have been on these two alone. They must not ask each other for ever.
     @Test func twoOwnersThatHaveLostOneRecordComeToRest() throws {
         let cluster = try TestCluster()

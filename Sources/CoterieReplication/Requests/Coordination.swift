@@ -39,7 +39,7 @@ final class Coordination {
         case reading(ReadMachine, ThenWhat)
         /// A write waits for this owner's own record, which lies on disk. Can transition to: `writing`, `forwarded`, gone.
         case loading
-        /// A write is spread and counted. Can transition to: gone.
+        /// A write is spread and counted. Can transition to: `writing` (counted anew), gone.
         case writing(WriteMachine)
         /// A write is at an owner. Can transition to: `forwarded` (another owner, if this one was certainly not
         /// reached), gone.

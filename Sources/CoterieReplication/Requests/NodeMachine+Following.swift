@@ -69,15 +69,17 @@ extension NodeMachine {
         return next
     }
 
-    private func respread(
+    /// Sends a write that has its dot once more, and counts anew. Nil where that has ended it.
+    @discardableResult
+    func respread(
         _ machine: WriteMachine, of coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
-    ) {
+    ) -> WriteMachine? {
         let next = renumber(coordination, slot, now)
         spread(
-            coordination, machine.object, machine.object.encoded(), machine.event, keptFor: nil,
-            round: machine.round, next, now, &effects)
-        if machine.hasLostOwnCopy, case .writing(let successor)? = requests[next]?.phase {
-            successor.ownCopyIsLost(by: me)
-        }
+            coordination, machine.object, machine.object.encoded(), machine.event,
+            keptFor: coordination.isFallback ? machine.target(of: me) : nil, round: machine.round, next, now, &effects)
+        guard case .writing(let renewed)? = requests[next]?.phase else { return nil }
+        if machine.hasLostOwnCopy { renewed.ownCopyIsLost(by: me) }
+        return renewed
     }
 }

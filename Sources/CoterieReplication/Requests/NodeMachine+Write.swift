@@ -104,7 +104,7 @@ extension NodeMachine {
 
     /// Sends the write to the other owners, and to the successor of one, and begins to count. `event`: nil of an update that
     /// was applied before. `digest`: of the object, where `encoded` is its event by itself. `target`: for whom this node, a
-    /// fallback, keeps it. `round`: in which it was sent first, where that was under an older layout.
+    /// fallback, keeps it. `round`: in which it was sent first, where it is sent again.
     func spread(
         _ coordination: Coordination, _ object: CausalObject, _ encoded: ByteBuffer, digest: UInt64? = nil,
         _ event: Store.Event?, keptFor target: MemberNumber?, round: UInt64? = nil, _ slot: UInt64, _ now: Now,
@@ -228,6 +228,7 @@ extension NodeMachine {
         case .waiting:
             coordination.phase = .writing(machine)
             requests.put(coordination, at: slot)
+        case .enough where mustAskAgain(machine): askAgain(machine, of: coordination, slot, now, &effects)
         case .enough:
             let isLate = coordination.asked.map { now.monotonic - $0 >= Peer.usualWrite } ?? false
             for place in machine.owners.indices where machine.countedOn & 1 << place != 0 {
@@ -241,19 +242,7 @@ extension NodeMachine {
             end(slot, coordination)
         case .failed:
             let failure = Failure(.insufficientReplicas, machine.quorum.shortfall, outcome: .unknown)
-            answer(coordination, .failed(failure), receipt(coordination, machine, now), &effects)
-            end(slot, coordination)
-        }
-    }
-
-    /// The own record of a key is lost. It is restored from the other owners, who may answer before a write under way has
-    /// reached them: this node does not count towards such a write's quorum any more. O(requests under way).
-    func withdrawFromWrites(of key: ObjectKey) {
-        for slot in requests.ids {
-            guard let coordination = requests[slot], case .writing(let machine) = coordination.phase,
-                !coordination.isFallback, coordination.request.key == key
-            else { continue }
-            machine.ownCopyIsLost(by: me)
+            fail(machine, of: coordination, slot, failure, now, &effects)
         }
     }
 
@@ -264,6 +253,14 @@ extension NodeMachine {
         for owner in machine.owners where machine.isWaiting(for: owner) { hasTimedOut(owner) }
         let failure = Failure(
             .timeout, "request timed out: \(machine.quorum.shortfall)", outcome: .unknown)
+        fail(machine, of: coordination, slot, failure, now, &effects)
+    }
+
+    /// Ends a write that was spread.
+    func fail(
+        _ machine: WriteMachine, of coordination: Coordination, _ slot: UInt64, _ failure: Failure, _ now: Now,
+        _ effects: inout Effects
+    ) {
         answer(coordination, .failed(failure), receipt(coordination, machine, now), &effects)
         end(slot, coordination)
     }

@@ -26,6 +26,8 @@ final class WriteMachine {
     private var answered: UInt32 = 0
     /// Whether the coordinator has lost the record that it wrote.
     private(set) var hasLostOwnCopy = false
+    /// Whether it has had a quorum before, which did not count (NodeMachine+LostCopies.swift).
+    var isAskedAgain = false
     /// See `Haste`.
     var countedOn: UInt32 = 0
     private(set) var underWay: SlotInHandover?

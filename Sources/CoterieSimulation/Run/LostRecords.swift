@@ -23,13 +23,14 @@ extension World {
     /// when they had their time. The same is done to an owner that holds up a reclaim which has begun.
     func operatorEmptiesADisk() {
         let bad = plan.faults.badDisks
-        guard bad.count > 1, now > stageBegan + Self.operatorsPatience.nanoseconds,
+        guard !bad.isEmpty, now > stageBegan + Self.operatorsPatience.nanoseconds,
             statistics.faults[FaultKind.wipe.rawValue] == nil
         else { return }
         let isLostTwice: (Int) -> Bool = { [self] key in
             owners(of: key).count { bad.contains($0.member.number) && stored(key, at: $0) == nil } > 1
         }
-        guard let member = keys.indices.contains(where: isLostTwice) ? bad[0] : holderOfReclaim else { return }
+        let areTwoStuck = bad.count > 1 && keys.indices.contains(where: isLostTwice)
+        guard let member = areTwoStuck ? bad[0] : holderOfReclaim else { return }
         perform(.wipe(member, downFor: .milliseconds(1)))
         convergence = nil
         enter(.healing)
