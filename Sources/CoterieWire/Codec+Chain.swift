@@ -26,6 +26,8 @@ extension Prepare {
         out.writeField(1, varint: epoch.rawValue)
         out.writeField(2) { ballot.encode(into: &$0) }
         out.writeField(3, bool: restores)
+        if demanded != .none { out.writeField(4) { demanded.ballot.encode(into: &$0) } }
+        out.writeField(5, varint: demanded.epoch.rawValue)
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -35,6 +37,8 @@ extension Prepare {
             case 1: epoch = try reader.epoch()
             case 2: ballot = try Ballot(decoding: reader.message())
             case 3: restores = try reader.bool()
+            case 4: demanded.ballot = try Ballot(decoding: reader.message())
+            case 5: demanded.epoch = try reader.epoch()
             default: try reader.skip()
             }
         }

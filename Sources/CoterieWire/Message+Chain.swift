@@ -31,11 +31,14 @@ public struct Prepare: Hashable, Sendable {
     public var ballot: Ballot
     /// The sender is a voter that lost its store, and asks to vote again: it proposes nothing.
     public var restores: Bool
+    /// The receiver's promise counts only if it got its vote back by this, or later: another voter has heard it ask so.
+    public var demanded: Restoration
 
-    public init(epoch: Epoch, ballot: Ballot, restores: Bool = false) {
+    public init(epoch: Epoch, ballot: Ballot, restores: Bool = false, demanded: Restoration = .none) {
         self.epoch = epoch
         self.ballot = ballot
         self.restores = restores
+        self.demanded = demanded
     }
 }
 

@@ -412,7 +412,7 @@ public struct IntroduceReply: Hashable, Sendable {
     public var knownBefore: Bool
     /// The members that the answering one has met, itself included once it has served.
     public var known: [KnownStore]
-    /// The answering member's durable round; 0 where it has none yet.
+    /// The answering member's durable round, or a higher one that it was told when it introduced itself; 0: none yet.
     public var round: UInt64
 
     public init(epoch: Epoch, knownBefore: Bool, known: [KnownStore], round: UInt64 = 0) {

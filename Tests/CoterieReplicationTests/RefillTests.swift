@@ -83,6 +83,43 @@ import Testing
         for i in 0 ..< 40 { #expect(cluster.call(1 + i % 3, get("k\(i)") { $0.r = .all }).values == ["v\(i)"]) }
     }
 
+    /// Nobody can tell anybody whether it is new. One store may be empty besides: it is refilled, not taken for new.
+    @Test(arguments: [2, 3, 5], [false, true])
+    func thoseWhoHaveAllForgottenEachOtherDoNotWaitForEver(nodes: Int, oneIsEmpty: Bool) throws {
+        let cluster = try TestCluster(nodes: nodes, replicas: min(3, nodes))
+        for i in 0 ..< 20 { _ = cluster.call(1, put("k\(i)", "v\(i)") { $0.w = .all }) }
+        for node in 1 ... nodes {
+            cluster.kill(node)
+            cluster[node].engine.loseMetadata()
+        }
+        for node in 1 ... nodes { cluster.restart(node, wiped: oneIsEmpty && node == 2) }
+        cluster.pass(.seconds(20))
+        for node in 1 ... nodes {
+            #expect(cluster[node].machine.isServing && cluster[node].notes.contains(.quarantined), "n\(node)")
+        }
+        for i in 0 ..< 20 {
+            for owner in cluster.owners("k\(i)") { #expect(cluster.held(owner, "k\(i)")?.values == ["v\(i)"]) }
+        }
+    }
+
+    /// One that is away may know more than all the others together.
+    @Test func thoseWhoHaveForgottenEachOtherWaitForOneThatMayRemember() throws {
+        let cluster = try TestCluster(nodes: 5, replicas: 3)
+        for node in 1 ... 5 { cluster.kill(node) }
+        for node in 1 ... 4 { cluster[node].engine.loseMetadata() }
+        var answers = 0
+        cluster.onSend = { message, _, _ in
+            if case .introduceReply = message { answers += 1 }
+            return true
+        }
+        for node in 1 ... 4 { cluster.restart(node) }
+        cluster.pass(.seconds(20))
+        #expect(answers == 0)
+        cluster.restart(5)
+        cluster.pass(.seconds(20))
+        for node in 1 ... 5 { #expect(cluster[node].machine.isServing, "n\(node)") }
+    }
+
     /// Who serves vouches for what is there; what only the two have is taken besides.
     @Test func twoThatAreRefilledAtOnceDoNotWaitForEachOther() throws {
         let cluster = try TestCluster(nodes: 5, replicas: 3)

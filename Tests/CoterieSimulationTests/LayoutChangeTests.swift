@@ -117,7 +117,15 @@ import Testing
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
-    /// The same, and besides many members or disks are lost at once.
+    /// Of two survivors one had heard the other ask for its vote with a higher ballot than it got it with, and never counted it.
+    @Test func aVoterWhoseClockWasSetBackIsCountedInTheEnd() throws {
+        var options = SimulationRun.Options()
+        options.changesLayouts = true
+        options.changesMembers = true
+        expectOK(try SimulationRun(seed: 770_000_645, options: options).run())
+    }
+
+    /// Members come and go, and many of them, or their disks, are lost at once.
     ///
     /// - 889000471: who had lost its disk waited for the content of members that were lost for good.
     /// - 1720726510684: who left the cluster had decided so with one that then lost its disk, and ended before anybody else knew.

@@ -46,7 +46,10 @@ import Testing
     /// - 5251: a large object with one owner was answered from memory, though its record had rotted; the run never ended.
     /// - 1265: a slot waited for a record that two owners had lost.
     /// - 927808750863: hints for a lost record held up the rounds when one owner had reclaimed a marker and the other had not.
-    @Test(arguments: [(4853, false), (5251, false), (1265, true), (927_808_750_863, false)] as [(UInt64, Bool)])
+    /// - 770003005: both members of two lost what they knew of each other, and neither answered the other's introduction.
+    @Test(
+        arguments: [(4853, false), (5251, false), (1265, true), (927_808_750_863, false), (770_003_005, false)]
+            as [(UInt64, Bool)])
     func twoDisksMayRot(_ seed: UInt64, whileLayoutsChange: Bool) throws {
         var options = SimulationRun.Options()
         options.hasTwoBadDisks = true

@@ -28,6 +28,7 @@ extension Samples {
         return [
             ("prepare", .prepare(Prepare(epoch: epoch, ballot: ballot))),
             ("prepare-restores", .prepare(Prepare(epoch: epoch, ballot: ballot, restores: true))),
+            ("prepare-demands", .prepare(Prepare(epoch: epoch, ballot: ballot, demanded: later.restored))),
             ("promise", .promised(Promised(epoch: epoch, ballot: ballot, outcome: .promised(Pledge())))),
             ("promise-accepted", .promised(Promised(epoch: epoch, ballot: ballot, outcome: .promised(pledge)))),
             ("promise-restored", .promised(Promised(epoch: epoch, ballot: ballot, outcome: .promised(later)))),
@@ -55,7 +56,8 @@ extension Samples {
 extension RandomMessages {
     mutating func nextOfChain(_ kind: MessageKind) -> Message {
         switch kind {
-        case .prepare: return .prepare(Prepare(epoch: epoch(), ballot: ballot(), restores: flag()))
+        case .prepare:
+            return .prepare(Prepare(epoch: epoch(), ballot: ballot(), restores: flag(), demanded: restoration()))
         case .promised:
             let pledge = Pledge(
                 accepted: maybe { AcceptedLayout(ballot: $0.ballot(), layout: $0.bytes()) }, restored: restoration(),

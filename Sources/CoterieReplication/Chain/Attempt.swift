@@ -66,10 +66,26 @@ struct Attempt {
     /// The promises that count: not those that a voter gave before it lost its store, as another one can tell that has
     /// helped it to its vote again.
     static func counting(_ pledges: MemberTable<Pledge>) -> [(member: MemberNumber, pledge: Pledge)] {
-        zip(pledges.keys, pledges.values).filter { member, pledge in
-            !pledges.values.contains { $0.others.contains { $0.member == member && $0.restored > pledge.restored } }
+        zip(pledges.keys, pledges.values).filter { $1.restored >= latestRestoration(of: $0, in: pledges) }
+            .map { (member: $0.0, pledge: $0.1) }
+    }
+
+    /// How that voter has asked for its vote the last time, as the others tell.
+    static func latestRestoration(of member: MemberNumber, in pledges: MemberTable<Pledge>) -> Restoration {
+        pledges.values.flatMap(\.others).filter { $0.member == member }.map(\.restored).max() ?? .none
+    }
+
+    /// What is asked of that voter now; nil: nothing.
+    func question(to voter: MemberNumber) -> Message? {
+        switch phase {
+        case .resting, .decided: nil
+        case .asking(let pledges):
+            .prepare(
+                Prepare(
+                    epoch: version, ballot: ballot, restores: purpose == .restore,
+                    demanded: Self.latestRestoration(of: voter, in: pledges)))
+        case .deciding(let layout, _): .accept(Accept(epoch: version, ballot: ballot, layout: layout))
         }
-        .map { (member: $0.0, pledge: $0.1) }
     }
 
     /// Who has not answered what is asked now.

@@ -33,8 +33,10 @@
 //
 // Only one may have heard that a voter asks for its vote, and the voter lose its store again. It gets its vote with a later ballot,
 // which must be the higher one: else the one that heard of the first goes on saying that the voter's promises are out of date. A
-// lost store knows no number that was used, but the wall clock: ballots start there. A clock that was set back in between can
-// keep such a voter from being counted, and never lets two layouts have one number.
+// lost store knows no number that was used, but the wall clock: ballots start there. Where that was too low (the clock was set back,
+// or another's is ahead), whoever cannot count the voter for that reason tells it. It then does as if its store were lost once more,
+// and asks for its vote with a higher ballot. It must not just take the number: of two votes that it got back, the later is the higher
+// only because a majority has promised each.
 //
 // Where a majority of the voters has lost its store at once, nobody can tell any more, and the chain stands until an operator
 // takes the consequences (`NodeMachine.recover`).
@@ -216,20 +218,15 @@ struct LayoutChain {
     private mutating func askMissing(_ now: Instant, _ effects: inout [ChainEffect]) {
         guard let attempt else { return }
         self.attempt?.again = now + patience
-        let question: Message
-        switch attempt.phase {
-        case .resting, .decided: return
-        case .asking:
-            question = .prepare(
-                Prepare(epoch: attempt.version, ballot: attempt.ballot, restores: attempt.purpose == .restore))
-        case .deciding(let layout, _):
-            question = .accept(Accept(epoch: attempt.version, ballot: attempt.ballot, layout: layout))
-            if layout == wanted?.layout { wanted?.isOut = true }
-        }
+        if case .deciding(let layout, _) = attempt.phase, layout == wanted?.layout { wanted?.isOut = true }
         let missing = attempt.missing
-        if missing.contains(me) { receive(question, from: me, at: now, &effects) }
+        if missing.contains(me), let question = attempt.question(to: me) {
+            receive(question, from: me, at: now, &effects)
+        }
         if case .resting = self.attempt?.phase { return }
-        for voter in missing where voter != me { effects.append(.send(question, to: voter)) }
+        for voter in missing where voter != me {
+            if let question = attempt.question(to: voter) { effects.append(.send(question, to: voter)) }
+        }
     }
 
     /// Goes from phase to phase where enough have answered.
@@ -268,6 +265,9 @@ struct LayoutChain {
         case .prepare(let prepare):
             highest = max(highest, prepare.ballot.number)
             guard mayAnswer(prepare.epoch, of: member, &effects), var votes else { return }
+            guard votes.pledge.restored >= prepare.demanded else {
+                return askForVoteAgain(above: prepare.demanded.ballot, now, &effects)
+            }
             let outcome = votes.answer(prepare, from: member)
             self.votes = votes
             let reply = Message.promised(Promised(epoch: prepare.epoch, ballot: prepare.ballot, outcome: outcome))
@@ -286,6 +286,14 @@ struct LayoutChain {
         case .accepted(let accepted): receive(accepted, from: member, now, &effects)
         default: preconditionFailure("\(message.kind) is no message of the chain")
         }
+    }
+
+    /// Somebody has heard an earlier store of this voter ask in that ballot, and would never count the present vote.
+    private mutating func askForVoteAgain(above ballot: Ballot, _ now: Instant, _ effects: inout [ChainEffect]) {
+        highest = max(highest, ballot.number)
+        votes = Votes(version: next, isWhole: false)
+        attempt = nil
+        begin(now, &effects)
     }
 
     /// Whether this voter has something to say of that version; tells or asks for the layout where one end is behind.

@@ -205,7 +205,8 @@ extension NodeMachine {
             stepRound(now, &effects)
         case .introduced(let member, let knownBefore):
             let reply = IntroduceReply(
-                epoch: layout.epoch, knownBefore: knownBefore, known: acquaintances, round: recordedRound)
+                epoch: layout.epoch, knownBefore: knownBefore, known: acquaintances,
+                round: max(recordedRound, rounds.introduced))
             effects.append(.send(.introduceReply(reply), to: member))
         case .serving(let giveUps):
             guard giveUps == knowledge.giveUps else { break }

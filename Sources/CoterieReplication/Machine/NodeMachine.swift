@@ -189,6 +189,8 @@ public final class NodeMachine {
     var unrecordedAdoptions: [(group: Group, clock: PartitionClock)] = []
     /// Who has answered this life's introduction.
     var acquainted: Set<MemberNumber> = []
+    /// Who has introduced itself while this node could not tell whether it is new.
+    var unanswered: Set<MemberNumber> = []
     /// How often something was tried again.
     var retries: UInt64 = 0
     var isRetrySet = false

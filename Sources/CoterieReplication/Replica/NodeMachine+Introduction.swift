@@ -7,6 +7,9 @@
 // one after the other: a member that was lost therefore takes over what a majority of the others knows, before it
 // serves and before it tells anybody "you are new".
 //
+// Where all others have answered or are asking themselves, nobody is left who could tell, and they would wait for each other for ever.
+// Such a member then answers "you have served before", which is never wrong for the data: it costs a refill.
+//
 // A store is named by the nonce of its first start. The same store may ask again, after a crash before it first served:
 // it has lost nothing. Another store of a known member has.
 
@@ -53,7 +56,7 @@ extension NodeMachine {
     /// comes to serve has the newest layout of a majority.
     func reintroduce(_ effects: inout Effects) {
         guard service == .introducing || service == .refilling else { return }
-        acquainted = []
+        (acquainted, unanswered) = ([], [])
         for member in peers.keys { greet(member, &effects) }
     }
 
@@ -62,15 +65,18 @@ extension NodeMachine {
         if introduce.epoch < layout.epoch { sendLayout(to: member, &effects) }
         let name = MetadataName.known(member)
         let known: UInt64? = engine.metadata(name)?.getInteger(at: 0)
+        var first = known ?? introduce.store
         // Whoever was lost itself does not know yet whom it knew. It is asked again.
-        if known == nil, service == .refilling, !isAcquainted { return }
+        if known == nil, service == .refilling, !isAcquainted {
+            unanswered.insert(member)
+            guard witnesses.allSatisfy({ acquainted.contains($0) || unanswered.contains($0) }) else { return }
+            first = ~introduce.store  // Some other.
+        }
         do throws(StorageFailure) {
             if known == nil {
-                let change = MetadataChange(name: name, value: ByteBuffer(integer: introduce.store))
-                try engine.apply(Batch(metadata: [change]))
+                try engine.apply(Batch(metadata: [MetadataChange(name: name, value: ByteBuffer(integer: first))]))
             }
-            let knownBefore = known.map { $0 != introduce.store } ?? false
-            barriers.await(.introduced(member, knownBefore: knownBefore), .durable)
+            barriers.await(.introduced(member, knownBefore: first != introduce.store), .durable)
         } catch {
             effects.append(.note(.writesRefused(error)))  // No answer: it asks again.
         }

@@ -18,6 +18,8 @@ final class ChainWorld {
         var repeats = 0
         /// Each version names voters of its own, three to all of the nodes.
         var changesVoters = false
+        /// In a storm a process that starts again has a wall clock that was set back by far.
+        var setsClocksBack = false
         var breaks: Mutant?
     }
 

@@ -160,7 +160,8 @@ import Testing
         var decided = 0
         for seed in 0 ..< 40 * Self.factor {
             let plan = ChainWorld.Plan(
-                nodes: nodes, seed: UInt64(seed), loss: 5, repeats: 10, changesVoters: seed % 2 == 1)
+                nodes: nodes, seed: UInt64(seed), loss: 5, repeats: 10, changesVoters: seed % 2 == 1,
+                setsClocksBack: seed % 4 > 1)
             let world = Self.storm(plan)
             #expect(world.violation == nil, "nodes \(nodes), seed \(seed): \(world.violation ?? "")")
             decided += world.versions.count - 1
@@ -188,6 +189,30 @@ import Testing
             }
             #expect(world.outcome(of: 0) == .decided, "nodes \(nodes), seed \(seed)")
         }
+    }
+
+    /// Only node 4 hears node 3 ask for its vote. Node 3 loses its store again, and gets its vote from the others with a lower ballot.
+    /// Then a majority needs both.
+    @Test(arguments: [2, 3, 4]) func aVoteThatWasGotBackWithALowerBallotComesToCount(proposer: Int) {
+        let world = ChainWorld(.init(seed: 5))
+        world.split([0, 0, 0, 1, 1])
+        world.restart(3, wiped: true)
+        world.run(.seconds(5))
+        world.split([0, 0, 0, 0, 1])
+        world.restart(3, wiped: true, isEarly: true)
+        #expect(world.run(atMost: .seconds(5)) { $0.nodes[3].chain.votes?.canVote == true })
+        world.split([0, 0, 1, 1, 1])
+        world.propose(at: proposer)
+        world.run(.seconds(11))
+        #expect(world.outcome(of: proposer) != .decided)
+        // One more is there for a while, to give it its vote.
+        world.split([0, 1, 1, 1, 1])
+        world.run(.seconds(30))
+        world.split([0, 0, 1, 1, 1])
+        world.propose(at: proposer)
+        world.run(.seconds(11))
+        #expect(world.outcome(of: proposer) == .decided)
+        #expect(world.violation == nil)
     }
 
     /// Node 4 has the promise of node 3, which loses its store. A layout is decided with the new node 3, and only node 0
@@ -324,7 +349,7 @@ import Testing
             switch world.drawn(10) {
             case 0 ..< 5: world.propose(at: node, patience: .milliseconds(Int64(100 + world.drawn(5_000))))
             case 5: world.crash(node)
-            case 6, 7: world.restart(node, wiped: losesStores && world.drawn(2) == 0)
+            case 6, 7: world.restart(node, wiped: losesStores && world.drawn(2) == 0, isEarly: plan.setsClocksBack)
             case 8: world.split((0 ..< plan.nodes).map { _ in world.drawn(2) })
             default: world.heal()
             }

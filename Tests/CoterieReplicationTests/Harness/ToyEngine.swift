@@ -140,6 +140,9 @@ final class ToyEngine: StorageEngine {
     /// Nothing tells any more which events the records stand for.
     func loseNotes() { log = [] }
 
+    /// Rot has taken what the member had noted of itself and of the others, and the next start sees that something is missing.
+    func loseMetadata() { (records, isDoubtful) = ([:], true) }
+
     /// What a restarted process finds: nothing is under way.
     func restart() {
         waiting = []
