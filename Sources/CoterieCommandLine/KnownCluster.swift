@@ -1,5 +1,6 @@
 // The nodes that a command knows before it has talked to one.
 
+import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -111,5 +112,16 @@ public struct KnownCluster: Sendable {
         let given = words.firstIndex(of: "--data").flatMap { words.dropFirst($0 + 1).first }
         guard let file = try? ClusterFile.read(Self.file(in: given ?? defaultDirectory)) else { return [] }
         return file.nodes.map(\.name)
+    }
+}
+
+extension KnownCluster {
+    /// The node that was chosen, or every member: each by itself.
+    func chosenOrAll() async throws -> [(name: String, node: KnownCluster)] {
+        if isChosen { return [(nodes[0].name ?? "\(nodes[0])", self)] }
+        return try await layout().members.map { member in
+            let node = KnownNode(name: member.name, http: try Endpoint.parse(member.http))
+            return (member.name, KnownCluster(only: node, source: source))
+        }
     }
 }

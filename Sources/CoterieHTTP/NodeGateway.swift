@@ -56,6 +56,13 @@ public protocol NodeGateway: Sendable {
     /// they knew is lost.
     func recover(without lost: [MemberNumber]) async -> Failure?
 
+    /// Own keys whose records were found to be lost and have not come back, ascending.
+    func lostRecords() async -> [ObjectKey]
+
+    /// Puts what the other owners have of the key, or nothing, in the place of its lost record: what only that had is gone for ever.
+    /// Fails unless every other owner answers; does nothing where the record is not lost.
+    func writeOff(_ key: ObjectKey) async -> Failure?
+
     /// Changes what is named of how fast background work may go, until the next start; returns all that holds now.
     func setBackgroundRate(_ change: BackgroundRateDescription) async -> BackgroundRateDescription
 

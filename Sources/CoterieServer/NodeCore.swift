@@ -150,6 +150,14 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         network.touch()
     }
 
+    var lostRecords: [ObjectKey] { machine.lostRecords }
+
+    /// Accepts that what only the lost record of the key had is gone.
+    func writeOff(_ key: ObjectKey, _ done: @escaping @Sendable (ClientReply) -> Void) {
+        feed(.writeOff(token(done), key))
+        network.touch()
+    }
+
     func stage(_ change: StagingChange, _ done: @escaping @Sendable (ClientReply) -> Void) {
         feed(.stage(token(done), change))
         network.touch()
@@ -397,6 +405,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
                 logger.info("refilling", metadata: ["done": "\(done)", "of": "\(of)"])
             }
         case .identityRenewed(let reason): logger.warning("new identity", metadata: ["reason": "\(reason)"])
+        case .writtenOff(let key): logger.warning("a lost record is written off", metadata: ["key": "\(key)"])
         case .recordCorrupt(let fault):
             logger.error(
                 "a record is corrupt",

@@ -28,6 +28,7 @@ package final class FakeNode: NodeGateway {
         /// By node.
         package var staged: [String: StagedChange] = [:]
         package var lost: [MemberNumber] = []
+        package var lostRecords: [ObjectKey] = []
         package var background = BackgroundRateDescription(operationsPerSecond: 50_000, bytesPerSecond: 64 << 20)
         /// Requests wait until this is called.
         package var gate: Gate?
@@ -208,6 +209,13 @@ package final class FakeNode: NodeGateway {
 
     package func recover(without lost: [MemberNumber]) async -> Failure? {
         state.withLock { $0.lost = lost }
+        return nil
+    }
+
+    package func lostRecords() async -> [ObjectKey] { state.withLock { $0.lostRecords } }
+
+    package func writeOff(_ key: ObjectKey) async -> Failure? {
+        state.withLock { $0.lostRecords.removeAll { $0 == key } }
         return nil
     }
 

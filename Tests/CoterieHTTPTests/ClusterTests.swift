@@ -65,6 +65,19 @@ import Testing
             try decode(try await node.answer(.get, "/admin/background"), as: BackgroundRateDescription.self) == wanted)
     }
 
+    @Test func aLostRecordIsWrittenOffByThePathThatItsListingGives() async throws {
+        let keys = [[0xff, 0x26, 0x20, 0x2b], [0x6b]].map {
+            ObjectKey(
+                type: ByteBuffer(string: "default"), bucket: ByteBuffer(string: "b/c"), key: ByteBuffer(bytes: $0))
+        }
+        node.state.withLock { $0.lostRecords = keys }
+        let listed = try decode(try await node.answer(.get, "/admin/lost"), as: [LostRecord].self)
+        #expect(listed.map(\.key) == ["%FF%26%20%2B", "k"])
+        let left = try decode(try await node.answer(.delete, listed[0].path), as: [LostRecord].self)
+        #expect(left == [listed[1]])
+        #expect(try await node.answer(.delete, "/admin/lost").status == .badRequest)
+    }
+
     @Test func oneTransitionGoesOnAtATimeAndCanBeGivenUp() async throws {
         #expect(try await node.answer(.post, "/admin/abort").status == .conflict, "there is none")
         for number in [6, 7] {

@@ -40,6 +40,8 @@ private struct Predicting: NodeGateway {
     func unstage(_ node: String?) async -> Failure? { nil }
     func propose(_ layout: Layout) async -> Failure? { nil }
     func recover(without lost: [MemberNumber]) async -> Failure? { nil }
+    func lostRecords() async -> [ObjectKey] { [] }
+    func writeOff(_ key: ObjectKey) async -> Failure? { nil }
     func setBackgroundRate(_ change: BackgroundRateDescription) async -> BackgroundRateDescription { change }
     func status() async -> NodeStatus { await node.status() }
     func replica(of key: ObjectKey) async -> ReplicaView { await node.replica(of: key) }

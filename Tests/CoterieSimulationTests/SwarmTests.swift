@@ -57,6 +57,18 @@ import Testing
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
+    /// - 890000736: a restart brought back to a clock what a lost record had taken with it; another owner dropped that as deleted.
+    /// - 890014934: both owners had lost the notes of a marker's events, and it never went.
+    /// - 890015661, 890005806: the only copy of a key was lost, and deletes waited for ever: behind its event, behind its hint.
+    @Test(arguments: [(890_000_736, 3, 150), (890_014_934, 2, 100), (890_015_661, 2, 100), (890_005_806, 3, 150)])
+    func twoDisksOfFewMayRot(_ seed: UInt64, nodes: Int, operations: Int) throws {
+        var options = SimulationRun.Options()
+        options.hasTwoBadDisks = true
+        let changes = try PlanChanges(parsing: "nodes=\(nodes) replicas=\(nodes) operations=\(operations)")
+        let plan = RunPlan(seed: seed, options: options).changed(by: changes)
+        expectOK(try SimulationRun(plan: plan, options: options).run())
+    }
+
     /// A coordinator lost its record, was restored without the write that it was carrying, and still counted itself.
     @Test func aLostCopyIsNoAcknowledgement() throws {
         expectOK(try SimulationRun(seed: 1_182_407_892_382, options: SimulationRun.Options()).run())

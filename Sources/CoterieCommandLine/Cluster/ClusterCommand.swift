@@ -19,6 +19,6 @@ struct ClusterCommand: ParsableCommand {
             ClusterStatusCommand.self, ClusterJoinCommand.self, ClusterLeaveCommand.self, ClusterReplaceCommand.self,
             ClusterWeightCommand.self, ClusterZoneCommand.self, ClusterClearCommand.self, ClusterPlanCommand.self,
             ClusterCommitCommand.self, ClusterWatchCommand.self, ClusterThrottleCommand.self, ClusterAbortCommand.self,
-            ClusterRecoverCommand.self,
+            ClusterRecoverCommand.self, ClusterWriteOffCommand.self,
         ])
 }

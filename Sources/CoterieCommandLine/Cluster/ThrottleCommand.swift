@@ -3,7 +3,6 @@
 import ArgumentParser
 import CoterieHTTP
 import CoteriePrimitives
-import CoterieRing
 import CoterieServer
 import Foundation
 import NIOCore
@@ -66,14 +65,6 @@ extension KnownCluster {
         var answers: [(String, BackgroundRateDescription?)] = []
         for (name, node) in try await chosenOrAll() { answers.append((name, await node.ask(change))) }
         return answers
-    }
-
-    private func chosenOrAll() async throws -> [(name: String, node: KnownCluster)] {
-        if isChosen { return [(nodes[0].name ?? "\(nodes[0])", self)] }
-        return try await layout().members.map { member in
-            let node = KnownNode(name: member.name, http: try Endpoint.parse(member.http))
-            return (member.name, KnownCluster(only: node, source: source))
-        }
     }
 
     @inline(never)

@@ -90,6 +90,7 @@ struct Routes: Sendable {
         case .adminAbort: return try await abort()
         case .adminTypes: return try await createType(call)
         case .adminRecover: return try await recover(call)
+        case .adminLost: return try await lost(call, target.query)
         case .adminBackground: return try await backgroundRate(call)
         case .object(let path, let key):
             if reads { return try await read(call, path, key, target.query) }

@@ -1,5 +1,5 @@
 // Changes of the cluster: `/admin/staged`, `/admin/plan`, `/admin/commit`, `/admin/abort`, `/admin/types`, `/admin/recover`,
-// `/admin/background`.
+// `/admin/lost`, `/admin/background`.
 
 import CoteriePrimitives
 import CoterieRing
@@ -141,6 +141,12 @@ extension Routes {
         }
         try check(await gateway.recover(without: lost))
         return Answer(.ok, json: DecidedDescription(version: gateway.layout.epoch.rawValue))
+    }
+
+    /// This node's lost records, after one of them is written off where the method asks for that.
+    func lost(_ call: Call, _ query: Query) async throws -> Answer {
+        if call.method == .delete { try check(await gateway.writeOff(try namedKey(query, of: "/admin/lost").0)) }
+        return Answer(.ok, json: await gateway.lostRecords().map(LostRecord.init))
     }
 
     /// This node's own; the others are asked one by one.

@@ -58,6 +58,8 @@ enum Resource: Hashable, Sendable {
     case adminStatus, adminRing, adminLayout, adminExplain
     /// Changes of the cluster: what is staged, what it would do, and doing it.
     case adminStaged, adminPlan, adminCommit, adminAbort, adminTypes, adminRecover
+    /// Records that this node has lost.
+    case adminLost
     /// How fast this node's background work may go.
     case adminBackground
     /// Only where faults are allowed.
@@ -70,7 +72,7 @@ enum Resource: Hashable, Sendable {
         + "/types/T/buckets/B/index/NAME/TERM, /types/T/buckets/B/datatypes/K, /types/T/buckets/B/datatypes, /buckets/B/counters/K, "
         + "/types/T/buckets/B/props, /types/T/props, /ping, /stats, /cart, /admin/status, /admin/ring, /admin/layout, "
         + "/admin/explain, /admin/staged, /admin/plan, /admin/commit, /admin/abort, /admin/types, "
-        + "/admin/recover, /admin/background"
+        + "/admin/recover, /admin/lost, /admin/background"
 
     init(_ segments: [[UInt8]]) throws(Problem) {
         let words = segments.map { String(decoding: $0, as: UTF8.self) }
@@ -94,6 +96,7 @@ enum Resource: Hashable, Sendable {
         case "admin" where words == ["admin", "abort"]: self = .adminAbort
         case "admin" where words == ["admin", "types"]: self = .adminTypes
         case "admin" where words == ["admin", "recover"]: self = .adminRecover
+        case "admin" where words == ["admin", "lost"]: self = .adminLost
         case "admin" where words == ["admin", "background"]: self = .adminBackground
         case "admin" where words == ["admin", "faults"]: self = .adminFaults
         case "riak" where words.count == 2:
@@ -160,6 +163,7 @@ enum Resource: Hashable, Sendable {
             [.get, .head]
         case .adminStaged: [.get, .head, .post, .delete]
         case .adminCommit, .adminAbort, .adminTypes, .adminRecover: [.post]
+        case .adminLost: [.get, .head, .delete]
         case .adminBackground: [.get, .head, .put]
         case .adminFaults: [.get, .head, .put, .delete]
         case .object: [.get, .head, .put, .post, .delete]

@@ -98,7 +98,7 @@ extension NodeMachine {
             return giveUpRecovery(Failure(.readOnly, "the layout could not be stored"), now, &effects)
         }
         self.recovery = nil
-        barriers.await(.properties(recovery.token), .durable)
+        barriers.await(.change(recovery.token), .durable)
     }
 
     /// Nothing has changed, and the operator hears why.

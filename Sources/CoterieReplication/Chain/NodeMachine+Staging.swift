@@ -103,7 +103,7 @@ extension NodeMachine {
             refuse(.door(token), Failure(.readOnly, "the change could not be stored"), now, &effects)
             return
         }
-        barriers.await(.properties(token), .durable)
+        barriers.await(.change(token), .durable)
         spread(updates, &effects)
     }
 

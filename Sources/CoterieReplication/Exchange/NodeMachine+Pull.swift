@@ -83,6 +83,7 @@ extension NodeMachine {
             try engine.apply(
                 Batch([Change(group: group, key: KnowledgeNote.bareKey, action: .remove, note: note)]))
             knowledge.handle(fresh, of: key.bytes, in: group)
+            noteReturn(of: fresh, in: group)
             barriers.await(.told, strength(forcedDurable: false))
         } catch {
             refillFailed(group)
@@ -96,6 +97,7 @@ extension NodeMachine {
         let note = knowledge.note(.handledAbsent(dots), in: group)
         try engine.apply(Batch([Change(group: group, key: KnowledgeNote.bareKey, action: .remove, note: note)]))
         knowledge.handleAbsent(dots, in: group)
+        noteReturn(of: dots, in: group)
         barriers.await(.told, strength(forcedDurable: false))
     }
 

@@ -66,10 +66,14 @@ struct GroupKnowledge {
 
     /// Events of the key that are lost here are not handled any more, and the others are told so: the newest advert counts. One
     /// that is not durable yet is left to the scrub, since the journal will still say that it is. O(index).
-    mutating func takeBack(_ key: ByteBuffer, where isLost: (Dot) -> Bool) {
-        let lost = index.all.filter { $0.key == key && durable.contains($0.dot) && isLost($0.dot) }.map(\.dot)
-        guard !lost.isEmpty else { return }
-        let dots = DotSet(lost)
+    mutating func takeBack(_ key: ByteBuffer, where isLost: (Dot) -> Bool) -> DotSet {
+        let dots = DotSet(index.all.filter { $0.key == key && durable.contains($0.dot) && isLost($0.dot) }.map(\.dot))
+        takeBack(dots)
+        return dots
+    }
+
+    mutating func takeBack(_ dots: DotSet) {
+        guard !dots.isEmpty else { return }
         clock.subtract(dots)
         durable.subtract(dots)
         index.forget(dots.ranges)

@@ -30,7 +30,8 @@ public final class Knowledge {
     /// How often everything was given up.
     private(set) var giveUps = 0
     /// Groups in which a record could not be read, here or where their content came from: their clocks meet no floors.
-    private var lossy: Set<Group> = []
+    /// With each the events that were taken back: the notes of older records, and a summary, go on telling of them.
+    private var lossy: [Group: DotSet] = [:]
     /// Kept for its memory: the store has copied it by the time of the next one.
     private var lastNote = ByteBuffer()
 
@@ -129,20 +130,27 @@ public final class Knowledge {
     }
 
     /// A record of the group could not be read: its events are handled, and what they wrote may be gone.
-    func recordLost(in group: Group) { lossy.insert(group) }
-    func hasLosses(in group: Group) -> Bool { lossy.contains(group) }
+    func recordLost(in group: Group) { lossy[group] = lossy[group] ?? DotSet() }
+    func hasLosses(in group: Group) -> Bool { lossy[group] != nil }
 
-    /// Says so for later lives too: to be applied with, or before, whatever takes a lost record's place. Until then that record
-    /// tells of the loss itself.
+    /// Says so for later lives too, and what was taken back: to be applied with, or before, whatever takes a lost record's place.
+    /// Until then that record tells of the loss itself. And again behind a record with which any of that has come back.
     func losses(in group: Group) -> [MetadataChange] {
-        guard hasLosses(in: group) else { return [] }
-        return [MetadataChange(name: Self.lossName(of: group), value: ByteBuffer(integer: UInt8(1)))]
+        guard let lacking = lossy[group]?.subtracting(clock(of: group).dots) else { return [] }
+        var value = ByteBuffer(integer: UInt8(1))
+        if !lacking.isEmpty { lacking.encode(into: &value) }
+        return [MetadataChange(name: Self.lossName(of: group), value: value)]
+    }
+
+    func hasTakenBack(anyOf dots: [Dot], in group: Group) -> Bool {
+        !lossy.isEmpty && lossy[group].map { dots.contains(where: $0.contains) } == true
     }
 
     /// A key's record was lost, and this is all that the other owners have of it: what nobody but this one is known to have
     /// handled, and the object does not know, is given up, so that it is asked for where it turns up again.
     func takeBack(_ key: ByteBuffer, notIn object: CausalObject, in group: Group) {
-        update(group) { $0.takeBack(key) { !object.holdsOrCovers($0) } }
+        let dots = update(group) { $0.takeBack(key) { !object.holdsOrCovers($0) } }
+        lossy[group, default: DotSet()].formUnion(dots)
     }
 
     /// The entries of a vector below which nothing is lacking. A clock that vouches for an event that its object does not
@@ -180,7 +188,7 @@ public final class Knowledge {
             let group = Group(partition: partition, n: UInt8(n))
             groups[group] = nil
             changes.append(MetadataChange(name: Self.summaryName(of: group), value: ByteBuffer()))
-            if lossy.remove(group) != nil {
+            if lossy.removeValue(forKey: group) != nil {
                 changes.append(MetadataChange(name: Self.lossName(of: group), value: ByteBuffer()))
             }
         }
@@ -236,7 +244,10 @@ public final class Knowledge {
         }
         replayed = [:]
         for group in layout.groups {
-            if hasLosses, engine.metadata(Self.lossName(of: group)) != nil { lossy.insert(group) }
+            if hasLosses, var record = engine.metadata(Self.lossName(of: group)) {
+                record.moveReaderIndex(forwardBy: 1)
+                lossy[group] = (try? DotSet(decoding: record)) ?? DotSet()
+            }
             guard hasSummaries, let bytes = engine.metadata(Self.summaryName(of: group)) else { continue }
             let isWhole = groups[group, default: GroupKnowledge()].restore(bytes)
             precondition(isWhole, "the summary of \(group) passed its checksum and is none")
@@ -244,6 +255,7 @@ public final class Knowledge {
         for group in gone.keys.sorted() {
             for (key, context) in gone[group] ?? [] { groups[group]?.forget(key, coveredBy: context) }
         }
+        for (group, dots) in lossy { groups[group]?.takeBack(dots) }
         for group in groups.keys { groups[group]?.restoreIsOver() }
     }
 

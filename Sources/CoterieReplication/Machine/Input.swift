@@ -33,6 +33,8 @@ public enum Input: Equatable, Sendable {
     case propose(ReplyToken, Layout)
     /// An operator declares members lost for ever, a majority of the voters among them, and accepts what may be lost with them.
     case recover(ReplyToken, lost: [MemberNumber])
+    /// An operator accepts that what only this node's lost record of the key had is gone for ever.
+    indirect case writeOff(ReplyToken, ObjectKey)
     /// An operator changes the list of what is to become of the members.
     indirect case stage(ReplyToken, StagingChange)
     /// An operator changes how fast background work may go, until the node's next start. Both numbers must be 1 or more.

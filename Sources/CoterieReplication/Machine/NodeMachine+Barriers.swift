@@ -19,7 +19,8 @@ enum AwaitingBarrier {
     /// The replica may serve, unless it has given up what it knows since (`Knowledge.giveUps`).
     case serving(giveUps: Int)
     indirect case layout(Layout)
-    case properties(ReplyToken)
+    /// What an operator has asked for.
+    case change(ReplyToken)
     /// An answer to a proposer of the next layout, which may be this node.
     indirect case vote(PendingVote)
     /// Events were handled that nobody waits for; they are told to the other owners once they are durable.
@@ -224,7 +225,7 @@ extension NodeMachine {
         case .hintsGone(let removals): hints.areGone(upTo: removals)
         case .adopted(let group, let clock): knowledge.update(group) { $0.adoptedIsDurable(clock) }
         case .layout(let layout): adopt(layout, now, &effects)
-        case .properties(let token): reply(.stored(context: .init(), object: nil), to: token, &effects)
+        case .change(let token): reply(.stored(context: .init(), object: nil), to: token, &effects)
         case .fenced(let partition, let waiting): passedBeforeFence(partition, waiting, strength, now, &effects)
         case .takenOver(let partition, let epoch): isTakenOver(partition, epoch, &effects)
         case .handedOver(let done): isHandedOver(done, now, &effects)
@@ -271,9 +272,9 @@ extension NodeMachine {
         case .store(let exchange, let coordinator, _):
             let reply = StoreReply(exchange: exchange, epoch: layout.epoch, status: .refused(failure.code))
             answer(reply, to: coordinator, &effects)
-        case .properties(let token):
+        case .change(let token):
             reply(
-                .failed(Failure(failure.code, "the properties could not be stored: \(failure)", outcome: .unknown)),
+                .failed(Failure(failure.code, "the change could not be stored: \(failure)", outcome: .unknown)),
                 to: token, &effects)
         case .stopped:
             hasStopped = true

@@ -58,7 +58,8 @@ extension NodeMachine {
         if !corruptKeys.isEmpty {
             waiting.append(
                 Waiting(
-                    what: "\(corruptKeys.count) lost records", why: "they come back when all other owners are read",
+                    what: "\(corruptKeys.count) lost records",
+                    why: "they come back when all other owners are read; else see `coterie cluster write-off`",
                     span: watch.lossSince.map { max(.zero, now - $0) } ?? .zero))
         }
         return waiting

@@ -265,12 +265,14 @@ public final class NodeMachine {
             arrive(request, for: .door(token), timeLeft: nil, id: nil, now, &effects)
         // It says nothing more after its last barrier.
         case .setProperties(let token, _) where isStopping, .propose(let token, _) where isStopping,
-            .recover(let token, _) where isStopping, .stage(let token, _) where isStopping:
+            .recover(let token, _) where isStopping, .stage(let token, _) where isStopping,
+            .writeOff(let token, _) where isStopping:
             refuse(.door(token), Failure(.shuttingDown, "this node is stopping"), now, &effects)
         case .setProperties(let token, let change): setProperties(change, for: token, now, &effects)
         case .inspect(let token, let key): inspect(key, for: token, now, &effects)
         case .propose(let token, let layout): propose(layout, for: token, now, &effects)
         case .recover(let token, let lost): recover(without: lost, for: token, now, &effects)
+        case .writeOff(let token, let key): writeOff(key, for: token, now, &effects)
         case .stage(let token, let change): stage(change, for: token, now, &effects)
         case .setBackgroundRate(let rate): background.change(to: rate, at: now.monotonic)
         case .list(let token, let page): list(page, for: token, now, &effects)

@@ -86,7 +86,7 @@ extension NodeMachine {
             time: HybridTime.next(at: now.wall, after: seen).rawValue, author: me)
         let before = properties
         if learn(update, &effects) {
-            barriers.await(.properties(token), .durable)
+            barriers.await(.change(token), .durable)
             for member in peers.keys where isConnected(member) {
                 effects.append(.send(.properties(update), to: member))
             }

@@ -81,7 +81,6 @@ extension NodeMachine {
             } else if isEverywhere(marker) {
                 markers.rest(marker, since: rounds.current)
             } else {
-                if marker.group.n == 1 { vouchAlone(for: marker, &effects) }
                 markers.putBack(marker)
             }
         }
@@ -90,13 +89,6 @@ extension NodeMachine {
     private func isEverywhere(_ marker: Marker) -> Bool {
         let others = settings.omitted.contains(.forgetting) ? [] : otherOwners(of: marker.group)
         return knowledge.isEverywhere(marker.context, in: marker.group, others: others)
-    }
-
-    /// A record that could not be read at the start may have told of events that the clock lacks since. Other owners would
-    /// bring them; where there is none it is enough that the key's object has covered them.
-    private func vouchAlone(for marker: Marker, _ effects: inout Effects) {
-        guard let key = ObjectKey(encoded: marker.key) else { preconditionFailure("a stored key is encoded") }
-        handled(marker.context.lastDots, of: key, marker.group, &effects)
     }
 
     // MARK: Removing
@@ -188,9 +180,18 @@ extension NodeMachine {
         guard let object = markedObject(result, key, &effects), object.isMarker else { return }
         if layout.handover(in: group) == nil {
             noteStored(object, group, key.bytes)
+            if layout.isOwner(me, of: group) { vouch(for: object, of: key, group, &effects) }
         } else {
             markers.leaveToNextVersion()
         }
+    }
+
+    /// A record that could not be read at the start may have told of events that the clock lacks since. There may be no other owner to
+    /// bring them, or all may have lost them: it is enough that the key's marker covers them.
+    private func vouch(for marker: CausalObject, of key: ObjectKey, _ group: Group, _ effects: inout Effects) {
+        guard !knowledge.clock(of: group).hasLastDots(of: marker.context) else { return }
+        handled(marker.context.lastDots, of: key, group, &effects)
+        if !knowledge.clock(of: group).hasLastDots(of: marker.context) { markers.couldNotRead() }
     }
 
     /// What the record holds, which is a marker maybe.

@@ -80,10 +80,19 @@ extension NodeMachine {
         let note = fresh.isEmpty ? ByteBuffer() : knowledge.note(.handled(fresh), in: group)
         try engine.put(object, encoded(), note: note, group, key.bytes)
         knowledge.handle(fresh, of: key.bytes, in: group)
+        noteReturn(of: fresh, in: group)
         loads.changed(key)
         earlyEvents.changed(key)
         noteStored(object, group, key.bytes)
         if !corruptKeys.isEmpty { corruptKeys[key] = nil }
+    }
+
+    /// Events are handled. Those that were taken back once are not to be taken back again at the next start.
+    @inline(__always)
+    func noteReturn(of dots: [Dot], in group: Group) {
+        guard knowledge.hasTakenBack(anyOf: dots, in: group) else { return }
+        // Where that fails they are, which costs no more than to ask for them.
+        try? engine.apply(Batch(metadata: knowledge.losses(in: group)))
     }
 
     /// The coordinator's own part of a read.
@@ -270,17 +279,25 @@ extension NodeMachine {
         loads.changed(key)
     }
 
-    /// All that the other owners have of a key whose record here was lost. What the lost one had besides is not handled any more:
-    /// a hint may still have it, and bring it to another owner.
+    /// All that the other owners have of a key whose record here was lost.
     func restored(_ store: Store, _ effects: inout Effects) {
         do throws(StorageFailure) {
             guard !refuses(store.round), let object = try? CausalObject(decoding: store.object) else { return }
-            knowledge.takeBack(store.key.bytes, notIn: object, in: store.group)
-            let fresh = knowledge.unhandled(object.namedDots, in: store.group)
-            try apply(object, store.object, fresh, store.group, store.key)
+            try replaceLost(store.key, store.group, by: object)
         } catch {
             effects.append(.note(.writesRefused(error)))
         }
+    }
+
+    /// What the lost record had besides is not handled any more: a hint may still have it, and bring it to another owner.
+    func replaceLost(_ key: ObjectKey, _ group: Group, by object: CausalObject) throws(StorageFailure) {
+        knowledge.takeBack(key.bytes, notIn: object, in: group)
+        guard object.isEmpty else {
+            return try apply(object, object.encoded(), knowledge.unhandled(object.namedDots, in: group), group, key)
+        }
+        try engine.apply(Batch(metadata: knowledge.losses(in: group)))
+        try remove(key, covered: VersionVector(), group)
+        corruptKeys[key] = nil
     }
 
     private func merge(

@@ -56,6 +56,11 @@ final class Coordination {
         case write
         /// Only repair.
         case nothing
+        /// What is found takes the place of the own lost record, whatever may be missing of it.
+        case writeOff
+
+        /// Whether it is decided as soon as a quorum has answered. Else it waits for all.
+        var needsQuorum: Bool { self == .answer || self == .write }
     }
 
     var target: ReplyTarget

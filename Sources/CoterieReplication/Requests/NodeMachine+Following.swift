@@ -23,6 +23,9 @@ extension NodeMachine {
             case .forwarded: requests.put(coordination, at: slot)
             case .writing where coordination.isFallback: requests.put(coordination, at: slot)
             case .writing(let machine): respread(machine, of: coordination, slot, now, &effects)
+            case .reading(_, .writeOff):
+                refuse(coordination.target, Self.writeOffIsOvertaken, now, &effects)
+                end(slot, coordination)
             case .reading(let machine, let then) where machine.isDecided || then == .nothing: end(slot, coordination)
             case .demanding(let demanding):
                 forwards[demanding.id] = nil

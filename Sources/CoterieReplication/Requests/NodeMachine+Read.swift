@@ -127,7 +127,7 @@ extension NodeMachine {
         _ verdict: Verdict, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
         var looksAtOwnHints = false
-        if !machine.isDecided, then != .nothing {
+        if !machine.isDecided, then.needsQuorum {
             let isComplete = machine.waiting + machine.leftOut == 0
             let floor = settings.omitted.contains(.floors) ? nil : coordination.request.options.floor
             let floorIsMet = floor.map(machine.meets) ?? true
@@ -157,8 +157,7 @@ extension NodeMachine {
         }
         if machine.needsLeftOut { askLeftOut(machine, coordination, slot, now, &effects) }
         if machine.waiting == 0 || !linger(coordination) {
-            repair(machine, coordination, now, &effects)
-            end(slot, coordination)
+            endRead(machine, coordination, then, slot, now, &effects)
         } else {
             coordination.phase = .reading(machine, then)
             requests.put(coordination, at: slot)
@@ -285,19 +284,38 @@ extension NodeMachine {
         _ coordination: Coordination, _ machine: ReadMachine, _ then: Coordination.ThenWhat, _ slot: UInt64,
         _ now: Now, _ effects: inout Effects
     ) {
-        if !machine.isDecided, then != .nothing {
+        if !machine.isDecided, then.needsQuorum {
             machine.decide()
             fail(coordination, machine, machine.failure(timedOut: true), now, &effects)
         }
         for owner in machine.owners where machine.isWaiting(for: owner) { hasTimedOut(owner) }
         machine.giveUp()
-        repair(machine, coordination, now, &effects)
+        endRead(machine, coordination, then, slot, now, &effects)
+    }
+
+    private func endRead(
+        _ machine: ReadMachine, _ coordination: Coordination, _ then: Coordination.ThenWhat, _ slot: UInt64,
+        _ now: Now, _ effects: inout Effects
+    ) {
+        if then == .writeOff {
+            endWriteOff(machine, coordination, now, &effects)
+        } else {
+            repair(machine, coordination, now, &effects)
+        }
         end(slot, coordination)
     }
 
     /// Reads all replicas of a key whose own record is lost, for the repair alone.
     func restore(_ group: Group, _ key: ObjectKey, _ now: Now, _ effects: inout Effects) {
-        guard let type = layout.bucketType(of: key), underWay < limits.maxRequestsInFlight else { return }
+        _ = readAllOwners(group, key, then: .nothing, for: .none, now, &effects)
+    }
+
+    /// False where there is no room for it.
+    func readAllOwners(
+        _ group: Group, _ key: ObjectKey, then: Coordination.ThenWhat, for target: ReplyTarget, _ now: Now,
+        _ effects: inout Effects
+    ) -> Bool {
+        guard let type = layout.bucketType(of: key), underWay < limits.maxRequestsInFlight else { return false }
         let options = ResolvedOptions(
             asked: AskedQuorum(n: type.n, quorum: type.n), notfoundOK: true, basicQuorum: false, sloppy: false,
             returnBody: false, head: false, timeout: settings.repairTimeout)
@@ -305,9 +323,10 @@ extension NodeMachine {
             group: group, owners: layout.preferenceList(for: group).primaries, underWay: nil,
             rule: rule(of: key), options: options, epoch: layout.epoch)
         let coordination = Coordination(
-            target: .none, request: ClientRequest(key: key, operation: .get), plan: plan, started: now.monotonic,
+            target: target, request: ClientRequest(key: key, operation: .get), plan: plan, started: now.monotonic,
             deadline: now.monotonic + settings.repairTimeout)
         let slot = reserve(for: coordination)
-        startRead(coordination, slot, options, .nothing, now, &effects)
+        startRead(coordination, slot, options, then, now, &effects)
+        return true
     }
 }

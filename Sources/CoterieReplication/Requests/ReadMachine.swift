@@ -268,6 +268,11 @@ final class ReadMachine {
         }
     }
 
+    /// Owners that have not told what they hold, nor that they have lost it.
+    var silent: [MemberNumber] {
+        owners.indices.filter { [.leftOut, .waiting, .failed].contains(standings[$0]) }.map { owners[$0] }
+    }
+
     /// Whether nobody has the key any more: some owner has lost its record, and all others say that they have none.
     var isLostEverywhere: Bool {
         standings.contains(.corrupt) && standings.allSatisfy { $0 == .corrupt || $0 == .lacks }

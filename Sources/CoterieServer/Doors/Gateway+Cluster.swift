@@ -22,6 +22,14 @@ extension Gateway {
 
     func recover(without lost: [MemberNumber]) async -> Failure? { await failure { core.recover(without: lost, $0) } }
 
+    func lostRecords() async -> [ObjectKey] {
+        await withCheckedContinuation { done in
+            core.eventLoop.execute { done.resume(returning: core.lostRecords) }
+        }
+    }
+
+    func writeOff(_ key: ObjectKey) async -> Failure? { await failure { core.writeOff(key, $0) } }
+
     func setBackgroundRate(_ change: BackgroundRateDescription) async -> BackgroundRateDescription {
         await withCheckedContinuation { done in
             core.eventLoop.execute {

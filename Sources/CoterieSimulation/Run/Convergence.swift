@@ -40,7 +40,7 @@ struct ConvergenceState {
 extension World {
     /// Moves from one stage to the next where it is time.
     func lookAtPhase() {
-        if stage == .healing || stage == .converging { operatorEmptiesADisk() }
+        if stage == .healing || stage == .converging { operatorWritesOff() }
         switch stage {
         case .bootstrap:
             if members.allSatisfy(\.hasServed), allMembersAreConnected || plan.faults.fromTheStart { beginSafety() }

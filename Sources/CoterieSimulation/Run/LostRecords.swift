@@ -15,41 +15,34 @@ extension World {
         guard held.allSatisfy({ $0 == nil || $0 == .some(nil) }) else { return false }
         let losers = zip(owners, held).filter { $1 == nil }.map(\.0.member.number)
         let badOwners = owners.map(\.member.number).filter(bad.contains)
-        return (badOwners.isEmpty || badOwners.contains(where: losers.contains))
+        return (badOwners.isEmpty || badOwners.contains(where: losers.contains) || wasAtABadDisk(key))
             && (plan.transitions.isOn || losers.allSatisfy(bad.contains))
     }
 
-    /// Two owners that have lost the same record stay so until an operator empties the directory of one of them. That is done once,
-    /// when they had their time. The same is done to an owner that holds up a reclaim which has begun.
-    func operatorEmptiesADisk() {
-        let bad = plan.faults.badDisks
-        guard !bad.isEmpty, now > stageBegan + Self.operatorsPatience.nanoseconds,
-            statistics.faults[FaultKind.wipe.rawValue] == nil
-        else { return }
-        let isLostTwice: (Int) -> Bool = { [self] key in
-            owners(of: key).count { bad.contains($0.member.number) && stored(key, at: $0) == nil } > 1
+    /// Whether a slot of the key was taken over from a member whose disk is bad.
+    private func wasAtABadDisk(_ key: Int) -> Bool {
+        let partition = newest.partition(for: keys[key])
+        return versions.contains { version in
+            version.dropped.contains { $0.partition == partition && plan.faults.badDisks.contains($0.member) }
         }
-        let areTwoStuck = bad.count > 1 && keys.indices.contains(where: isLostTwice)
-        guard let member = areTwoStuck ? bad[0] : holderOfReclaim else { return }
-        perform(.wipe(member, downFor: .milliseconds(1)))
-        convergence = nil
-        enter(.healing)
     }
 
-    /// An owner that has lost a key's only record refuses its hints, and these hold up all rounds. Where a marker is gone at some
-    /// owners by then, it stays at the others. Nil where that is not so.
-    private var holderOfReclaim: MemberNumber? {
-        guard let lost = convergence?.lost, !lost.isEmpty, !hintsAreGone, hintsAreRefused else { return nil }
-        let isHalfReclaimed: (Int) -> Bool = { [self] key in
-            let owners = owners(of: key)
-            return owners.contains { stored(key, at: $0) == .some(nil) }
-                && owners.contains { object(key, at: $0).isMarker }
+    private func isLostTwice(_ key: Int) -> Bool {
+        owners(of: key).count { plan.faults.badDisks.contains($0.member.number) && stored(key, at: $0) == nil } > 1
+    }
+
+    /// Where the cluster has had its time and is not at rest, an operator writes off the records that cannot come back, and no others.
+    func operatorWritesOff() {
+        guard !plan.faults.badDisks.isEmpty, now > max(stageBegan, lastWriteOff) + Self.operatorsPatience.nanoseconds
+        else { return }
+        lastWriteOff = now
+        for node in members where node.state == .up {
+            for lost in node.machine?.lostRecords ?? [] where node.state == .up {
+                guard let key = keys.firstIndex(of: lost), isLostTwice(key) || isLostForGood(key) else { continue }
+                note("writeOff", node.index, "\(lost)")
+                callDoor(of: node, as: .writeOff(node: node.index)) { .writeOff($0, lost) }
+            }
         }
-        guard keys.indices.contains(where: isHalfReclaimed) else { return nil }
-        let targets = members.flatMap { node in
-            node.machine?.status(at: node.clock.now(at: now).monotonic).hints.map(\.target) ?? []
-        }
-        return plan.faults.badDisks.first(where: targets.contains)
     }
 
     private static let operatorsPatience = TimeSpan.seconds(10)

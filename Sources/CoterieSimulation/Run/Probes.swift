@@ -12,7 +12,7 @@ import CoterieWire
 public enum Probe: String, Hashable, Sendable, CaseIterable {
     // The store.
     case checkpointUsed, checkpointWritten, compaction, tornTailCut, doubtfulStore, openingFailed, rottenMetadata
-    case keyLost, corruptRecord, diskFull, ioError, writableAgain, operatorRestart
+    case keyLost, writtenOff, corruptRecord, diskFull, ioError, writableAgain, operatorRestart
     // Identity and refill.
     case quarantined, refilled, identityRenewed, causalityFault, forgottenEarly
     // Deletes.
@@ -84,6 +84,7 @@ extension ProbeCounts {
         case .quarantined: reach(.quarantined)
         case .identityRenewed: reach(.identityRenewed)
         case .recordCorrupt, .digestDisagrees: reach(.corruptRecord)
+        case .writtenOff: reach(.writtenOff)
         case .writesRefused(.diskFull): reach(.diskFull)
         case .writesRefused: reach(.ioError)
         case .writesAccepted: reach(.writableAgain)

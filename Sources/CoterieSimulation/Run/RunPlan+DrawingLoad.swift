@@ -120,7 +120,7 @@ extension RunPlan {
         faults.atMost = min(draws.weighted([10: 1, 50: 2, 200: 2, 10_000: 1]), workload.operations)
     }
 
-    /// Instead of the losses that were drawn. Disks are not wiped: the one that an operator empties would be a third loss.
+    /// Instead of the losses that were drawn. Disks are not wiped: that would be a third loss.
     mutating func drawTwoBadDisks(_ draws: inout SeededGenerator) {
         // A majority of the voters must remember what it has said.
         if transitions.isOn { nodes = max(nodes, 5) }

@@ -44,10 +44,14 @@ enum DoorCaller {
     case step(Int, node: Int)
     /// An operator's proposal of a layout.
     case layout(node: Int)
+    /// An operator writes a lost record off.
+    case writeOff(node: Int)
 
     var node: Int {
         switch self {
-        case .session(_, _, let node), .convergence(_, let node), .step(_, let node), .layout(let node): node
+        case .session(_, _, let node), .convergence(_, let node), .step(_, let node), .layout(let node),
+            .writeOff(let node):
+            node
         }
     }
 }

@@ -141,6 +141,7 @@ extension World {
         case .session(let index, let call, _): answered(index, call: call, .reply(reply))
         case .convergence(let key, _): converged(key, reply)
         case .layout: note("proposed", caller.node, reply.result.line)
+        case .writeOff: note("writeOff", caller.node, reply.result.line)
         case .step(let step, _): stepAnswered(step, .reply(reply))
         }
     }
@@ -155,7 +156,7 @@ extension World {
             case .session(let index, let call, _):
                 answered(index, call: call, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
             case .convergence(let key, _): convergence?.asked.remove(key)
-            case .layout: break
+            case .layout, .writeOff: break
             case .step(let step, _):
                 stepAnswered(step, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
             }

@@ -285,7 +285,7 @@ extension World {
             }
         case .identityRenewed, .recordCorrupt, .digestDisagrees, .writesAccepted, .manySiblings, .causalityFault,
             .layoutLearnt, .layoutRefused, .slotTakenOver, .memberChanged, .malformedGossip, .hintsDropped,
-            .hintRefused, .proposalEnded, .joinOffered, .clockIsWrong, .clockIsRight:
+            .hintRefused, .proposalEnded, .joinOffered, .clockIsWrong, .clockIsRight, .writtenOff:
             break
         }
     }

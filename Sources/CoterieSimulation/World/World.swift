@@ -74,6 +74,8 @@ public final class World {
     var processNumbers: UInt32 = 0
     @exclusivity(unchecked) var stage = Stage.bootstrap
     var stageBegan: Int64 = 0
+    /// When an operator has last looked for records to write off.
+    var lastWriteOff: Int64 = 0
     /// When a refill began, moved or was over.
     var refillNews: Int64 = 0
     /// The newest version that a survivor had when a majority was lost for ever, which happens once; nil: none was.

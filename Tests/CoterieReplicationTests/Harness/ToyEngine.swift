@@ -87,7 +87,9 @@ final class ToyEngine: StorageEngine {
             case .put(let value):
                 values[place] = value
                 corrupt.remove(change.key)
-            case .remove: values[place] = nil
+            case .remove:
+                values[place] = nil
+                corrupt.remove(change.key)
             }
         }
         for change in batch.metadata {
