@@ -148,7 +148,8 @@ import Testing
         _ = cluster.call(1, get("k"))
         cluster.pass(.seconds(4))
         let lost = try waits("lost records", cluster, 1)
-        #expect(lost.why.hasPrefix("they come back when all other owners are read") && lost.span >= .seconds(2))
+        #expect(lost.why == "they come back when all other owners are read; else see `coterie cluster write-off`")
+        #expect(lost.span >= .seconds(2))
     }
 
     // MARK: Requests

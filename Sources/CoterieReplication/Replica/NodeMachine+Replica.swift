@@ -280,10 +280,10 @@ extension NodeMachine {
     }
 
     /// All that the other owners have of a key whose record here was lost.
-    func restored(_ store: Store, _ effects: inout Effects) {
+    func restored(_ key: ObjectKey, _ group: Group, by read: ReadMachine, _ effects: inout Effects) {
+        guard !refuses(read.round) else { return }
         do throws(StorageFailure) {
-            guard !refuses(store.round), let object = try? CausalObject(decoding: store.object) else { return }
-            try replaceLost(store.key, store.group, by: object)
+            try replaceLost(key, group, by: read.merged)
         } catch {
             effects.append(.note(.writesRefused(error)))
         }

@@ -21,7 +21,7 @@ extension NodeMachine {
         return layout.isOwner(me, of: group) ? group : nil
     }
 
-    /// The answer comes when it is durable, or at once where the record is not lost.
+    /// The answer comes when it is durable. A record that is not lost stays as it is.
     func writeOff(_ key: ObjectKey, for token: ReplyToken, _ now: Now, _ effects: inout Effects) {
         guard corruptKeys[key] != nil, let group = ownGroup(of: key) else {
             return barriers.await(.change(token), .durable)

@@ -266,7 +266,7 @@ extension NodeMachine {
                 if let loss = corruptKeys[store.key] {
                     guard machine.isComplete(but: me) else { continue }
                     if machine.lossesBefore >= loss {
-                        restored(store, &effects)
+                        restored(store.key, store.group, by: machine, &effects)
                     } else {
                         restore(store.group, store.key, now, &effects)
                     }
