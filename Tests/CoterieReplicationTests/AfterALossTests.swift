@@ -41,6 +41,22 @@ import Testing
         #expect(cluster[1].machine.knowledge.hasHandled(dot, in: store.group))
     }
 
+    /// Seed 890022583.
+    @Test func anEventThatWasLostBeforeItWasDurableIsDurableOnlyWithTheRecordThatBringsItBack() {
+        let (knowledge, group) = (Knowledge(), Group(partition: PartitionIndex(0), n: 2))
+        let dots = (1 ... 3).map { Dot(ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 7)), $0) }
+        for (dot, name) in zip(dots, ["a", "lost", "b"]) { knowledge.handle([dot], of: key(name).bytes, in: group) }
+        let barrier = knowledge.journalEnd
+        knowledge.takeBack(key("lost").bytes, notIn: CausalObject(), in: group)
+        #expect(knowledge.unhandled(dots, in: group) == [dots[1]])
+
+        knowledge.handle([dots[1]], of: key("lost").bytes, in: group)
+        knowledge.isDurable(upTo: barrier)
+        #expect(dots.map(knowledge[group].durable.contains) == [true, false, true])
+        knowledge.isDurable(upTo: knowledge.journalEnd)
+        #expect(dots.allSatisfy(knowledge[group].durable.contains) && !knowledge.hasJournal)
+    }
+
     /// Seed 890014934.
     @Test func aMarkerGoesThoughAllOwnersHaveLostWhatToldOfItsEvents() throws {
         let cluster = try TestCluster(settings: .fastRounds())

@@ -60,12 +60,16 @@ import Testing
     /// - 890000736: a restart brought back to a clock what a lost record had taken with it; another owner dropped that as deleted.
     /// - 890014934: both owners had lost the notes of a marker's events, and it never went.
     /// - 890015661, 890005806: the only copy of a key was lost, and deletes waited for ever: behind its event, behind its hint.
-    @Test(arguments: [(890_000_736, 3, 150), (890_014_934, 2, 100), (890_015_661, 2, 100), (890_005_806, 3, 150)])
-    func twoDisksOfFewMayRot(_ seed: UInt64, nodes: Int, operations: Int) throws {
+    /// - 890022583: events that were lost before they were durable stayed in the clock, and were never asked for.
+    @Test(arguments: [
+        (890_000_736, "nodes=3 replicas=3 operations=150"), (890_014_934, "nodes=2 replicas=2 operations=100"),
+        (890_015_661, "nodes=2 replicas=2 operations=100"), (890_005_806, "nodes=3 replicas=3 operations=150"),
+        (890_022_583, "nodes=4 replicas=2 operations=150"),
+    ])
+    func twoDisksOfFewMayRot(_ seed: UInt64, with changes: String) throws {
         var options = SimulationRun.Options()
         options.hasTwoBadDisks = true
-        let changes = try PlanChanges(parsing: "nodes=\(nodes) replicas=\(nodes) operations=\(operations)")
-        let plan = RunPlan(seed: seed, options: options).changed(by: changes)
+        let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: changes))
         expectOK(try SimulationRun(plan: plan, options: options).run())
     }
 

@@ -64,10 +64,9 @@ struct GroupKnowledge {
         if index.count != before { isUnsummarised = true }
     }
 
-    /// Events of the key that are lost here are not handled any more, and the others are told so: the newest advert counts. One
-    /// that is not durable yet is left to the scrub, since the journal will still say that it is. O(index).
+    /// Events of the key that are lost here are not handled any more, and the others are told so: the newest advert counts. O(index).
     mutating func takeBack(_ key: ByteBuffer, where isLost: (Dot) -> Bool) -> DotSet {
-        let dots = DotSet(index.all.filter { $0.key == key && durable.contains($0.dot) && isLost($0.dot) }.map(\.dot))
+        let dots = DotSet(index.all.filter { $0.key == key && isLost($0.dot) }.map(\.dot))
         takeBack(dots)
         return dots
     }

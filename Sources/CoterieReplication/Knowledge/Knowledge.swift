@@ -151,6 +151,11 @@ public final class Knowledge {
     func takeBack(_ key: ByteBuffer, notIn object: CausalObject, in group: Group) {
         let dots = update(group) { $0.takeBack(key) { !object.holdsOrCovers($0) } }
         lossy[group, default: DotSet()].formUnion(dots)
+        // One that comes back is durable with its new record, not with the lost one. The journal's end stays where it is: what
+        // was before such an event may wait for a later barrier, and nothing becomes durable with an earlier one.
+        let end = journalEnd
+        journal.removeAll { $0.group == group && dots.contains($0.dot) }
+        journalStart = end - UInt64(journal.count)
     }
 
     /// The entries of a vector below which nothing is lacking. A clock that vouches for an event that its object does not
