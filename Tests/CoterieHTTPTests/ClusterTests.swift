@@ -73,8 +73,8 @@ import Testing
         node.state.withLock { $0.lostRecords = keys }
         let listed = try decode(try await node.answer(.get, "/admin/lost"), as: [LostRecord].self)
         #expect(listed.map(\.key) == ["%FF%26%20%2B", "k"])
-        let left = try decode(try await node.answer(.delete, listed[0].path), as: [LostRecord].self)
-        #expect(left == [listed[1]])
+        #expect(try decode(try await node.answer(.delete, listed[0].path), as: LostRecord.self) == listed[0])
+        #expect(try decode(try await node.answer(.get, "/admin/lost"), as: [LostRecord].self) == [listed[1]])
         #expect(try await node.answer(.delete, "/admin/lost").status == .badRequest)
     }
 

@@ -60,7 +60,7 @@ struct ClusterWriteOffCommand: AsyncParsableCommand {
         do {
             // Longer than the node waits for the other owners.
             let client = AdminClient(cluster: node, timeout: .seconds(30))
-            _ = try await client.send(.DELETE, row.record.path, as: [LostRecord].self)
+            _ = try await client.send(.DELETE, row.record.path, as: LostRecord.self)
             row.isWrittenOff = true
         } catch let refused as RefusedChange {
             row.refusal = refused.failure.message

@@ -143,10 +143,12 @@ extension Routes {
         return Answer(.ok, json: DecidedDescription(version: gateway.layout.epoch.rawValue))
     }
 
-    /// This node's lost records, after one of them is written off where the method asks for that.
+    /// This node's lost records; or the one that is written off, where the method asks for that.
     func lost(_ call: Call, _ query: Query) async throws -> Answer {
-        if call.method == .delete { try check(await gateway.writeOff(try namedKey(query, of: "/admin/lost").0)) }
-        return Answer(.ok, json: await gateway.lostRecords().map(LostRecord.init))
+        guard call.method == .delete else { return Answer(.ok, json: await gateway.lostRecords().map(LostRecord.init)) }
+        let key = try namedKey(query, of: "/admin/lost").0
+        try check(await gateway.writeOff(key))
+        return Answer(.ok, json: LostRecord(key))
     }
 
     /// This node's own; the others are asked one by one.
