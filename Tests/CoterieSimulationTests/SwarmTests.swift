@@ -73,6 +73,16 @@ import Testing
         expectOK(try SimulationRun(plan: plan, options: options).run())
     }
 
+    /// A slot was taken over from the bad disk that had a key's only copy, beside another bad disk: nobody can bring that key back.
+    @Test(arguments: [890_004_613, 890_005_959] as [UInt64])
+    func aKeyThatIsLostStaysSoWhereItsSlotGoes(_ seed: UInt64) throws {
+        var options = SimulationRun.Options()
+        options.hasTwoBadDisks = true
+        options.changesLayouts = true
+        let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: "operations=150"))
+        expectOK(try SimulationRun(plan: plan, options: options).run())
+    }
+
     /// A coordinator lost its record, was restored without the write that it was carrying, and still counted itself.
     @Test func aLostCopyIsNoAcknowledgement() throws {
         expectOK(try SimulationRun(seed: 1_182_407_892_382, options: SimulationRun.Options()).run())
