@@ -88,6 +88,24 @@ import Testing
         }
     }
 
+    /// Seed 920004069. All had told each other of the event, so that no index names it, and their clocks go on vouching for it.
+    @Test func whatAllOwnersHaveWrittenOffComesBackToAllWhereItTurnsUp() throws {
+        let cluster = try TestCluster(settings: .fastRounds())
+        _ = cluster.call(1, put("k", "a") { $0.w = .all })
+        cluster.pass(.seconds(5))
+        let object = try #require(cluster.held(1, "k"))
+        for node in 2 ... 3 { cluster[node].engine.corrupt = [key("k").bytes] }
+        lose(at: 1, in: cluster)
+        for node in 1 ... 3 { try #require(try writeOff(at: node, in: cluster).isStored) }
+        try #require(cluster.copies("k") == 0)
+
+        cluster.deliver(cluster.repair("k", object, round: cluster.reclaim(1).round), from: 2, to: 1)
+        cluster.pass(.seconds(5))
+        for node in 1 ... 3 {
+            #expect(cluster.held(node, "k")?.values == ["a"] && !cluster[node].notes.contains(.quarantined))
+        }
+    }
+
     @Test func nothingIsWrittenOffWhileAnOwnerIsAway() throws {
         let cluster = try TestCluster()
         _ = cluster.call(1, put("k", "a") { $0.w = .all })

@@ -61,10 +61,12 @@ import Testing
     /// - 890014934: both owners had lost the notes of a marker's events, and it never went.
     /// - 890015661, 890005806: the only copy of a key was lost, and deletes waited for ever: behind its event, behind its hint.
     /// - 890022583: events that were lost before they were durable stayed in the clock, and were never asked for.
+    /// - 920004069: a hint brought what both owners had written off; its target was quarantined for it again and again.
     @Test(arguments: [
         (890_000_736, "nodes=3 replicas=3 operations=150"), (890_014_934, "nodes=2 replicas=2 operations=100"),
         (890_015_661, "nodes=2 replicas=2 operations=100"), (890_005_806, "nodes=3 replicas=3 operations=150"),
         (890_022_583, "nodes=4 replicas=2 operations=150"),
+        (920_004_069, "nodes=4 replicas=3 operations=150 kinds=powerLoss,partition,fullDisk,rot"),
     ])
     func twoDisksOfFewMayRot(_ seed: UInt64, with changes: String) throws {
         var options = SimulationRun.Options()

@@ -63,7 +63,11 @@ extension NodeMachine {
             return .over
         }
         let own = local.known
-        guard !isFaulty(event, over: own, store, member, &effects) else { return .over }
+        let live = event.payloads.isEmpty ? [] : event.run.dots
+        let lost = live.first { !own.holdsOrCovers($0) && knowledge.hasHandled($0, in: store.group) }
+        // What was written off is found again as a whole object.
+        if lost != nil, knowledge.hasLosses(in: store.group) { return .lacking }
+        guard !isFaulty(event, over: own, lost: lost, store, member, &effects) else { return .over }
         if own.context.covers(event.run.last) { return own.showsAll(of: event) ? .applied : .lacking }
         guard own.context.descends(event.base) || settings.omitted.contains(.base) else {
             // What a successor lacks comes with the scan, and may take long.
@@ -74,10 +78,9 @@ extension NodeMachine {
 
     /// Rules 3 and 5, and rule 1: the own store went back, the minter's did, or this replica has minted what it does not know.
     private func isFaulty(
-        _ event: CausalEvent, over own: CausalObject, _ store: Store, _ member: MemberNumber, _ effects: inout Effects
+        _ event: CausalEvent, over own: CausalObject, lost: Dot?, _ store: Store, _ member: MemberNumber,
+        _ effects: inout Effects
     ) -> Bool {
-        let live = event.payloads.isEmpty ? [] : event.run.dots
-        let lost = live.first { !own.holdsOrCovers($0) && knowledge.hasHandled($0, in: store.group) }
         if let lost, !settings.omitted.contains(.regression) {
             faulty(store, member, "the own object has lost \(lost)", &effects)
             quarantine(&effects)

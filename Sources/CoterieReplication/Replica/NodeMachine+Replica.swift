@@ -307,7 +307,10 @@ extension NodeMachine {
         let forgotten = incoming.siblings.indices.lazy.map { incoming.siblings[$0].dot }.first { dot in
             !(own?.holdsOrCovers(dot) ?? false) && knowledge.hasHandled(dot, in: store.group)
         }
-        if let forgotten, !settings.omitted.contains(.regression) {
+        // Where records are known to be lost the event may have been written off at all owners, when no index named it any
+        // more. No refill would bring it: it is taken, and the owners compare the key, which their clocks would not make them do.
+        let isFoundAgain = forgotten != nil && knowledge.hasLosses(in: store.group)
+        if let forgotten, !isFoundAgain, !settings.omitted.contains(.regression) {
             // Rule 5: the own clock vouches for an event that the own object does not know. The object went back.
             faulty(store, member, "the own object has lost \(forgotten)", &effects)
             quarantine(&effects)
@@ -364,6 +367,7 @@ extension NodeMachine {
             return
         }
         acknowledge(store, to: member, &effects)
+        if isFoundAgain { restore(store.group, store.key, now, &effects) }
     }
 
     /// What is to be done with an object later that another owner sent.

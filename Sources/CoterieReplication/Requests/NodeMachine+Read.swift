@@ -305,7 +305,7 @@ extension NodeMachine {
         end(slot, coordination)
     }
 
-    /// Reads all replicas of a key whose own record is lost, for the repair alone.
+    /// Reads all replicas of a key whose own record is or was lost, for the repair alone.
     func restore(_ group: Group, _ key: ObjectKey, _ now: Now, _ effects: inout Effects) {
         _ = readAllOwners(group, key, then: .nothing, for: .none, now, &effects)
     }
