@@ -62,11 +62,13 @@ import Testing
     /// - 890015661, 890005806: the only copy of a key was lost, and deletes waited for ever: behind its event, behind its hint.
     /// - 890022583: events that were lost before they were durable stayed in the clock, and were never asked for.
     /// - 920004069: a hint brought what both owners had written off; its target was quarantined for it again and again.
+    /// - 930002684: a late write came, and was read, while its bucket was listed; the judge took that for a fault.
     @Test(arguments: [
         (890_000_736, "nodes=3 replicas=3 operations=150"), (890_014_934, "nodes=2 replicas=2 operations=100"),
         (890_015_661, "nodes=2 replicas=2 operations=100"), (890_005_806, "nodes=3 replicas=3 operations=150"),
         (890_022_583, "nodes=4 replicas=2 operations=150"),
         (920_004_069, "nodes=4 replicas=3 operations=150 kinds=powerLoss,partition,fullDisk,rot"),
+        (930_002_684, "nodes=4 replicas=3 operations=150 kinds=rot"),
     ])
     func twoDisksOfFewMayRot(_ seed: UInt64, with changes: String) throws {
         var options = SimulationRun.Options()

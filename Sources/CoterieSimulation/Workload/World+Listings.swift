@@ -24,6 +24,8 @@ struct Listings {
     struct Whole {
         let type: BucketType
         let prefix: ByteBuffer
+        /// What the last read of each key had found before the listing began.
+        let read: [Int: CausalObject]
         var progress: ListingProgress
         /// The keys' names, as they came.
         var found: [ByteBuffer] = []
@@ -158,7 +160,8 @@ extension World {
 
     private func whole(_ type: BucketType, _ prefix: ByteBuffer) -> Listings.Whole {
         Listings.Whole(
-            type: type, prefix: prefix, progress: ListingProgress(.keys(bucket: prefix), of: type, in: newest))
+            type: type, prefix: prefix, read: convergence?.found ?? [:],
+            progress: ListingProgress(.keys(bucket: prefix), of: type, in: newest))
     }
 
     private func take(_ status: ListedPage.Status) {
@@ -173,10 +176,10 @@ extension World {
         _ = isListed()
     }
 
-    /// Whether the bucket's keys hold what the last read of each found. A write that was held up on its way may have come since:
+    /// Whether the bucket's keys hold what was read of each before the listing. A write that was held up on its way may have come since:
     /// then they are read again, and the bucket is listed again.
     private func isAsItWasRead(_ bucket: Listings.Whole) -> Bool {
-        keys.indices.allSatisfy { !keys[$0].isIn(bucket.prefix) || isEqualEverywhere($0, convergence?.found[$0]) }
+        keys.indices.allSatisfy { !keys[$0].isIn(bucket.prefix) || isEqualEverywhere($0, bucket.read[$0]) }
     }
 
     /// What is there and not listed, or the other way round.
