@@ -37,10 +37,8 @@ SHELL := /bin/bash
 
 SWIFT ?= swift
 # One more folder than .build, if given: SCRATCH=/elsewhere
+BUILD := $(if $(SCRATCH),--scratch-path $(SCRATCH))
 PRODUCTS := $(or $(SCRATCH),.build)
-# SwiftPM builds one thing at a time in a folder. With one of its own the debug build can run beside the release build.
-DEBUG_PRODUCTS := $(or $(DEBUG_SCRATCH),$(PRODUCTS))
-BUILD := --scratch-path $(DEBUG_PRODUCTS)
 OS := $(shell uname -s)
 # Linux: a binary that needs no Swift runtime and starts in milliseconds.
 STATIC := $(if $(filter Linux,$(OS)),--static-swift-stdlib)
@@ -140,13 +138,13 @@ demo: release
 release: deps
 	@$(merge-jemalloc)
 	@$(call forget-other-builds,$(PRODUCTS),$$(cksum < $(PROFILE)))
-	$(SWIFT) build --scratch-path $(PRODUCTS) $(OPTIMISED) $(profile-guided) $(link-small) $$($(link-jemalloc))
+	$(SWIFT) build $(BUILD) $(OPTIMISED) $(profile-guided) $(link-small) $$($(link-jemalloc))
 
 build: deps
 	$(SWIFT) build $(BUILD) $(CHECKED)
 
 # The crash test of the store kills a process of its own: this one.
-test: export COTERIE_CRASH_WRITER = $(abspath $(DEBUG_PRODUCTS))/debug/coterie storage crash-writer
+test: export COTERIE_CRASH_WRITER = $(abspath $(PRODUCTS))/debug/coterie storage crash-writer
 test: export COTERIE_CRASH_ROUNDS ?= 100
 # The swarm runs in the optimised binary, which `make demo` needs too: in the time of two hundred seeds of the debug build
 # it does thousands.
