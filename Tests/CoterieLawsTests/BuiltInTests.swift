@@ -47,6 +47,11 @@ import Testing
         try ResolverLaws.check(ReplicatedCounter.self, histories: 1, seed: 431_293_556_437, steps: 60)
     }
 
+    /// An operation was applied twice, and folded; a delete had seen one application. The specification wanted the other back.
+    @Test func aDeleteTakesAFoldedOperationWhole() throws {
+        try ResolverLaws.check(ReplicatedCounter.self, histories: 1, seed: 2_409_888_553_401, steps: 60)
+    }
+
     /// At the clock's zero an assignment over what was only added to got a later time than it had, and won over a later dot.
     @Test func whatWasOnlyAddedToWasNeverAssigned() throws {
         try ResolverLaws.check(RedisUnion.self, histories: 1, seed: 2_106_813_107_171, steps: 48)

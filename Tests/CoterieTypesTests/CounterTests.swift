@@ -129,6 +129,39 @@ import Testing
         #expect(a.object == b.object)
     }
 
+    /// Operation 1 is applied at a and at b. While a folds its application and drops the other, a delete takes it away: to b its own
+    /// is then the only one, and would be the anchor of additions that no delete has seen.
+    @Test mutating func noFoldIsAnchoredOnWhatAnotherFoldDrops() throws {
+        try a.perform(.add(5), as: 1)
+        for _ in 0 ..< 3 { try a.perform(.add(1)) }
+        let seenAtA = a.object.context
+        for _ in 0 ..< 3 { try b.perform(.add(100)) }
+        try b.perform(.add(5), as: 1)
+        // The closing of b names the entry of this reset, and so no addition.
+        try c.perform(.add(7), as: 2)
+        b.merge(c)
+        try b.perform(.reset, seen: c.object.context)
+        allHearOfAll()
+        #expect(try a.foldOneStep())
+        allHearOfAll()
+        #expect(try b.foldOneStep())
+        // Each has the closing of b, and b all that they had by then: both closings are settled.
+        a.merge(b)
+        c.delete(seen: seenAtA)
+        c.merge(b)
+        b.merge(c)
+        #expect(try a.foldOneStep() && b.foldOneStep())
+        allHearOfAll()
+        #expect(try b.value == 300)
+        #expect(a.object == b.object && b.object == c.object)
+    }
+
+    private mutating func allHearOfAll() {
+        for other in [b, c] { a.merge(other) }
+        b.merge(a)
+        c.merge(a)
+    }
+
     @Test mutating func aSumBeyondTheRangeReadsAsItsEndAndIsNotLost() throws {
         for _ in 0 ..< 4 { try a.perform(.add(.max)) }
         #expect(try a.value == .max)

@@ -57,16 +57,20 @@ struct Keeper<T: ReplicatedType> {
     ///   - isSettled: whether everybody has all that this replica has.
     ///   - isOver: whether nothing of its earlier lives is under way any more.
     mutating func fold(isSettled: Bool = true, isOver: Bool = false) throws(TypeFault) -> Bool {
+        var steps = 0
+        while try foldOneStep(isSettled: isSettled, isOver: isOver) { steps += 1 }
+        return steps > 0
+    }
+
+    /// One event of a fold: of a counter's the closing, or what follows it.
+    mutating func foldOneStep(isSettled: Bool = true, isOver: Bool = false) throws(TypeFault) -> Bool {
         let occasion = FoldOccasion(
             minter: identity, closedBefore: .max, isSettled: { _ in isSettled }, isOver: { _ in isOver })
-        var steps = 0
-        while let change = try T.fold(object, occasion),
+        guard let change = try T.fold(object, occasion),
             let event = try change.event(on: object, first: Dot(identity, counter + 1), observed: nil)
-        {
-            take(event)
-            steps += 1
-        }
-        return steps > 0
+        else { return false }
+        take(event)
+        return true
     }
 
     mutating func merge(_ other: Keeper) { T.merge(other.object, into: &object) }

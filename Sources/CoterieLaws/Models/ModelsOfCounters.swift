@@ -19,10 +19,11 @@ extension ReplicatedCounter: Lawful {
 
     /// Each operation once, of which no reset has observed an application, however often it was applied since. Nil where a
     /// delete has observed a reset: it may have taken away what that remembered, and then applications count that the reset
-    /// had not seen.
+    /// had not seen. Nil too where `mayBeDeletedWhole` holds.
     static func counted(after past: Past<CounterOperation>) -> [Int64]? {
         let resets = past.operations.filter { $0.operation == .reset }.map(\.event)
         if resets.contains(where: past.isDeleted) { return nil }
+        if past.operations.contains(where: { mayBeDeletedWhole($0.event, in: past) }) { return nil }
         var counted: Set<OperationID> = []
         for reset in resets {
             let before = past.before(reset)
@@ -38,6 +39,21 @@ extension ReplicatedCounter: Lawful {
             if !isReset, addition.id.map({ counted.insert($0).inserted }) ?? true { amounts.append(amount) }
         }
         return amounts
+    }
+
+    /// Whether a delete has observed another application of this operation, and a fold had both and not that delete. It may have
+    /// made them one, which the delete takes: the operation is gone, as its client wanted. Else this application counts.
+    private static func mayBeDeletedWhole(_ event: PastEvent<CounterOperation>, in past: Past<CounterOperation>) -> Bool
+    {
+        guard event.id != nil, !past.isDeleted(event) else { return false }
+        return past.whole.events.contains { other in
+            other.id == event.id && past.isDeleted(other)
+                && past.events.contains { fold in
+                    guard case .fold = fold.deed else { return false }
+                    return fold.seen.contains(event.number) && fold.seen.contains(other.number)
+                        && !past.before(fold).isDeleted(other)
+                }
+        }
     }
 }
 

@@ -9,7 +9,10 @@
 // but has dropped the anchor. A fold that stood for itself would bring their sum back.
 //
 // Of additions with one name the least dot is folded by its life, and the others are dropped with it; their lives leave them
-// alone. Names of which a retry may still come are left as they are, and so is what has a name without a round.
+// alone. The anchor is the addition that the closing names, or nothing is summed: an older one may have become the least of its
+// name by a delete since, and a life that has not heard of that delete drops it with its own.
+//
+// Names of which a retry may still come are left as they are, and so is what has a name without a round.
 
 import CoterieCausality
 import NIOCore
@@ -94,7 +97,8 @@ private struct CounterFold {
             for name in entry.entry.names { change.drops += copies[name] ?? [] }
         }
         var additions = additions(before: round).filter { $0.dot <= last }
-        guard let anchor = additions.popLast(), additions.count + folds.count > 1, let sum = sum(of: additions[...])
+        guard let anchor = additions.popLast(), anchor.dot == last, additions.count + folds.count > 1,
+            let sum = sum(of: additions[...])
         else {
             return change
         }
