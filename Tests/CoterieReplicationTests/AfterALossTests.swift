@@ -72,6 +72,20 @@ import Testing
         #expect(cluster.copies("k") == 0)
     }
 
+    /// Seed 940005362.
+    @Test func aLostMarkerThatNobodyElseHadWaitsNoMore() throws {
+        let cluster = try TestCluster(settings: .fastRounds())
+        _ = cluster.call(1, put("k", "a") { $0.w = .all })
+        cluster.swallow { message, _, _ in message.isStore }
+        try #require(cluster.call(1, delete("k") { $0.w = .one }).isStored)
+        cluster.onSend = nil
+        try #require(cluster.reclaim(1).waiting == 1)
+        lose(at: 1, in: cluster)
+        cluster.pass(.seconds(30))
+        try #require(cluster.held(1, "k")?.values == ["a"])
+        #expect(cluster.reclaim(1).waiting == 0)
+    }
+
     @Test func whatTwoOwnersHaveLostIsReplacedByWhatTheThirdHas() throws {
         let cluster = try TestCluster()
         _ = cluster.call(1, put("k", "a") { $0.w = .all })

@@ -63,27 +63,30 @@ import Testing
     /// - 890022583: events that were lost before they were durable stayed in the clock, and were never asked for.
     /// - 920004069: a hint brought what both owners had written off; its target was quarantined for it again and again.
     /// - 930002684: a late write came, and was read, while its bucket was listed; the judge took that for a fault.
+    /// - 940005362: a lost marker that nobody else had kept its place in the queue, which had room for one.
     @Test(arguments: [
         (890_000_736, "nodes=3 replicas=3 operations=150"), (890_014_934, "nodes=2 replicas=2 operations=100"),
         (890_015_661, "nodes=2 replicas=2 operations=100"), (890_005_806, "nodes=3 replicas=3 operations=150"),
         (890_022_583, "nodes=4 replicas=2 operations=150"),
         (920_004_069, "nodes=4 replicas=3 operations=150 kinds=powerLoss,partition,fullDisk,rot"),
         (930_002_684, "nodes=4 replicas=3 operations=150 kinds=rot"),
+        (940_005_362, "nodes=4 replicas=3 operations=150 kinds=powerLoss,partition,fullDisk,rot"),
     ])
     func twoDisksOfFewMayRot(_ seed: UInt64, with changes: String) throws {
-        var options = SimulationRun.Options()
-        options.hasTwoBadDisks = true
-        let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: changes))
-        expectOK(try SimulationRun(plan: plan, options: options).run())
+        try runWithTwoBadDisks(seed, changes)
     }
 
     /// A slot was taken over from the bad disk that had a key's only copy, beside another bad disk: nobody can bring that key back.
     @Test(arguments: [890_004_613, 890_005_959] as [UInt64])
     func aKeyThatIsLostStaysSoWhereItsSlotGoes(_ seed: UInt64) throws {
+        try runWithTwoBadDisks(seed, "operations=150", whileLayoutsChange: true)
+    }
+
+    private func runWithTwoBadDisks(_ seed: UInt64, _ changes: String, whileLayoutsChange: Bool = false) throws {
         var options = SimulationRun.Options()
         options.hasTwoBadDisks = true
-        options.changesLayouts = true
-        let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: "operations=150"))
+        options.changesLayouts = whileLayoutsChange
+        let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: changes))
         expectOK(try SimulationRun(plan: plan, options: options).run())
     }
 

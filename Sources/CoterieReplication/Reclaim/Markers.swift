@@ -111,6 +111,10 @@ struct Markers {
         resting.removeAll { isLost($0.marker.group) }
     }
 
+    /// The key's record is lost. What only that record had reaches no other owner: its marker would wait, and take room, for ever.
+    /// O(waiting).
+    mutating func forget(_ key: ByteBuffer) { waiting.removeAll { $0.key == key } }
+
     /// What was known of the store is given up: everything is looked at anew.
     mutating func restart() {
         waiting.removeAll()

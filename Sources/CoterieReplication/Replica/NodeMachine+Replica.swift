@@ -292,6 +292,7 @@ extension NodeMachine {
     /// What the lost record had besides is not handled any more: a hint may still have it, and bring it to another owner.
     func replaceLost(_ key: ObjectKey, _ group: Group, by object: CausalObject) throws(StorageFailure) {
         knowledge.takeBack(key.bytes, notIn: object, in: group)
+        markers.forget(key.bytes)
         guard object.isEmpty else {
             return try apply(object, object.encoded(), knowledge.unhandled(object.namedDots, in: group), group, key)
         }
