@@ -1,9 +1,5 @@
 // A history as data: steps that can be left out one by one, so that a failing history shrinks to what makes it fail.
 
-import CoterieCausality
-import CoteriePrimitives
-import CoterieTypes
-
 /// One step. Replicas, clients' contexts and kept copies are numbers of places; a step that refers to what was left out
 /// does nothing.
 enum LawStep<Operation: Sendable>: Sendable {
@@ -44,57 +40,4 @@ enum Loss: CaseIterable {
 struct NumberedStep<Operation: Sendable>: Sendable {
     let number: Int
     let step: LawStep<Operation>
-}
-
-enum LawHistory {
-    static let slots = 3
-    /// The numbers of folds within steps begin here.
-    static let foldSteps = 1_000
-
-    static func replicas(_ count: Int) -> [ReplicaID] {
-        (1 ... count).map { ReplicaID(member: MemberNumber(UInt32($0)), incarnation: Incarnation(nonce: 1)) }
-    }
-
-    /// The steps that a seed stands for.
-    static func steps<T: Lawful>(
-        of type: T.Type, seed: UInt64, upTo longest: Int
-    ) -> (replicas: [ReplicaID], steps: [NumberedStep<T.Operation>]) {
-        var random = SeededGenerator(seed: seed)
-        let replicas = replicas(random.chance(1, in: 3) ? 2 : 3)
-        let count = 3 + random.below(max(1, longest - 3))
-        var steps: [NumberedStep<T.Operation>] = []
-        // The steps that mint events, for those that refer to one.
-        var minting: [Int] = []
-        for number in 0 ..< count {
-            let at = random.below(replicas.count)
-            let other = (at + 1 + random.below(replicas.count - 1)) % replicas.count
-            // One of the last four: what is long known is of little interest.
-            let earlier = minting.isEmpty ? 0 : minting[max(0, minting.count - 1 - random.below(4))]
-            let step: LawStep<T.Operation> =
-                switch random.below(100) {
-                case 0 ..< 38:
-                    .perform(
-                        at: at, T.randomOperation(using: &random, among: replicas),
-                        context: random.chance(1, in: 4) ? random.below(slots) : nil,
-                        isNamed: random.chance(2, in: 3), clock: random.below(7) * 1000)
-                case 38 ..< 44: .retry(at: at, of: earlier)
-                case 44 ..< 48: .delete(at: at, context: random.chance(1, in: 2) ? random.below(slots) : nil)
-                case 48 ..< 52: .remember(at: at, slot: random.below(slots))
-                case 52 ..< 70: .merge(from: at, to: other)
-                case 70 ..< 74: .keep(at: at, slot: random.below(slots))
-                case 74 ..< 79: .deliver(slot: random.below(slots), to: at)
-                case 79 ..< 90: .event(of: earlier, to: at)
-                case 90 ..< 94: .fold(at: at)
-                case 94: .round
-                case 95: .restart(at: at, loses: random.pick(Loss.allCases) ?? .nothing)
-                default: .rest(folds: random.chance(1, in: 2))
-                }
-            switch step {
-            case .perform, .retry, .delete: minting.append(number)
-            default: break
-            }
-            steps.append(NumberedStep(number: number, step: step))
-        }
-        return (replicas, steps)
-    }
 }

@@ -26,13 +26,16 @@ extension LawWorld {
         let value = try value(of: state.object)
         if encoded.values.insert(value).inserted { try checkCodec(value) }
         if let fault = T.fault(in: value) { throw LawFailure(.value, "at \(name(at)) \(show(value)): \(fault)") }
+        let past = Past(events.filter { state.seen.contains($0.number) }, of: events)
         let expected: T.Value?
         do {
-            expected = try T.expected(after: Past(events.filter { state.seen.contains($0.number) }, of: events))
+            expected = try T.expected(after: past)
         } catch {
             throw LawFailure(.value, "the specification threw \(error)")
         }
-        if let expected, T.essence(of: expected) != T.essence(of: value) {
+        if let expected, T.essence(of: expected) != T.essence(of: value),
+            !T.alternatives(after: past).map(T.essence).contains(T.essence(of: value))
+        {
             throw LawFailure(.value, "\(name(at)) has \(show(value)), by the specification it is \(show(expected))")
         }
     }

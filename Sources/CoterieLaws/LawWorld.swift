@@ -62,6 +62,8 @@ struct LawWorld<T: Lawful> {
     var round: UInt64 = 1
     /// Identities that ended, and in which round. What they wrote, and nobody has, arrives only within that round.
     var ended: [ReplicaID: UInt64] = [:]
+    /// Events that a replica has heard of by a client's context. It knows that they are gone, and can bring them to nobody.
+    var named = EventSet()
     /// The object of each set of events that some replica had seen.
     var states: [EventSet: CausalObject] = [:]
     /// What went through the codec already, in this history or an earlier one.
@@ -295,7 +297,8 @@ struct LawWorld<T: Lawful> {
 
     /// Whether an event can arrive nowhere any more.
     private func isTooOld(_ event: PastEvent<T.Operation>) -> Bool {
-        isOver(event.minter) && !replicas.contains { $0.state.seen.contains(event.number) }
+        isOver(event.minter)
+            && (named.contains(event.number) || !replicas.contains { $0.state.seen.contains(event.number) })
     }
 
     private func isTooOld(_ state: State) -> Bool {
@@ -320,7 +323,10 @@ struct LawWorld<T: Lawful> {
                 seen: before.seen, observed: context?.seen ?? before.seen, hasContext: context != nil))
         replicas[at].counter = event.run.last.counter
         replicas[at].state.seen.insert(number)
-        if !event.joined.isEmpty, let context { replicas[at].state.seen.formUnion(context.seen) }
+        if !event.joined.isEmpty, let context {
+            named.formUnion(context.seen.subtracting(before.seen))
+            replicas[at].state.seen.formUnion(context.seen)
+        }
         minted[step] = Minted(event: event, number: number, before: before, after: replicas[at].state)
         report.events += 1
         tell(at) { "\(line($0)): " + event.run.dots.map($0.name).joined(separator: ", ") }

@@ -15,6 +15,9 @@ public protocol Lawful: ReplicatedType {
     /// observed which. Nil: the type has no specification, and is held to the other laws alone.
     static func expected(after past: Past<Operation>) throws -> Value?
 
+    /// What else the value may be, where the rule leaves a choice. Nothing, unless said otherwise.
+    static func alternatives(after past: Past<Operation>) -> [Value]
+
     /// Of a value what a fold must not change, and what the specification says. All of it, unless said otherwise.
     static func essence(of value: Value) -> Value
 
@@ -24,6 +27,7 @@ public protocol Lawful: ReplicatedType {
 
 extension Lawful {
     public static func expected(after past: Past<Operation>) throws -> Value? { nil }
+    public static func alternatives(after past: Past<Operation>) -> [Value] { [] }
     public static func fault(in value: Value) -> String? { nil }
     public static func essence(of value: Value) -> Value { value }
 }
@@ -40,6 +44,12 @@ public struct EventSet: Hashable, Sendable {
     public func contains(_ number: Int) -> Bool { bits >> UInt128(number) & 1 == 1 }
     public mutating func insert(_ number: Int) { bits |= 1 << UInt128(number) }
     public mutating func formUnion(_ other: EventSet) { bits |= other.bits }
+
+    func subtracting(_ other: EventSet) -> EventSet {
+        var result = self
+        result.bits &= ~other.bits
+        return result
+    }
 
     /// With the numbers 2n and 2n + 1 for each number n.
     var doubled: EventSet {

@@ -39,12 +39,17 @@ import Testing
 
     @Test func countersAreLawful() throws {
         let report = try check(ReplicatedCounter.self, steps: 60)
-        #expect(report.repeats > 100 && report.folds > 10, "\(report)")
+        #expect(report.repeats > 100 && report.folds > 200, "\(report)")
     }
 
     /// A client had seen a reset that was then lost, with the tail of a log: nobody could bring it to a fold of what it had taken.
     @Test func whatIsLostComesFromNoClient() throws {
         try ResolverLaws.check(ReplicatedCounter.self, histories: 1, seed: 431_293_556_437, steps: 60)
+    }
+
+    /// The checker had an event arrive after the end of its life, though all that anybody knew of it was a client's context.
+    @Test func whatAContextNamesIsBroughtByNobody() throws {
+        try ResolverLaws.check(ReplicatedCounter.self, histories: 1, seed: 112_746, steps: 60)
     }
 
     /// An operation was applied twice, and folded; a delete had seen one application. The specification wanted the other back.

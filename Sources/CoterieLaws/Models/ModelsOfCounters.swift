@@ -14,17 +14,29 @@ extension ReplicatedCounter: Lawful {
 
     /// The sum of all additions that count.
     public static func expected(after past: Past<CounterOperation>) throws -> Int64? {
-        counted(after: past).map { Int64(clamping: $0.reduce(0 as Int128) { $0 + Int128($1) }) }
+        counted(after: past).map(sum)
+    }
+
+    /// The same without any of the operations that `mayBeDeletedWhole`.
+    public static func alternatives(after past: Past<CounterOperation>) -> [Int64] {
+        var choices: [Set<OperationID>] = [[]]
+        for id in Set(past.events.filter { mayBeDeletedWhole($0, in: past) }.compactMap(\.id)).sorted() {
+            choices += choices.map { $0.union([id]) }
+        }
+        return choices.compactMap { counted(after: past, without: $0).map(sum) }
+    }
+
+    private static func sum(_ amounts: [Int64]) -> Int64 {
+        Int64(clamping: amounts.reduce(0 as Int128) { $0 + Int128($1) })
     }
 
     /// Each operation once, of which no reset has observed an application, however often it was applied since. Nil where a
     /// delete has observed a reset: it may have taken away what that remembered, and then applications count that the reset
-    /// had not seen. Nil too where `mayBeDeletedWhole` holds.
-    static func counted(after past: Past<CounterOperation>) -> [Int64]? {
+    /// had not seen.
+    static func counted(after past: Past<CounterOperation>, without gone: Set<OperationID> = []) -> [Int64]? {
         let resets = past.operations.filter { $0.operation == .reset }.map(\.event)
         if resets.contains(where: past.isDeleted) { return nil }
-        if past.operations.contains(where: { mayBeDeletedWhole($0.event, in: past) }) { return nil }
-        var counted: Set<OperationID> = []
+        var counted = gone
         for reset in resets {
             let before = past.before(reset)
             for (addition, _) in past.whole.operations {

@@ -1,0 +1,115 @@
+// The steps that a seed stands for.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieTypes
+
+enum LawHistory {
+    static let slots = 3
+    /// The numbers of folds within steps begin here.
+    static let foldSteps = 1_000
+
+    static func replicas(_ count: Int) -> [ReplicaID] {
+        (1 ... count).map { ReplicaID(member: MemberNumber(UInt32($0)), incarnation: Incarnation(nonce: 1)) }
+    }
+
+    /// Of a type that folds every fourth history is made for that: steps that are drawn alike seldom have two replicas fold at once.
+    static func steps<T: Lawful>(
+        of type: T.Type, seed: UInt64, upTo longest: Int
+    ) -> (replicas: [ReplicaID], steps: [NumberedStep<T.Operation>]) {
+        var draws = StepDraws<T>(seed: seed)
+        if T.folds, seed % 4 == 2 {
+            draws.draw(longest / 2, from: .apart)
+            for at in draws.replicas.indices { draws.append(.remember(at: at, slot: at)) }
+            draws.append(.rest(folds: false))
+            draws.draw(longest - draws.steps.count, from: .folding)
+        } else {
+            draws.draw(3 + draws.random.below(max(1, longest - 3)), from: .usual)
+        }
+        return (draws.replicas, draws.steps)
+    }
+}
+
+/// How many of a hundred steps are of each kind.
+private struct StepMix {
+    enum Kind { case perform, retry, delete, remember, merge, keep, deliver, event, fold, round, restart, rest }
+
+    let shares: [(kind: Kind, percent: Int)]
+    /// Whether each operation and delete is on what a client has read before.
+    var isOnContexts = false
+
+    static let usual = StepMix(shares: [
+        (.perform, 38), (.retry, 6), (.delete, 4), (.remember, 4), (.merge, 18), (.keep, 4), (.deliver, 5),
+        (.event, 11), (.fold, 4), (.round, 1), (.restart, 1), (.rest, 4),
+    ])
+    /// Replicas hear little of each other, so that retried operations are applied twice.
+    static let apart = StepMix(shares: [(.perform, 65), (.retry, 25), (.remember, 7), (.merge, 2), (.restart, 1)])
+    /// They fold, while clients act on what they read before.
+    static let folding = StepMix(
+        shares: [
+            (.perform, 12), (.delete, 8), (.remember, 1), (.merge, 42), (.event, 4), (.fold, 28), (.round, 1),
+            (.restart, 1), (.rest, 3),
+        ], isOnContexts: true)
+
+    func kind(at percent: Int) -> Kind {
+        var left = percent
+        for share in shares {
+            left -= share.percent
+            if left < 0 { return share.kind }
+        }
+        preconditionFailure("the shares make a hundred")
+    }
+}
+
+/// A history while it is drawn.
+private struct StepDraws<T: Lawful> {
+    var random: SeededGenerator
+    let replicas: [ReplicaID]
+    private(set) var steps: [NumberedStep<T.Operation>] = []
+    /// The steps that mint events, for those that refer to one.
+    private var minting: [Int] = []
+
+    init(seed: UInt64) {
+        random = SeededGenerator(seed: seed)
+        replicas = LawHistory.replicas(random.chance(1, in: 3) ? 2 : 3)
+    }
+
+    mutating func append(_ step: LawStep<T.Operation>) {
+        switch step {
+        case .perform, .retry, .delete: minting.append(steps.count)
+        default: break
+        }
+        steps.append(NumberedStep(number: steps.count, step: step))
+    }
+
+    mutating func draw(_ count: Int, from mix: StepMix) {
+        for _ in 0 ..< max(0, count) { append(next(from: mix)) }
+    }
+
+    private mutating func next(from mix: StepMix) -> LawStep<T.Operation> {
+        let at = random.below(replicas.count)
+        let other = (at + 1 + random.below(replicas.count - 1)) % replicas.count
+        // One of the last four: what is long known is of little interest.
+        let earlier = minting.isEmpty ? 0 : minting[max(0, minting.count - 1 - random.below(4))]
+        return switch mix.kind(at: random.below(100)) {
+        case .perform:
+            .perform(
+                at: at, T.randomOperation(using: &random, among: replicas),
+                context: mix.isOnContexts || random.chance(1, in: 4) ? slot() : nil,
+                isNamed: random.chance(2, in: 3), clock: random.below(7) * 1000)
+        case .retry: .retry(at: at, of: earlier)
+        case .delete: .delete(at: at, context: mix.isOnContexts || random.chance(1, in: 2) ? slot() : nil)
+        case .remember: .remember(at: at, slot: slot())
+        case .merge: .merge(from: at, to: other)
+        case .keep: .keep(at: at, slot: slot())
+        case .deliver: .deliver(slot: slot(), to: at)
+        case .event: .event(of: earlier, to: at)
+        case .fold: .fold(at: at)
+        case .round: .round
+        case .restart: .restart(at: at, loses: random.pick(Loss.allCases) ?? .nothing)
+        case .rest: .rest(folds: random.chance(1, in: 2))
+        }
+    }
+
+    private mutating func slot() -> Int { random.below(LawHistory.slots) }
+}
