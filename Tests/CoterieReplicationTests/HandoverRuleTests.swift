@@ -131,6 +131,50 @@ import Testing
         #expect(copies == [], "the only copies of an acknowledged write are gone")
     }
 
+    /// Rule 3: a successor that has missed a version cannot tell whether the move went on, and begins anew.
+    @Test func whatASuccessorSaidCountsInThatVersionAlone() throws {
+        let handover = try Handover.completeWithTheOnlyCopy()
+        let (cluster, successor) = (handover.cluster, handover.successor)
+        cluster.kill(successor)
+        for _ in 0 ..< 2 {
+            cluster.decide(try cluster.layout.goingOn(), at: handover.second)
+            cluster.pass(.seconds(3))
+        }
+        cluster.swallow { message, _, _ in message.isOfAntiEntropy || message.isScan }
+        cluster.restart(successor)
+        cluster.pass(.seconds(10))
+        #expect(cluster.held(successor, "k") == nil)
+        handover.expectThatItWaitsAndEndsWell()
+    }
+
+    /// Rule 3: the successor learns a version in which the move goes on, and loses its power before it has recorded that.
+    @Test func aSuccessorSaysItAgainWhenThatIsDurable() throws {
+        let handover = try Handover.completeWithTheOnlyCopy()
+        let (cluster, successor) = (handover.cluster, handover.successor)
+        cluster.decide(try cluster.layout.goingOn(), at: successor)
+        let life = cluster[successor]
+        let backup = life.engine.backup()
+        cluster.swallow { message, from, _ in
+            if from == successor, case .transitionReport = message { life.diskHangs = true }
+            return message.isOfAntiEntropy || message.isScan
+        }
+        cluster.pass(.seconds(10))
+        cluster.restart(successor, from: backup)
+        cluster.pass(.seconds(10))
+        #expect(cluster.held(successor, "k") == nil)
+        handover.expectThatItWaitsAndEndsWell()
+    }
+
+    @Test func aVersionInWhichTheMoveGoesOnCostsNoScan() throws {
+        let handover = try Handover.completeWithTheOnlyCopy()
+        let cluster = handover.cluster
+        cluster.swallow { message, _, _ in message.isOfAntiEntropy || message.isScan }
+        cluster.decide(try cluster.layout.goingOn(), at: handover.second)
+        cluster.pass(.seconds(3))
+        handover.finalise(at: handover.second)
+        #expect(cluster.held(handover.successor, "k")?.values == ["v"])
+    }
+
     /// Rule 8: of a write that the lost owner acknowledged with one other, only that one knows.
     @Test(arguments: [OmittedRules(), .allSurvivors]) func aLostOwnersSlotIsRebuiltFromAllOthers(
         without omitted: OmittedRules

@@ -125,6 +125,16 @@ import Testing
         expectOK(try SimulationRun(seed: 770_000_645, options: options).run())
     }
 
+    /// A successor that had everything lost its power just after it had learnt a version, and began anew; the move was still held
+    /// complete, and finalised. With one replica all that was in the slot was gone.
+    @Test func aSuccessorThatBeginsAnewIsWaitedFor() throws {
+        var options = SimulationRun.Options()
+        options.changesLayouts = true
+        options.changesMembers = true
+        let plan = RunPlan(seed: 951_009_088, options: options).changed(by: try PlanChanges(parsing: "operations=150"))
+        expectOK(try SimulationRun(plan: plan, options: options).run())
+    }
+
     /// Members come and go, and many of them, or their disks, are lost at once.
     ///
     /// - 889000471: who had lost its disk waited for the content of members that were lost for good.

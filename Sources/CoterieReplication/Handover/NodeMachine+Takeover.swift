@@ -25,7 +25,7 @@ extension NodeMachine {
         transition.asked = transition.asked.filter { now.monotonic - $0.value.since < settings.repairTimeout }
         for partition in transition.takeovers.keys.sorted() {
             transition.takeovers[partition]?.release()
-            if transition.takeovers[partition]?.isDone == true { tellDone(partition, &effects) }
+            repeatDone(partition, &effects)
             settleBatches(of: partition, now, &effects)
         }
         askForSlots(now, &effects)
@@ -239,30 +239,47 @@ extension NodeMachine {
         do throws(StorageFailure) {
             try engine.apply(Batch(metadata: changes))
             transition.takeovers[partition] = takeover
-            barriers.await(.takenOver(partition, layout.epoch), .durable)
-            if settings.omitted.contains(.durableFlag) { isTakenOver(partition, layout.epoch, &effects) }
+            barriers.await(.takenOver(partition, layout.epoch, attempt: takeover.attempt), .durable)
+            if settings.omitted.contains(.durableFlag) {
+                isTakenOver(partition, layout.epoch, takeover.attempt, &effects)
+            }
         } catch {
             effects.append(.note(.writesRefused(error)))  // Tried again by the timer.
         }
     }
 
-    /// The slot's content is durable here.
-    func isTakenOver(_ partition: PartitionIndex, _ epoch: Epoch, _ effects: inout Effects) {
-        guard epoch == layout.epoch, let takeover = transition.takeovers[partition], takeover.isAdopted else { return }
-        for group in takeover.groups {
-            let clock = takeover.clock(of: group)
-            knowledge.update(group) { $0.adoptedIsDurable(clock) }
+    /// The slot's content is durable here, with a record of that under this epoch.
+    func isTakenOver(_ partition: PartitionIndex, _ epoch: Epoch, _ attempt: UInt64, _ effects: inout Effects) {
+        guard epoch == layout.epoch, let takeover = transition.takeovers[partition], takeover.attempt == attempt,
+            takeover.isAdopted
+        else { return }
+        if !takeover.isDone {
+            for group in takeover.groups {
+                let clock = takeover.clock(of: group)
+                knowledge.update(group) { $0.adoptedIsDurable(clock) }
+            }
+            effects.append(.note(.slotTakenOver(takeover.move, keys: takeover.keys, bytes: takeover.bytes)))
         }
         transition.takeovers[partition]?.isDone = true
-        effects.append(.note(.slotTakenOver(takeover.move, keys: takeover.keys, bytes: takeover.bytes)))
+        transition.takeovers[partition]?.mayBeTold = true
         tellDone(partition, &effects)
     }
 
-    /// Tells the owner, until it says that it has recorded it. Where it is lost for good this node's own record counts.
+    /// What is done is told again; in a new epoch or life, when what was recorded with its beginning is durable.
+    private func repeatDone(_ partition: PartitionIndex, _ effects: inout Effects) {
+        guard let takeover = transition.takeovers[partition], takeover.isDone else { return }
+        if takeover.mayBeTold {
+            tellDone(partition, &effects)
+        } else if transition.changes.isEmpty {
+            barriers.await(.takenOver(partition, layout.epoch, attempt: takeover.attempt), .durable)
+        }
+    }
+
     func isOwnerLost(_ move: SlotMove) -> Bool {
         layout.member(layout.owner(of: move.partition, slot: move.slot))?.standing == .lost
     }
 
+    /// Tells the owner, until it says that it has recorded it. Where it is lost for good this node's own record counts.
     private func tellDone(_ partition: PartitionIndex, _ effects: inout Effects) {
         guard let takeover = transition.takeovers[partition], !transition.isComplete(partition) else { return }
         let move = takeover.move
@@ -303,6 +320,7 @@ extension NodeMachine {
         takeover.attempt = exchanges.nextExchange()
         takeover.isAdopted = false
         takeover.isDone = false
+        takeover.mayBeTold = false
         takeover.isCleared = false
         takeover.lost = []
         transition.takeovers[partition] = takeover

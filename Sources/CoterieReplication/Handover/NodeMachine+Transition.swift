@@ -6,7 +6,7 @@
 //   - A slot that this node got acknowledges nothing before its former owner has learnt the version (rule 5): a coordinator
 //     that has the old layout would else read a quorum without this node.
 //   - A move that goes on in the next version is not begun anew; one that was given up and begun again is. Whoever has missed
-//     a version cannot tell, and begins anew.
+//     a version cannot tell, and begins anew. So a move is complete only in the version in which its successor has said so.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -45,7 +45,7 @@ extension NodeMachine {
         let isNext = older.epoch.rawValue + 1 == layout.epoch.rawValue
         let lasting = Set(
             layout.movesUnderWay.lazy.filter { isNext && older.handover(in: $0.partition) == $0 }.map(\.partition))
-        transition.begin(with: peers.keys, lasting: lasting)
+        transition.begin(with: peers.keys)
         transition.since = now.monotonic
         for partition in lasting { transition.takeovers[partition]?.interrupt() }
         raiseFences(now, &effects)
@@ -69,7 +69,7 @@ extension NodeMachine {
     /// A life begins under a layout that is not the first one.
     func resumeTransition(_ now: Now, _ effects: inout Effects) {
         guard !layout.isFirst else { return }
-        if !layout.moves.isEmpty || !layout.dropped.isEmpty { transition.begin(with: peers.keys, lasting: []) }
+        if !layout.moves.isEmpty || !layout.dropped.isEmpty { transition.begin(with: peers.keys) }
         raiseFences(now, &effects)
         for move in layout.movesUnderWay {
             let partition = move.partition

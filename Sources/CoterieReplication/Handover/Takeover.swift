@@ -67,6 +67,8 @@ struct Takeover: Equatable {
     var isAdopted = false
     /// All of it is durable.
     var isDone = false
+    /// So is a record of that which names the present epoch. Only then is it told: under any other record the next life begins anew.
+    var mayBeTold = false
     /// Keys of which no owner has the record any more.
     var lost: Set<ObjectKey> = []
     /// When it began in this life; for people.
@@ -86,6 +88,7 @@ struct Takeover: Equatable {
     mutating func interrupt() {
         for place in scans.indices { scans[place].batch = nil }
         if !isDone { isAdopted = false }
+        mayBeTold = false
     }
 
     /// Time has passed: sources that were asked in vain may be asked again.

@@ -52,11 +52,12 @@ struct Transition {
 
     init() {}
 
-    /// A version has begun: everybody else is yet to be heard under it. `lasting`: whose moves go on.
-    mutating func begin(with others: [MemberNumber], lasting: Set<PartitionIndex>) {
+    /// A version has begun: everybody else is yet to be heard under it. So are the successors of moves that go on: one that has
+    /// missed a version, or crashes now, throws away what it had.
+    mutating func begin(with others: [MemberNumber]) {
         learnt = []
         behind = Set(others)
-        completions = completions.filter { lasting.contains($0.key) }
+        completions = [:]
         asked = [:]
         ticks = 0
     }

@@ -34,7 +34,7 @@ enum AwaitingBarrier {
     /// The acknowledgement of a slot whose former owner may not have learnt the layout yet.
     indirect case fenced(PartitionIndex, AwaitingBarrier)
     /// This member has a slot's content, as of that epoch.
-    case takenOver(PartitionIndex, Epoch)
+    case takenOver(PartitionIndex, Epoch, attempt: UInt64)
     /// This member, as owner, has recorded that its successor has everything.
     indirect case handedOver(HandoverDone)
     /// The last one, before the process goes.
@@ -227,7 +227,7 @@ extension NodeMachine {
         case .layout(let layout): adopt(layout, now, &effects)
         case .change(let token): reply(.stored(context: .init(), object: nil), to: token, &effects)
         case .fenced(let partition, let waiting): passedBeforeFence(partition, waiting, strength, now, &effects)
-        case .takenOver(let partition, let epoch): isTakenOver(partition, epoch, &effects)
+        case .takenOver(let partition, let epoch, let attempt): isTakenOver(partition, epoch, attempt, &effects)
         case .handedOver(let done): isHandedOver(done, now, &effects)
         case .stopped:
             hasStopped = true
@@ -284,7 +284,9 @@ extension NodeMachine {
         case .adopted(let group, let clock): unrecordedAdoptions.append((group, clock))
         case .fenced(_, let waiting): failed(waiting, failure, now, &effects)
         case .layout: learning = layout.epoch  // It is told again.
-        case .takenOver(let partition, _): transition.takeovers[partition]?.isAdopted = false  // Tried again.
+        case .takenOver(let partition, _, _):
+            // Tried again.
+            if transition.takeovers[partition]?.isDone == false { transition.takeovers[partition]?.isAdopted = false }
         case .introduced, .told, .hintsGone, .handedOver, .vote: break  // Not durable, so it has not happened.
         }
     }

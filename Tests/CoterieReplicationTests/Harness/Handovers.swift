@@ -50,6 +50,27 @@ struct Handover {
         cluster.settle()
     }
 
+    /// The owner has recorded that its successor has everything; of a write to "k" nobody else knows.
+    static func completeWithTheOnlyCopy() throws -> Handover {
+        let handover = try Handover()
+        let cluster = handover.cluster
+        cluster.swallow { message, _, _ in message.isStore || message.isOfAntiEntropy }
+        #expect(handover.write(handover.owner, "v", w: 1).isStored)
+        try handover.begin()
+        cluster.pass(.seconds(3))
+        #expect(handover.status(handover.second).mayBeFinalised)
+        return handover
+    }
+
+    /// Nobody takes the move for complete before the successor may scan again; then it has that write.
+    func expectThatItWaitsAndEndsWell() {
+        #expect((1 ... 4).filter { status($0).mayBeFinalised } == [])
+        cluster.swallow { message, _, _ in message.isOfAntiEntropy }
+        cluster.pass(.seconds(30))
+        finalise(at: second)
+        #expect(cluster.held(successor, "k")?.values == ["v"])
+    }
+
     func status(_ number: Int) -> TransitionStatus {
         cluster[number].machine.transitionStatus(at: cluster.now.monotonic)
     }
@@ -77,7 +98,14 @@ struct Handover {
     }
 }
 
+extension Layout {
+    /// The next version, in which the moves go on.
+    func goingOn() throws -> Layout { try changing(bucketTypes: bucketTypes) }
+}
+
 extension Message {
+    var isScan: Bool { if case .scan = self { true } else { false } }
+
     var isOfTheChain: Bool {
         switch self {
         case .prepare, .promised, .accept, .accepted: true
