@@ -90,6 +90,7 @@ public final class CoterieNode: Sendable {
         let core = NodeCore(
             eventLoop: eventLoop, member: member, machine: machine, network: network, lanes: lanes,
             limits: settings.limits, spans: RequestSpans(settings.activeTracer, node: member.name), logger: logger)
+        core.seeds = settings.joining?.seeds ?? []
         core.whenDismissed = { [self] in Task { await self.stop() } }
         let doors = BinaryDoors(before: core, settings: settings, logger: logger)
         do {

@@ -1,6 +1,6 @@
 // A node that reaches no other member asks them for their layout, as a client does. While it was away it may have been declared
 // lost: then they let it in no more, and nobody would tell it. Whoever is answered that it is no member ends, instead of
-// answering for ever from what it held then.
+// answering for ever from what it held then. And all that it knows may be gone: so it asks its seeds too, which may have joined since.
 
 import CoteriePrimitives
 import CoterieRing
@@ -8,9 +8,10 @@ import CoterieTransport
 import CoterieWire
 import NIOCore
 
-/// Asks the members in turn, from `begin` to `end`. Confined to the node's event loop.
+/// Asks members and seeds in turn, from `begin` to `end`. Confined to the node's event loop.
 final class LayoutInquiry: @unchecked Sendable {
     private unowned let core: NodeCore
+    private let seeds: [Endpoint]
     private let tick: EndOfTick
     private var timer: Scheduled<Void>?
     private var connection: NativeConnection?
@@ -20,8 +21,9 @@ final class LayoutInquiry: @unchecked Sendable {
     /// How often it asks.
     private static let pause = TimeAmount.milliseconds(500)
 
-    init(_ core: NodeCore) {
+    init(_ core: NodeCore, seeds: [Endpoint]) {
         self.core = core
+        self.seeds = seeds
         tick = EndOfTick(eventLoop: core.eventLoop)
     }
 
@@ -38,21 +40,26 @@ final class LayoutInquiry: @unchecked Sendable {
     func end() {
         timer?.cancel()
         timer = nil
+        hangUp()
+    }
+
+    private func hangUp() {
         connection?.close()
         connection = nil
     }
 
     private func ask() {
         let layout = core.machineLayout
-        let others = layout.members.filter { $0.number != core.member.number }
+        let others =
+            layout.members.filter { $0.number != core.member.number }.map(\.peer)
+            + seeds.filter { seed in !layout.members.contains { $0.peer == seed } }
         guard connection == nil, !others.isEmpty else { return }  // The layout may have changed meanwhile.
         let other = others[attempts % others.count]
         attempts += 1
-        asked = other.number
         let hello = Hello(
             clusterName: layout.clusterName, speaker: .client(name: core.member.name), epoch: layout.epoch,
             layoutDigest: 0)
-        let connection = NativeConnection(to: other.peer, hello: hello, tick: tick, owner: self)
+        let connection = NativeConnection(to: other, hello: hello, tick: tick, owner: self)
         self.connection = connection
         connection.connect()
     }
@@ -60,13 +67,16 @@ final class LayoutInquiry: @unchecked Sendable {
 
 extension LayoutInquiry: NativeConnectionOwner {
     func connected(_ connection: NativeConnection, _ hello: Hello) {
+        guard case .member(let number, _, _) = hello.speaker, number != core.member.number else {
+            return hangUp()
+        }
+        asked = number
         _ = connection.send(.layoutRequest(LayoutRequest(epoch: core.machineLayout.epoch)))
     }
 
     func received(_ message: Message, on connection: NativeConnection) {
         guard case .layoutReply(let reply) = message, let asked else { return }
-        connection.close()
-        self.connection = nil
+        hangUp()
         core.learn(reply, from: asked)
     }
 

@@ -53,7 +53,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var wallRead = Instant(nanoseconds: -1_000_000)
     private var timers: [TimerName: Scheduled<Void>] = [:]
     private let outbox: Outbox<Answer>
-    private lazy var inquiry = LayoutInquiry(self)
+    /// Whom it asks for the layout besides the members, while it reaches none.
+    var seeds: [Endpoint] = []
+    private lazy var inquiry = LayoutInquiry(self, seeds: seeds)
     /// Why the store takes nothing, as it was logged last.
     private var refusal: String?
     private var whenServing: (@Sendable () -> Void)?

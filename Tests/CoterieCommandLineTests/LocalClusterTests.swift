@@ -94,6 +94,22 @@ struct LocalClusterTests {
         }
     }
 
+    /// Of four members two are gone for ever. One of the others was away when the last joined: neither would ever reach the other.
+    @Test func aSurvivorFindsThoseThatJoinedWhileItWasAway() async throws {
+        try await Scratch.withCluster(["--replicas", "2"]) { scratch in
+            #expect(try await Binary.run(["local", "kill", "n3"], in: scratch).status == 0)
+            let added = try await Binary.run(["local", "add-node"], in: scratch)
+            #expect(added.status == 0, "\(added)")
+            #expect(try await Binary.run(["local", "kill", "n1", "n2"], in: scratch).status == 0)
+            #expect(try await Binary.run(["local", "start", "n3"], in: scratch).status == 0)
+            let isRecovered = await becomes(true) {
+                let recover = ["cluster", "recover", "n1", "n2", "--accept-loss", "--node", "n4"]
+                return try await Binary.run(recover, in: scratch).status == 0
+            }
+            #expect(isRecovered)
+        }
+    }
+
     private func states(_ scratch: Scratch) async throws -> [String: LocalStatus.State] {
         let ran = try await Binary.run(["local", "status", "--json"], in: scratch)
         let status = try JSONDecoder().decode(LocalStatus.self, from: Data(ran.output.utf8))

@@ -128,10 +128,20 @@ import Testing
     /// A successor that had everything lost its power just after it had learnt a version, and began anew; the move was still held
     /// complete, and finalised. With one replica all that was in the slot was gone.
     @Test func aSuccessorThatBeginsAnewIsWaitedFor() throws {
+        try runWithMembers(951_009_088, "operations=150")
+    }
+
+    /// A majority was lost, and of the two survivors one had not learnt that the other had joined.
+    @Test(arguments: [961_008_403, 961_012_990, 961_020_879] as [UInt64])
+    func survivorsFindEachOther(_ seed: UInt64) throws {
+        try runWithMembers(seed, "nodes=3 replicas=2 partitions=2 operations=100 kinds=powerLoss,partition,fullDisk")
+    }
+
+    private func runWithMembers(_ seed: UInt64, _ changes: String) throws {
         var options = SimulationRun.Options()
         options.changesLayouts = true
         options.changesMembers = true
-        let plan = RunPlan(seed: 951_009_088, options: options).changed(by: try PlanChanges(parsing: "operations=150"))
+        let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: changes))
         expectOK(try SimulationRun(plan: plan, options: options).run())
     }
 

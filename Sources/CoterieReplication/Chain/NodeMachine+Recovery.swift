@@ -58,8 +58,10 @@ extension NodeMachine {
 
     private func unheard(_ members: [MemberNumber]) -> Failure {
         let names = members.map(name(of:)).joined(separator: ", ")
-        return Failure(
-            .notInSync, "\(names) may know a newer layout: it must answer first, or be among those that are lost")
+        let text =
+            "\(names) may know a newer layout: it must answer first, or be among those that are lost; one that runs, "
+            + "and was away when this node joined, finds it when it is started with --join and this node's address"
+        return Failure(.notInSync, text)
     }
 
     /// At first, and at each tick of anti-entropy: asks those that have not answered.

@@ -56,7 +56,8 @@ public struct NodeSettings: Sendable {
 
     /// A node that asks others to be taken in, unless its store says that it was.
     public struct Joining: Hashable, Sendable {
-        /// The peer addresses of nodes that may know the cluster; one that answers is enough.
+        /// The peer addresses of nodes that may know the cluster; one that answers is enough. A member that reaches no other
+        /// asks them for the layout, too.
         public var seeds: [Endpoint]
         /// As it wants to be. Its number is the cluster's to give.
         public var member: Member

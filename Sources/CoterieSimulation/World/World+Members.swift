@@ -73,12 +73,26 @@ extension World {
         giveUpNewcomers()
         let lost = members.filter(\.isGivenUp).map(\.member.number)
         guard let node = members.first(where: { !$0.isGivenUp }), let layout = node.machine?.layout else { return true }
+        guard knowsAllSurvivors(node, under: layout) else { return true }
         guard !layout.canDecide(without: lost) else { return false }
         if node.state == .up {
             note("recover", node.index, "\(layout), without \(lost)")
             callDoor(of: node, as: .layout(node: node.index)) { .recover($0, lost: lost) }
         }
         return true
+    }
+
+    /// Else its operator names one that it does not know as its seed, as the manual says, and it asks that one for the layout.
+    private func knowsAllSurvivors(_ node: SimulatedNode, under layout: Layout) -> Bool {
+        let seed = members.first { other in
+            guard !other.isGivenUp, !knows(node, other), let known = other.machine?.layout ?? other.lastLayout else {
+                return false
+            }
+            return known.epoch > layout.epoch
+        }
+        guard let seed else { return true }
+        if node.state == .up { askForLayout(node, of: seed) }
+        return false
     }
 
     /// A version that survivors had when the majority was lost, and have still, and that a forced one does not follow; nil: none.
@@ -180,12 +194,16 @@ extension World {
     /// Who reaches no member asks one for its layout, as production's shell does.
     func tellOutsiders() {
         for node in outsiders where node.state == .up {
-            guard let member = layoutDraws.pick(members), member.state == .up, let known = member.machine?.layout,
-                !links.isCut(node.index, member.index), !links.isCut(member.index, node.index)
-            else { continue }
-            feed(node, .peer(.layoutReply(LayoutReply(layout: known.encoded())), from: member.member.number))
-            settle(node)
+            if let member = layoutDraws.pick(members) { askForLayout(node, of: member) }
         }
+    }
+
+    private func askForLayout(_ node: SimulatedNode, of member: SimulatedNode) {
+        guard member.state == .up, let known = member.machine?.layout, !links.isCut(node.index, member.index),
+            !links.isCut(member.index, node.index)
+        else { return }
+        feed(node, .peer(.layoutReply(LayoutReply(layout: known.encoded())), from: member.member.number))
+        settle(node)
     }
 
     /// Whether the layout that the node acts on names the other.
