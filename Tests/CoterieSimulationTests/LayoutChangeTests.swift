@@ -137,6 +137,11 @@ import Testing
         try runWithMembers(seed, "nodes=3 replicas=2 partitions=2 operations=100 kinds=powerLoss,partition,fullDisk")
     }
 
+    /// A member that was declared lost came back before its slots were rebuilt, and the simulator's operator took that for the end.
+    @Test func whoIsGivenUpIsReplacedThoughItComesBack() throws {
+        try runWithMembers(962_029_696, "replicas=1 operations=100")
+    }
+
     private func runWithMembers(_ seed: UInt64, _ changes: String) throws {
         var options = SimulationRun.Options()
         options.changesLayouts = true

@@ -194,7 +194,7 @@ extension World {
     /// Whether nothing is on its way any more, and nothing is left where it does not belong.
     var layoutIsAtRest: Bool {
         guard plan.transitions.isOn else { return true }
-        return newest.moves.isEmpty && !lacksTypes
+        return newest.moves.isEmpty && !lacksTypes && !members.contains(where: \.isGivenUp)
             && members.allSatisfy { node in
                 guard let machine = node.machine, machine.layout.epoch == newest.epoch else { return false }
                 let status = machine.transitionStatus(at: node.clock.now(at: now).monotonic)
