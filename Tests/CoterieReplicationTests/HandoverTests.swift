@@ -48,6 +48,23 @@ import Testing
         #expect(engine.count(in: patches) == 0)
     }
 
+    /// It had the first slot once, and has the third. Rot took the removal of a key with one owner.
+    @Test func whatComesBackBesideAnOwnSlotGoesAgain() throws {
+        let handover = try Handover()
+        let (cluster, third) = (handover.cluster, handover.third)
+        #expect(handover.write(1, "v", w: 3).isStored)
+        try handover.begin()
+        let foreign = Group(partition: handover.partition, n: 1)
+        cluster.kill(third)
+        try cluster[third].engine.apply(
+            Batch([Change(group: foreign, key: key("k").bytes, action: .put(ByteBuffer(string: "old")))]))
+        cluster.restart(third)
+        cluster.pass(.seconds(3))
+        #expect(cluster[third].engine.count(in: foreign) == 0)
+        #expect(cluster[third].machine.counters.leftoversRemoved == 1)
+        #expect(cluster.held(third, "k")?.values == ["v"])
+    }
+
     /// INV 18: any single node dies during a rebalance, and writes still succeed at W = 2 of N = 3.
     @Test(arguments: 0 ..< 4) func writesSucceedWhicheverNodeDies(_ place: Int) throws {
         let handover = try Handover()

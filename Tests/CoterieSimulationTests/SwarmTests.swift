@@ -82,6 +82,12 @@ import Testing
         try runWithTwoBadDisks(seed, "operations=150", whileLayoutsChange: true)
     }
 
+    /// Rot took the removal of what a node had of a former slot, when it had another one of that partition: it stayed for ever.
+    @Test func whatRotBringsBackOfAFormerSlotGoesAgain() throws {
+        let changes = "nodes=4 replicas=3 partitions=1 operations=150 kinds=powerLoss,partition,rot"
+        try runWithTwoBadDisks(964_006_538, changes, whileLayoutsChange: true)
+    }
+
     private func runWithTwoBadDisks(_ seed: UInt64, _ changes: String, whileLayoutsChange: Bool = false) throws {
         var options = SimulationRun.Options()
         options.hasTwoBadDisks = true

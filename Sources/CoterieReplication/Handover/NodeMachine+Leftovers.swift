@@ -28,16 +28,24 @@ extension NodeMachine {
         if transition.leftovers.isEmpty { reportRound(&effects) }
     }
 
-    /// All that this node's store may have of a partition, whatever the bucket types are.
-    func places(of partition: PartitionIndex) -> [Group] {
-        (1 ... layout.replicas).flatMap { engine.places(of: Group(partition: partition, n: UInt8($0))) }
+    /// The groups of a partition that this node does not own, whatever the bucket types are.
+    func foreignGroups(of partition: PartitionIndex) -> [Group] {
+        let givesUpEarly = settings.omitted.contains(.keepingUntilDropped) && transition.isComplete(partition)
+        return (1 ... layout.replicas).map { Group(partition: partition, n: UInt8($0)) }.filter {
+            !layout.isOwner(me, of: $0) || givesUpEarly
+        }
+    }
+
+    /// Whether anything of those is here. Beside a slot that it owns, that is what rot has brought back by taking its removal.
+    func hasLeftovers(in partition: PartitionIndex) -> Bool {
+        foreignGroups(of: partition).flatMap(engine.places).contains { engine.count(in: $0) > 0 }
     }
 
     /// Whether nothing is left of the partition.
     private func remove(
         from partition: PartitionIndex, atMost left: inout Int, _ effects: inout Effects
     ) -> Bool {
-        for group in places(of: partition) {
+        for group in foreignGroups(of: partition).flatMap(engine.places) {
             while engine.count(in: group) > 0 {
                 guard left > 0, background.hasCredit(.reclaim) else { return false }
                 let keys = engine.keys(in: group, from: ByteBuffer(), limit: left)

@@ -103,10 +103,11 @@ extension NodeMachine {
     /// Partitions in which this node has no slot any more are emptied, and so are those that it enters.
     private func leaveAndEnter(lasting: Set<PartitionIndex>, before: Set<PartitionIndex>, _ now: Now) {
         var left: Set<PartitionIndex> = []
-        transition.leftovers = []
+        transition.leftovers = Set(
+            layout.partitions.filter { layout.slots(of: $0).contains(me) && hasLeftovers(in: $0) })
         for partition in layout.partitions where !layout.slots(of: partition).contains(me) {
             if lasting.contains(partition), transition.takeovers[partition]?.isCleared == true { continue }
-            let isEmpty = places(of: partition).allSatisfy { engine.count(in: $0) == 0 }
+            let isEmpty = !hasLeftovers(in: partition)
             let move = layout.handover(in: partition).flatMap { $0.to == me ? $0 : nil }
             if let move, !lasting.contains(partition) { enter(move, isCleared: isEmpty, now) }
             if isEmpty {

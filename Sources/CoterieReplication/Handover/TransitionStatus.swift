@@ -65,9 +65,7 @@ extension NodeMachine {
             transition.takeovers[partition].map { takeoverStatus($0, at: now) }
         }
         for partition in transition.leftovers {
-            for n in 1 ... layout.replicas {
-                status.leftovers += engine.count(in: Group(partition: partition, n: UInt8(n)))
-            }
+            for group in foreignGroups(of: partition) { status.leftovers += engine.count(in: group) }
         }
         return status
     }
