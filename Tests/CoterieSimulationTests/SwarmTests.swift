@@ -88,6 +88,12 @@ import Testing
         try runWithTwoBadDisks(964_006_538, changes, whileLayoutsChange: true)
     }
 
+    /// The only owner of a map had lost the note of an event in it: a fold waited for that, and kept the rounds going for ever.
+    @Test func aFoldWaitsForNoEventThatItsObjectHolds() throws {
+        let changes = "nodes=3 replicas=2 partitions=1 operations=150 keys=2 kinds=kill,fullDisk,failingReads,rot"
+        try runWithTwoBadDisks(968_000_588, changes, whileLayoutsChange: true)
+    }
+
     private func runWithTwoBadDisks(_ seed: UInt64, _ changes: String, whileLayoutsChange: Bool = false) throws {
         var options = SimulationRun.Options()
         options.hasTwoBadDisks = true

@@ -54,6 +54,8 @@ extension NodeMachine {
         {
             return write(change, over: object, type, candidate, &effects)
         }
+        // An event whose note all owners have lost is in no clock, and would never be settled.
+        handled(object.liveDots, of: candidate.key, candidate.group, &effects)
         // Whether waiting leads to anything.
         let later = FoldOccasion(
             minter: minter.identity, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true })
