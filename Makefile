@@ -253,6 +253,7 @@ soak: release
 	$(COTERIE) sim swarm --layouts --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --members --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --two-bad-disks --layouts --from $(FROM) --minutes $(MINUTES)
+	$(COTERIE) sim swarm --layouts --members --with "replicas=1 operations=100" --from $(FROM) --minutes $(MINUTES)
 	@$(COTERIE) demo --keys 100000 --seconds 60
 	@$(MAKE) --no-print-directory deletes
 	@$(MAKE) --no-print-directory trouble
