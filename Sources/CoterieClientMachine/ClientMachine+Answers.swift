@@ -45,9 +45,10 @@ extension ClientMachine {
         }
         // Late, repeated, or somebody else's: there is nobody to tell.
         let sequence = Call.sequence(of: response.id)
-        guard response.id.origin == origin, let call = calls[sequence], call.isNamed(by: response.id), call.awaits(id)
+        guard response.id.origin == origin,
+            calls.update(sequence, { $0.isNamed(by: response.id) && $0.awaits(id) }) == true
         else { return }
-        if case .failed(let failure) = reply.result {
+        if case .failed(let failure) = reply.result, let call = calls[sequence] {
             if failure.code == .shuttingDown { nodes[id.node].isStopping = true }
             if askAgain(call, after: failure, reply.receipt, over: id, at: now, into: &effects) { return }
         }

@@ -26,6 +26,10 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
 
     /// A key of a bucket that is given by its `bucketPrefix`. O(length).
     public init(in bucket: ByteBuffer, key: ByteBuffer) {
+        self = key.withUnsafeReadableBytes { ObjectKey(in: bucket, key: $0) }
+    }
+
+    package init(in bucket: ByteBuffer, key: UnsafeRawBufferPointer) {
         bytes = ByteBuffer(atMost: bucket.readableBytes + Self.size(key)) {
             $0.raw(bucket)
             Self.write(key, into: &$0)
@@ -116,17 +120,24 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
     }
 
     /// How many bytes a component takes.
-    private static func size(_ component: ByteBuffer) -> Int {
-        component.withUnsafeReadableBytes { raw in raw.count + 2 + (raw.hasZero ? raw.count { $0 == 0 } : 0) }
+    private static func size(_ component: ByteBuffer) -> Int { component.withUnsafeReadableBytes { size($0) } }
+
+    private static func size(_ raw: UnsafeRawBufferPointer) -> Int {
+        raw.count + 2 + (raw.hasZero ? raw.count { $0 == 0 } : 0)
     }
 
     private static func write(_ component: ByteBuffer, into out: inout ByteWriter) {
-        component.withUnsafeReadableBytes { raw in
-            guard raw.hasZero else { return out.raw(raw) }
+        component.withUnsafeReadableBytes { write($0, into: &out) }
+    }
+
+    private static func write(_ raw: UnsafeRawBufferPointer, into out: inout ByteWriter) {
+        if raw.hasZero {
             for byte in raw {
                 out.byte(byte)
                 if byte == 0 { out.byte(0xff) }
             }
+        } else {
+            out.raw(raw)
         }
         out.integer(UInt16(1))
     }

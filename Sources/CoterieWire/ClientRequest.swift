@@ -61,29 +61,3 @@ public enum Condition: Hashable, Sendable {
     /// Some sibling was written after this time, or there is none (HTTP: `If-Modified-Since`).
     case modifiedSince(WallTime)
 }
-
-/// What a request may choose; nil leaves it to the bucket.
-public struct RequestOptions: Hashable, Sendable {
-    public var r: Quorum?
-    public var w: Quorum?
-    public var pr: Quorum?
-    public var pw: Quorum?
-    public var dw: Quorum?
-    /// If given, it must equal the bucket type's `n`.
-    public var n: Int?
-    /// How many distinct members must acknowledge.
-    public var nodeConfirms: Int?
-    /// How long the client waits. At most `Limits.maxTimeout`.
-    public var timeout: TimeSpan?
-    public var sloppy: Bool?
-    public var notfoundOK: Bool?
-    public var basicQuorum: Bool?
-    /// Whether a write's answer brings the object as it is afterwards.
-    public var returnBody = false
-    /// Whether a read's answer leaves the values out.
-    public var head = false
-    /// A floor: each of its entries must be met by what answers a read.
-    public var floor: VersionVector?
-
-    public init() {}
-}

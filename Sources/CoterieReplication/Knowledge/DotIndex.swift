@@ -18,11 +18,13 @@ struct DotIndex {
     var bytes: Int { lanes.reduce(0) { $0 + $1.bytes } }
 
     /// Amortised O(log identities) where the event is its identity's latest; does nothing where the dot is there.
-    mutating func insert(_ dot: Dot, _ key: ByteBuffer) {
+    mutating func insert(_ dot: Dot, _ key: UnsafeRawBufferPointer) {
         let place = place(of: dot.replica)
         if place == lanes.count || lanes[place].replica != dot.replica { lanes.insert(DotLane(dot.replica), at: place) }
-        if key.withUnsafeReadableBytes({ lanes[place].insert(dot.counter, $0) }) { count += 1 }
+        if lanes[place].insert(dot.counter, key) { count += 1 }
     }
+
+    mutating func insert(_ dot: Dot, _ key: ByteBuffer) { key.withUnsafeReadableBytes { insert(dot, $0) } }
 
     /// The entries of one identity whose counters lie in the range, ascending.
     func entries(of replica: ReplicaID, in counters: ClosedRange<UInt64>) -> some Sequence<

@@ -47,10 +47,17 @@ struct GroupKnowledge {
 
     /// Takes an event in, with the key that it belongs to.
     mutating func handle(_ dot: Dot, of key: ByteBuffer) {
-        guard clock.add(dot) else { return }
-        index.insert(dot, key)
-        isUnsummarised = true
+        if handleUnindexed(dot) { index.insert(dot, key) }
     }
+
+    /// The first half of `handle`; false where the event was handled before, and has no second.
+    mutating func handleUnindexed(_ dot: Dot) -> Bool {
+        guard clock.add(dot) else { return false }
+        isUnsummarised = true
+        return true
+    }
+
+    mutating func index(_ dot: Dot, of key: UnsafeRawBufferPointer) { index.insert(dot, key) }
 
     /// Takes events in of which nothing is left that could be offered.
     mutating func handleAbsent(_ dots: [Dot]) {

@@ -19,7 +19,19 @@ import NIOCore
 
 /// All that one replica knows. Used from one event loop; not thread-safe.
 public final class Knowledge {
-    private var groups: [Group: GroupKnowledge] = [:]
+    private var groups: [Group: GroupKnowledge] {
+        _read {
+            if !unindexed.isEmpty { index() }
+            yield lagging
+        }
+        _modify {
+            if !unindexed.isEmpty { index() }
+            yield &lagging
+        }
+    }
+    /// The same for whoever needs only clocks: the indexes lack what is `unindexed`.
+    private var lagging: [Group: GroupKnowledge] = [:]
+    private var unindexed = UnindexedEvents()
     /// Handled and not durable, in the order of the log; the first one's position.
     private var journal: [(group: Group, dot: Dot)] = []
     private var journalStart: UInt64 = 0
@@ -41,7 +53,7 @@ public final class Knowledge {
 
     /// Without a copy of all else that is known of the group.
     func clock(of group: Group) -> PartitionClock {
-        groups.index(forKey: group).map { groups.values[$0].clock } ?? PartitionClock()
+        lagging.index(forKey: group).map { lagging.values[$0].clock } ?? PartitionClock()
     }
 
     func hasHandled(_ dot: Dot, in group: Group) -> Bool { clock(of: group).contains(dot) }
@@ -64,7 +76,7 @@ public final class Knowledge {
     }
 
     func unhandled(_ dots: some Sequence<Dot>, in group: Group) -> [Dot] {
-        groups[group]?.unhandled(dots) ?? GroupKnowledge().unhandled(dots)
+        lagging[group]?.unhandled(dots) ?? GroupKnowledge().unhandled(dots)
     }
 
     /// The same of one event and of those that an object names. The order is that of
@@ -91,9 +103,15 @@ public final class Knowledge {
 
     /// Events of a key are handled: a record that names them has just been applied.
     func handle(_ dots: [Dot], of key: ByteBuffer, in group: Group) {
-        guard !dots.isEmpty else { return }
-        groups[group, default: GroupKnowledge()].handle(dots, of: key)
-        for dot in dots { journal.append((group, dot)) }
+        for dot in dots {
+            if lagging[group, default: GroupKnowledge()].handleUnindexed(dot) { unindexed.add(dot, of: key, in: group) }
+            journal.append((group, dot))
+            if unindexed.isFull { index() }
+        }
+    }
+
+    private func index() {
+        unindexed.drain { group, dot, key in lagging[group, default: GroupKnowledge()].index(dot, of: key) }
     }
 
     /// Events of a key that is gone are handled: a record that names them has just been applied.
@@ -161,7 +179,7 @@ public final class Knowledge {
     /// The entries of a vector below which nothing is lacking. A clock that vouches for an event that its object does not
     /// cover any more has seen it deleted, and the marker go.
     func handled(of vector: VersionVector, in group: Group) -> VersionVector {
-        guard !vector.isEmpty, !hasLosses(in: group), let known = groups[group] else { return VersionVector() }
+        guard !vector.isEmpty, !hasLosses(in: group), let known = lagging[group] else { return VersionVector() }
         if (0 ..< vector.count).allSatisfy({ known.lacksNothing(upTo: vector.dot(at: $0)) }) { return vector }
         return VersionVector(vector.lastDots.filter { known.lacksNothing(upTo: $0) })
     }
@@ -217,7 +235,7 @@ public final class Knowledge {
         guard end > journalStart else { return }
         let count = Int(end - journalStart)
         for (group, dot) in journal[..<count] {
-            if let place = groups.index(forKey: group) { groups.values[place].isDurable(dot) }
+            if let place = lagging.index(forKey: group) { lagging.values[place].isDurable(dot) }
         }
         journal.removeSubrange(..<count)
         journalStart = end

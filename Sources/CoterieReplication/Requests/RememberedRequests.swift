@@ -3,6 +3,7 @@
 
 import CoteriePrimitives
 import CoterieWire
+import DequeModule
 
 /// The latest requests by id.
 struct RememberedRequests {
@@ -22,13 +23,8 @@ struct RememberedRequests {
     /// the event loop each time that it grows.
     private var pieces: [[Entry]] = []
     private static let pieceCount = 256
-    /// Where a request is in the ring; in many small tables for the same reason.
-    private var places = [[RequestID: Int32]](repeating: [:], count: tableCount)
-    /// A prime: the sequences of a client go in steps.
-    private static let tableCount = 61
     private var begun = 0
-    /// By origin, the highest sequence that fell out.
-    private var forgotten: [UInt64: UInt64] = [:]
+    private var origins: [UInt64: Origin] = [:]
 
     init(limit: Int) {
         precondition(limit > 0 && limit < Int32.max, "\(limit) requests cannot be remembered")
@@ -39,9 +35,7 @@ struct RememberedRequests {
         place(of: id).map { pieces[$0 / Self.pieceCount][$0 % Self.pieceCount].memory }
     }
 
-    private func place(of id: RequestID) -> Int? { places[Self.table(of: id)][id].map { Int($0) } }
-
-    private static func table(of id: RequestID) -> Int { Int(id.sequence % UInt64(tableCount)) }
+    private func place(of id: RequestID) -> Int? { origins[id.origin]?.place(of: id.sequence) }
 
     /// Remembers a request that begins. Amortised O(1).
     mutating func begin(_ id: RequestID, slot: UInt64) { remember(id, .underWay(slot)) }
@@ -72,18 +66,58 @@ struct RememberedRequests {
         let (piece, index) = (place / Self.pieceCount, place % Self.pieceCount)
         if begun >= limit {
             let oldest = pieces[piece][index].id
-            places[Self.table(of: oldest)][oldest] = nil
-            forgotten[oldest.origin] = max(forgotten[oldest.origin] ?? 0, oldest.sequence)
+            origins[oldest.origin]?.forget(oldest.sequence)
         } else if index == 0 {
             pieces.append([])
             pieces[piece].reserveCapacity(min(Self.pieceCount, limit))
         }
         begun += 1
-        places[Self.table(of: id)][id] = Int32(place)
+        origins[id.origin, default: Origin()].add(id.sequence, at: place)
         return place
     }
 
     /// Whether a request that is not remembered may have been carried and fallen out since: then it must not be carried
     /// again. An origin counts its requests upwards, so what is above all that fell out has not been here.
-    func mayHaveForgotten(_ id: RequestID) -> Bool { forgotten[id.origin].map { id.sequence <= $0 } ?? false }
+    func mayHaveForgotten(_ id: RequestID) -> Bool {
+        origins[id.origin]?.forgotten.map { id.sequence <= $0 } ?? false
+    }
+}
+
+/// Where the requests of one sender are in the ring. They come nearly in order, are answered soon and leave in order: so all
+/// happens at the ends of a sorted queue, which are in the processor's caches. A hash table's places are not.
+private struct Origin {
+    private var requests: Deque<(sequence: UInt64, place: Int)> = []
+    /// For how many the queue has had to have room.
+    private var most = 0
+    /// The highest sequence that fell out.
+    private(set) var forgotten: UInt64?
+
+    func place(of sequence: UInt64) -> Int? {
+        let index = index(of: sequence)
+        return index < requests.count && requests[index].sequence == sequence ? requests[index].place : nil
+    }
+
+    /// One that is not there.
+    mutating func add(_ sequence: UInt64, at place: Int) {
+        requests.insert((sequence, place), at: index(of: sequence))
+        most = max(most, requests.count)
+    }
+
+    /// One that is there.
+    mutating func forget(_ sequence: UInt64) {
+        requests.remove(at: requests.first?.sequence == sequence ? 0 : index(of: sequence))
+        forgotten = max(forgotten ?? 0, sequence)
+        // The room that a burst has needed is given back.
+        if 4 * requests.count < most { (requests, most) = (Deque(Array(requests)), requests.count) }
+    }
+
+    /// Of the first that is not below the sequence. O(log of its distance from the end): exponential search.
+    private func index(of sequence: UInt64) -> Int {
+        var (end, step) = (requests.count, 1)
+        while step <= end, requests[end - step].sequence >= sequence {
+            end -= step
+            step *= 2
+        }
+        return (max(0, end - step + 1) ..< end).partitionPoint { requests[$0].sequence < sequence }
+    }
 }

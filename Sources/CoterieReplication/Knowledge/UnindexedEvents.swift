@@ -1,0 +1,30 @@
+// Writes fall into hundreds of groups in turn, and the end of a group's index has left the processor's caches by the time of its next one.
+// So events are noted one behind the other first, and thousands are indexed at once: a dozen for each end that is fetched.
+
+import CoterieCausality
+import CoteriePrimitives
+import NIOCore
+
+/// Events that their groups' clocks have, and their indexes not yet; each with its key.
+struct UnindexedEvents {
+    private var events: [(group: Group, dot: Dot, key: Range<Int>)] = []
+    private var keys: [UInt8] = []
+
+    var isEmpty: Bool { events.isEmpty }
+    /// To index more would keep requests waiting.
+    var isFull: Bool { events.count >= 2_048 || keys.count >= 128 << 10 }
+
+    mutating func add(_ dot: Dot, of key: ByteBuffer, in group: Group) {
+        events.append((group, dot, keys.count ..< keys.count + key.readableBytes))
+        key.withUnsafeReadableBytes { keys.append(contentsOf: $0) }
+    }
+
+    /// Hands all on in their order, and forgets them.
+    mutating func drain(_ body: (Group, Dot, _ key: UnsafeRawBufferPointer) -> Void) {
+        keys.withUnsafeBytes { keys in
+            for event in events { body(event.group, event.dot, UnsafeRawBufferPointer(rebasing: keys[event.key])) }
+        }
+        events.removeAll(keepingCapacity: true)
+        keys.removeAll(keepingCapacity: true)
+    }
+}

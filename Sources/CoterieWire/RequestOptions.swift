@@ -1,0 +1,71 @@
+// What a request chooses for itself: quorums, its timeout, what its answer brings.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieRing
+
+/// What a request may choose; nil leaves it to the bucket.
+public struct RequestOptions: Hashable, Sendable {
+    /// How many replicas must answer a read.
+    @inlinable public var r: Quorum? {
+        get { counts.first?.r }
+        set { if newValue != r { change { $0.r = newValue } } }
+    }
+    /// How many must acknowledge a write.
+    @inlinable public var w: Quorum? {
+        get { counts.first?.w }
+        set { if newValue != w { change { $0.w = newValue } } }
+    }
+    /// How many of those that answer must be owners.
+    @inlinable public var pr: Quorum? {
+        get { counts.first?.pr }
+        set { if newValue != pr { change { $0.pr = newValue } } }
+    }
+    /// How many of those that acknowledge must be owners.
+    @inlinable public var pw: Quorum? {
+        get { counts.first?.pw }
+        set { if newValue != pw { change { $0.pw = newValue } } }
+    }
+    /// How many owners must have fsynced a write.
+    @inlinable public var dw: Quorum? {
+        get { counts.first?.dw }
+        set { if newValue != dw { change { $0.dw = newValue } } }
+    }
+    /// If given, it must equal the bucket type's `n`.
+    @inlinable public var n: Int? {
+        get { counts.first?.n }
+        set { if newValue != n { change { $0.n = newValue } } }
+    }
+    /// How many distinct members must acknowledge.
+    @inlinable public var nodeConfirms: Int? {
+        get { counts.first?.nodeConfirms }
+        set { if newValue != nodeConfirms { change { $0.nodeConfirms = newValue } } }
+    }
+    /// How long the client waits. At most `Limits.maxTimeout`.
+    public var timeout: TimeSpan?
+    public var sloppy: Bool?
+    public var notfoundOK: Bool?
+    public var basicQuorum: Bool?
+    /// Whether a write's answer brings the object as it is afterwards.
+    public var returnBody = false
+    /// Whether a read's answer leaves the values out.
+    public var head = false
+    /// A floor: each of its entries must be met by what answers a read.
+    public var floor: VersionVector?
+
+    /// One, or none where nothing is chosen. They would be half of a request's bytes, which are copied at each of its steps.
+    @usableFromInline var counts: [Counts] = []
+
+    @usableFromInline struct Counts: Hashable, Sendable {
+        @usableFromInline var r, w, pr, pw, dw: Quorum?
+        @usableFromInline var n, nodeConfirms: Int?
+    }
+
+    public init() {}
+
+    @usableFromInline mutating func change(_ change: (inout Counts) -> Void) {
+        if counts.isEmpty { counts = [Counts()] }
+        change(&counts[0])
+        if counts[0] == Counts() { counts = [] }
+    }
+}
