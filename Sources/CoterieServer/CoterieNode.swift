@@ -80,7 +80,8 @@ public final class CoterieNode: Sendable {
             NodeMachine.Birth(
                 member: member.number, nonce: nonce, layout: layout, settings: settings.replication,
                 limits: settings.limits, types: settings.types, storeIsDoubtful: store.isDoubtful,
-                knowledge: store.knowledge, phase: NodeMachine.Birth.phase(of: member.number)),
+                knowledge: store.knowledge, phase: NodeMachine.Birth.phase(of: member.number),
+                patience: settings.transport.patience),
             engine: store.engine)
         var transport = settings.transport
         if let host = settings.listenHost { transport.listen = Endpoint(host: host, port: member.peer.port) }

@@ -187,7 +187,7 @@ public struct Store: Hashable, Sendable {
     public var event: Event?
     /// Whether the acknowledgement must wait for fsync whatever the node's durability policy says.
     public var durable: Bool
-    /// Enough others were sent the write at once: the acknowledgement may wait for other messages to leave with.
+    /// Enough others were sent the write at once: the fsync may wait for another, the acknowledgement for other messages.
     public var isPatient: Bool
     /// The owner that cannot be reached, for whom the receiver, a fallback, is to keep the object as a hint; nil: the
     /// receiver is an owner itself.

@@ -23,11 +23,11 @@ import Testing
         }
     }
 
-    private func cluster(_ nodes: Int, zones: Int = 1) throws -> TestCluster {
+    private func cluster(_ nodes: Int, zones: Int = 1, patience: TimeSpan = .zero) throws -> TestCluster {
         var settings = ReplicationSettings()
         settings.scrubInterval = .zero
         settings.membership.probeInterval = .seconds(60)
-        return try TestCluster(nodes: nodes, replicas: nodes, zones: zones, settings: settings)
+        return try TestCluster(nodes: nodes, replicas: nodes, zones: zones, settings: settings, patience: patience)
     }
 
     @Test(arguments: [
@@ -70,10 +70,79 @@ import Testing
     /// The next update acts on what the owner has that takes it: it would miss this one.
     @Test func updatesAreToldToAllAtOnce() throws {
         let cluster = try cluster(3)
-        let told = Told(cluster)
         #expect(cluster.call(1, add(1)).isStored)
+        cluster.settle()
+        #expect(cluster.sentPatiently == [MemberNumber(1)], "only the third owner's answer may wait")
+    }
+
+    /// Else each would be woken for some of the writes, and none be spared anything.
+    @Test(arguments: 1 ... 3) func aNodeCountsOnTheNextMemberWhateverTheKey(node: Int) throws {
+        let cluster = try cluster(3)
+        let told = Told(cluster)
+        for key in 0 ..< 40 { #expect(cluster.call(node, put("k\(key)", "v")).isStored) }
+        #expect(Set(told.atOnce) == [MemberNumber(UInt32(node % 3 + 1))])
+    }
+
+    @Test func aSparedOwnerHasTheUpdateAndPutsOffItsFsync() throws {
+        let cluster = try cluster(3, patience: .milliseconds(20))
+        cluster[2].diskHangs = true
+        let request = add(1)
+        let write = cluster.ask(1, request)
+        cluster.pass(.milliseconds(9))
+        let read = cluster.ask(3, ClientRequest(key: request.key, operation: .get))
+        cluster.settle()
+        #expect(cluster[3].machine.counters.stores == 1 && cluster.reply(read) != nil)
+        #expect(cluster.reply(write) == nil)
+        cluster.pass(.milliseconds(2))
+        #expect(cluster.reply(write)?.isStored == true)
+    }
+
+    @Test func aPutHasWaitedOnItsWayAndWaitsForNoFsync() throws {
+        let cluster = try cluster(3, patience: .milliseconds(20))
+        cluster[2].diskHangs = true
+        let write = cluster.ask(1, put("k", "v"))
+        cluster.settle()
+        #expect(cluster.reply(write)?.isStored == true)
+    }
+
+    @Test func anFsyncThatAnotherWriteAsksForCoversThoseThatWait() throws {
+        let cluster = try cluster(3, patience: .milliseconds(20))
+        cluster[2].diskHangs = true
+        let write = cluster.ask(1, add(1))
+        cluster.settle()
+        #expect(cluster.reply(write) == nil)
+        _ = cluster.ask(3, put("other", "v"))
+        cluster.settle()
+        #expect(cluster.reply(write)?.isStored == true)
+    }
+
+    @Test func onePauseIsNoSlownessHoweverManyWritesItHoldsUp() throws {
+        let cluster = try cluster(3, patience: .milliseconds(30))
+        let told = Told(cluster)
+        cluster[2].diskHangs = true
+        let writes = cluster.ask(1, (0 ..< 50).map { _ in add(1) })
+        cluster.pass(.milliseconds(20))
+        #expect(writes.allSatisfy { cluster.reply($0)?.isStored == true })
+        cluster[2].diskHangs = false
+        told.later = []
+        #expect(cluster.call(1, put("k", "v")).isStored)
+        #expect(told.later == [MemberNumber(3)])
+    }
+
+    /// Thousands of writes between two pauses do not make up for them: it is the share of the time that counts.
+    @Test func whoPausesAgainAndAgainIsNotCountedOn() throws {
+        let cluster = try cluster(3, patience: .milliseconds(30))
+        let told = Told(cluster)
+        for _ in 0 ..< 10 {
+            cluster[2].diskHangs = true
+            _ = cluster.call(1, add(1))
+            cluster[2].diskHangs = false
+            cluster.pass(.milliseconds(20))
+            told.later = []
+            _ = cluster.ask(1, (0 ..< 30).map { put("k\($0)", "v", type: "lww") })
+            cluster.settle()
+        }
         #expect(told.later.isEmpty)
-        #expect(told.atOnce.count == 2)
     }
 
     /// The two that are left are both needed: nobody waits for company.

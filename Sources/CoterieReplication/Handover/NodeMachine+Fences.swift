@@ -22,10 +22,11 @@ extension NodeMachine {
     }
 
     /// An acknowledgement of a slot: behind its barrier it waits for the slot's fence.
-    func acknowledge(_ waiting: AwaitingBarrier, of group: Group, _ strength: BarrierStrength) {
+    func acknowledge(_ waiting: AwaitingBarrier, of group: Group, _ strength: BarrierStrength, isPatient: Bool = false)
+    {
         let isFenced =
             !transition.fences.isEmpty && transition.fences[group.partition].map { $0.slot < Int(group.n) } ?? false
-        barriers.await(isFenced ? .fenced(group.partition, waiting) : waiting, strength)
+        barriers.await(isFenced ? .fenced(group.partition, waiting) : waiting, strength, isPatient: isPatient)
     }
 
     /// The barrier of such an acknowledgement has completed.

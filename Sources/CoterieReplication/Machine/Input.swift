@@ -85,6 +85,8 @@ public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
     case chain
     /// Slots are taken over, and what was lost is removed.
     case handover
+    /// Writes that do not count on this owner have waited long enough for an fsync.
+    case patience
 }
 
 /// A change of properties by an operator.

@@ -63,6 +63,9 @@ struct Barriers {
     /// Since the last tick's end, for the next barrier.
     fileprivate var forWritten: [AwaitingBarrier] = []
     fileprivate var forDurable: [AwaitingBarrier] = []
+    /// For the next durable barrier, without asking for one before the timer `patience` fires; and whether that is set.
+    fileprivate var patient: [AwaitingBarrier] = []
+    fileprivate var isPatienceSet = false
     /// Under way.
     fileprivate var taken: [BarrierTicket: Taken] = [:]
     /// What has become safe, for each coordinator in one message at the tick's end.
@@ -71,9 +74,10 @@ struct Barriers {
     fileprivate var isDirty = false
 
     /// Lets something wait until all that was applied so far is safe.
-    mutating func await(_ waiting: AwaitingBarrier, _ strength: BarrierStrength) {
+    mutating func await(_ waiting: AwaitingBarrier, _ strength: BarrierStrength, isPatient: Bool = false) {
         switch strength {
         case .written: forWritten.append(waiting)
+        case .durable where isPatient: patient.append(waiting)
         case .durable: forDurable.append(waiting)
         }
         isDirty = true
@@ -97,7 +101,10 @@ struct Barriers {
         taken.values.map(\.since).min().map { (taken.values.reduce(0) { $0 + $1.waiting.count }, $0) }
     }
 
-    var isIdle: Bool { forWritten.isEmpty && forDurable.isEmpty && taken.isEmpty }
+    fileprivate mutating func endPatience() {
+        forDurable += patient
+        patient.removeAll(keepingCapacity: true)
+    }
 }
 
 extension NodeMachine {
@@ -114,8 +121,12 @@ extension NodeMachine {
         if !confirmations.open.isEmpty { sendQuestions(now, &effects) }
         if isStopping, underWay == 0 { finishStopping(&effects) }
         if !barriers.forDurable.isEmpty {
+            if !barriers.patient.isEmpty { barriers.endPatience() }
             takeBarrier(.durable, barriers.forDurable, now)
             barriers.forDurable.removeAll(keepingCapacity: true)
+        } else if !barriers.patient.isEmpty, !barriers.isPatienceSet {
+            barriers.isPatienceSet = true
+            effects.append(.setTimer(.patience, at: now.monotonic + fsyncPatience))
         }
         if !barriers.forWritten.isEmpty {
             takeBarrier(.written, barriers.forWritten, now)
@@ -140,6 +151,12 @@ extension NodeMachine {
     private func takeBarrier(_ strength: BarrierStrength, _ waiting: [AwaitingBarrier], _ now: Now) {
         barriers.taken[engine.barrier(strength)] = Barriers.Taken(
             strength: strength, waiting: waiting, journalEnd: knowledge.journalEnd, since: now.monotonic)
+    }
+
+    /// One timer serves all that begin to wait before it fires.
+    func patienceIsOver() {
+        barriers.isPatienceSet = false
+        barriers.endPatience()
     }
 
     /// The next fsync of `durability = interval`.

@@ -35,11 +35,13 @@ public final class NodeMachine {
         /// By so many thousandths of its interval, 0 to 999, periodic work is first done earlier. Nodes that start together would
         /// else fsync and scrub at the same moments for ever, and no quorum would be without one that is busy.
         public var phase: Int
+        /// How long the shell lets what is sent patiently wait. The fsync of an update that does not count on this node waits half as long.
+        public var patience: TimeSpan
 
         public init(
             member: MemberNumber, nonce: UInt64, layout: Layout, settings: ReplicationSettings = ReplicationSettings(),
             limits: Limits = Limits(), types: TypeRegistry = .builtIn, storeIsDoubtful: Bool = false,
-            knowledge: Knowledge = Knowledge(), phase: Int = 0
+            knowledge: Knowledge = Knowledge(), phase: Int = 0, patience: TimeSpan = .zero
         ) {
             self.member = member
             self.nonce = nonce
@@ -50,6 +52,7 @@ public final class NodeMachine {
             self.storeIsDoubtful = storeIsDoubtful
             self.knowledge = knowledge
             self.phase = phase
+            self.patience = patience
         }
 
         /// A phase that lies far from those of members with numbers near by, however many there are: multiples of the golden
@@ -65,6 +68,7 @@ public final class NodeMachine {
     let engine: ObjectStore
     let storeIsDoubtful: Bool
     let phase: Int
+    let fsyncPatience: TimeSpan
     let knowledge: Knowledge
 
     public internal(set) var layout: Layout {
@@ -222,6 +226,7 @@ public final class NodeMachine {
             engine, largeBytes: birth.settings.largeObjectBytes, knownBytes: birth.settings.knownObjectBytes)
         storeIsDoubtful = birth.storeIsDoubtful
         phase = birth.phase
+        fsyncPatience = TimeSpan(nanoseconds: birth.patience.nanoseconds / 2)
         knowledge = birth.knowledge
         knowledge.restore(from: engine, layout)
         minter = Minter(member: birth.member, nonce: birth.nonce)
@@ -373,6 +378,7 @@ public final class NodeMachine {
         case .background: resumeBackground(now, &effects)
         case .chain: chainIsDue(now, &effects)
         case .handover: tendTransition(now, &effects)
+        case .patience: patienceIsOver()
         }
     }
 }

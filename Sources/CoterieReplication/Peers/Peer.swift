@@ -23,6 +23,9 @@ struct Peer: Equatable {
     /// Grows with each write that it held up, shrinks with the others; and until when none counts on it (Haste.swift).
     var writesHeldUp = 0
     var slowUntil: Instant?
+    /// When the last write ended that was counted as held up, and the last that was counted at all.
+    var heldUpUntil = Instant(nanoseconds: 0)
+    var lookedAt = Instant(nanoseconds: 0)
 
     var isAlive: Bool { status == .alive }
     var isDead: Bool { status == .dead }

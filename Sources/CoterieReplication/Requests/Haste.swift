@@ -1,12 +1,12 @@
 // Whom a write counts on. It waits for W of its N owners; what the others are told can leave with the next thing that is to be
 // said to them, and so can what they answer: a process that is not woken takes no processor from requests, and one fsync covers
-// more.
+// more. So a node counts on the same owners whenever it can.
 //
-// What must hold: W owners are sent the write at once, and the others a few milliseconds later, whatever happens. So whoever is
-// silent delays the writes that counted on it by no more than that, and soon none counts on it. A read that is sure to meet the
-// write's quorum sees no difference; others may, and so all are told at once where W is no majority. All are told at once, too, where an
-// owner is away or slow, and where members are in several zones: which of them is near is not known. So they are of an update of a
-// counter, set or map: the next one acts on what the owner has that takes it.
+// What must hold: W owners are sent the write at once, and the others have it safe a few milliseconds later, whatever happens. So
+// whoever is silent delays the writes that counted on it by no more than that, and soon none counts on it. A read that is sure to meet
+// the write's quorum sees no difference; others may, and so the write counts on all where W is no majority. So it does where an owner is
+// away or slow, and where members are in several zones: which of them is near is not known. An update of a counter, set or map is sent to
+// all at once, since the next one acts on what the owner has that takes it; but it is seen there before any fsync, and that may wait instead.
 
 import CoteriePrimitives
 import CoterieRing
@@ -14,48 +14,60 @@ import CoterieWire
 
 /// The owners that one write counts on.
 struct Haste {
-    /// By their places in the preference list, one bit each, without this node's own.
+    /// By their places in the preference list, one bit each, without this node's own; none where nobody is spared.
     private(set) var countedOn: UInt32 = 0
-    private let tellsAll: Bool
-    /// The slot that is handed over, if the write can do without: it counts only when two nodes have it.
-    private let spared: Int?
-    private var missing: Int
+    private let sparesNone: Bool
+    /// Whether the write does without the slot that is handed over, which counts only when two nodes have it.
+    let sparesSuccessor: Bool
 
-    /// - Parameter tellsAll: nobody is to be told later.
-    init(_ plan: RequestPlan, at me: MemberNumber, tellsAll: Bool) {
+    /// O(owners²).
+    init(_ plan: RequestPlan, at me: MemberNumber, sparesNone: Bool) {
         let asked = plan.options.asked
-        self.tellsAll = tellsAll || asked.most >= plan.owners.count || asked.quorum * 2 <= asked.n
-        spared = self.tellsAll ? nil : plan.underWay?.place
-        missing = spared.map { plan.owners[$0] == me } == true ? asked.most : asked.most - 1
+        self.sparesNone = sparesNone || asked.most >= plan.owners.count || asked.quorum * 2 <= asked.n
+        let spared = self.sparesNone ? nil : plan.underWay?.place
+        sparesSuccessor = spared != nil
+        guard !self.sparesNone else { return }
+        let wanted = spared.map { plan.owners[$0] == me } == true ? asked.most : asked.most - 1
+        // Those whose numbers follow its own, round the ring: each member is counted on by as many as every other.
+        func distance(_ place: Int) -> UInt32 { plan.owners[place].rawValue &- me.rawValue }
+        func isCandidate(_ place: Int) -> Bool { place != spared && plan.owners[place] != me }
+        for place in plan.owners.indices where isCandidate(place) {
+            let nearer = plan.owners.indices.count { isCandidate($0) && distance($0) < distance(place) }
+            if nearer < wanted { countedOn |= 1 << place }
+        }
     }
 
-    /// Whether the owner at this place may be told later; to be asked once for each but this node.
-    mutating func spares(_ place: Int) -> Bool {
-        if tellsAll { return false }
-        if place == spared || missing == 0 { return true }
-        missing -= 1
-        countedOn |= 1 << place
-        return false
-    }
+    /// Whether the owner at this place, which is another node, may take its time.
+    func spares(_ place: Int) -> Bool { !sparesNone && countedOn & 1 << place == 0 }
+}
 
-    /// Whether the successor of the slot that is handed over may be told later.
-    var sparesSuccessor: Bool { spared != nil }
+extension NodeMachine {
+    /// Whether the write may wait for an fsync that something else asks for. One that is no update has waited on its way.
+    func mayPutOffFsync(of store: Store) -> Bool {
+        guard store.isPatient, fsyncPatience > .zero, case .typed = rule(of: store.key) else { return false }
+        return true
+    }
 }
 
 extension Peer {
     /// A write that takes so long was held up by whom it had counted on.
-    static let usualWrite = TimeSpan.milliseconds(10)
+    private static let usualWrite = TimeSpan.milliseconds(10)
     /// One write that was held up weighs as much as so many that were not.
     private static let weight = 20
     private static let mostHeldUp = 5 * weight
     private static let patience = TimeSpan.seconds(10)
 
-    /// A write that had counted on it has its quorum.
-    mutating func wasCountedOn(_ heldUp: Bool, at now: Instant) {
-        guard heldUp else {
-            if writesHeldUp > 0 { writesHeldUp -= 1 }
+    /// A write that had counted on it has its quorum. Of writes side by side one is looked at: one pause holds up all that are under way,
+    /// and says no more of a member for that.
+    mutating func wasCountedOn(from asked: Instant, to now: Instant, hasAnswered: Bool) {
+        guard !hasAnswered, now - asked >= Self.usualWrite else {
+            guard writesHeldUp > 0, now - lookedAt >= Self.usualWrite else { return }
+            writesHeldUp -= 1
+            lookedAt = now
             return
         }
+        guard asked >= heldUpUntil else { return }
+        (heldUpUntil, lookedAt) = (now, now)
         writesHeldUp += Self.weight
         guard writesHeldUp > Self.mostHeldUp else { return }
         slowUntil = now + Self.patience

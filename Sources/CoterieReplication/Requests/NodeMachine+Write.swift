@@ -129,10 +129,11 @@ extension NodeMachine {
         let areAllQuick = plan.owners.allSatisfy { $0 == me || peers[$0]?.isQuick(at: now.monotonic) ?? false }
         var isUpdate = false
         if case .update = coordination.request.operation { isUpdate = true }
-        var haste = Haste(plan, at: me, tellsAll: spansZones || isUpdate || !areAllQuick)
+        let haste = Haste(plan, at: me, sparesNone: spansZones || !areAllQuick)
         let urgent = Message.store(store)
         func send(to member: MemberNumber, patiently: Bool) {
-            effects.append(patiently ? .sendPatiently(.store(store.patient), to: member) : .send(urgent, to: member))
+            let message = patiently ? .store(store.patient) : urgent
+            effects.append(patiently && !isUpdate ? .sendPatiently(message, to: member) : .send(message, to: member))
         }
         for (place, owner) in plan.owners.enumerated() where owner != me {
             let isSpared = haste.spares(place)
@@ -230,9 +231,10 @@ extension NodeMachine {
             requests.put(coordination, at: slot)
         case .enough where mustAskAgain(machine): askAgain(machine, of: coordination, slot, now, &effects)
         case .enough:
-            let isLate = coordination.asked.map { now.monotonic - $0 >= Peer.usualWrite } ?? false
+            let asked = coordination.asked ?? now.monotonic
             for place in machine.owners.indices where machine.countedOn & 1 << place != 0 {
-                peers[machine.owners[place]]?.wasCountedOn(isLate && !machine.hasAnswered(place), at: now.monotonic)
+                peers[machine.owners[place]]?.wasCountedOn(
+                    from: asked, to: now.monotonic, hasAnswered: machine.hasAnswered(place))
             }
             let result: ClientResult =
                 coordination.plan.options.returnBody

@@ -36,7 +36,7 @@ extension SettingsTable {
             "A client's message that has begun to come must be whole after so long, after twice that at the latest."),
         .span(
             "transport.patience", \.transport.patience, .zero ... .seconds(1),
-            "How long what a write's quorum does not need may wait for other messages to the same node; 0: not at all."),
+            "How long what a write's quorum does not need may wait for other messages or an fsync; 0: not at all."),
         .count(
             "transport.maxInboundConnections", \.transport.maxInboundConnections, 1 ... 1_000_000,
             "Connections of native clients at once."),

@@ -80,7 +80,8 @@ extension World {
         node.machine = NodeMachine(
             NodeMachine.Birth(
                 member: node.member.number, nonce: node.nonce, layout: known, settings: plan.replication,
-                limits: plan.limits, storeIsDoubtful: report.hasUnknownLosses, knowledge: knowledge), engine: engine)
+                limits: plan.limits, storeIsDoubtful: report.hasUnknownLosses, knowledge: knowledge,
+                patience: plan.network.patience), engine: engine)
         node.counted = Counters()
         // It may have learnt a version just before it ended.
         if let stored, stored.epoch > newest.epoch { adopted(stored, by: node) }

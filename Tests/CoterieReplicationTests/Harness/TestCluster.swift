@@ -52,6 +52,10 @@ final class TestCluster {
     let settings: ReplicationSettings
     let limits: Limits
     let registry: TypeRegistry
+    /// What the nodes are told of it. No message waits.
+    private let patience: TimeSpan
+    /// To whom something was sent that might have waited.
+    private(set) var sentPatiently: [MemberNumber] = []
     private(set) var nodes: [MemberNumber: TestNode] = [:]
     private(set) var replies: [UInt64: ClientReply] = [:]
     /// Parts of listings, by token.
@@ -76,9 +80,10 @@ final class TestCluster {
         nodes count: Int = 3, replicas: Int = 3, zones: Int = 1, seed: UInt64 = 1,
         settings: ReplicationSettings = .init(),
         limits: Limits = .init(), types: [BucketType]? = nil, registry: TypeRegistry = .builtIn,
-        onSend: ((Message, MemberNumber, MemberNumber) -> Bool)? = nil
+        patience: TimeSpan = .zero, onSend: ((Message, MemberNumber, MemberNumber) -> Bool)? = nil
     ) throws {
         self.onSend = onSend
+        self.patience = patience
         let members = (1 ... count).map { i in
             Member(
                 number: MemberNumber(UInt32(i)), name: "n\(i)", zone: "z\(i % zones)",
@@ -110,7 +115,8 @@ final class TestCluster {
             .init(
                 member: member, nonce: UInt64(member.rawValue) << 32 | life, layout: stored ?? firstLayout,
                 settings: settings,
-                limits: limits, types: registry, storeIsDoubtful: engine.isDoubtful, knowledge: knowledge),
+                limits: limits, types: registry, storeIsDoubtful: engine.isDoubtful, knowledge: knowledge,
+                patience: patience),
             engine: engine)
     }
 
@@ -302,7 +308,9 @@ final class TestCluster {
 
     private func perform(_ effect: Effect, of node: TestNode) {
         switch effect {
-        case .send(let message, let target), .sendPatiently(let message, let target):
+        case .send(let message, let target): send(message, from: node.member, to: target)
+        case .sendPatiently(let message, let target):
+            sentPatiently.append(target)
             send(message, from: node.member, to: target)
         case .answer(.response(let response), _): connectionReplies[response.id, default: []].append(response.reply)
         case .answer: break
