@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sched.h>
 #include <sys/resource.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -34,6 +35,16 @@ int64_t coterie_thread_waits(void) {
     return getrusage(RUSAGE_THREAD, &usage) == 0 ? (int64_t)usage.ru_nvcsw : -1;
 #else
     return -1;
+#endif
+}
+
+void coterie_thread_waits_its_turn(bool waits) {
+#if defined(SCHED_BATCH)
+    if (sched_getscheduler(0) != (waits ? SCHED_OTHER : SCHED_BATCH)) return;
+    struct sched_param none = {0};
+    sched_setscheduler(0, waits ? SCHED_BATCH : SCHED_OTHER, &none);
+#else
+    (void)waits;
 #endif
 }
 

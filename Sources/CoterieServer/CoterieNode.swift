@@ -90,8 +90,8 @@ public final class CoterieNode: Sendable {
             settings: transport, logger: logger)
         let core = NodeCore(
             eventLoop: eventLoop, member: member, machine: machine, network: network, lanes: lanes,
-            limits: settings.limits, spans: RequestSpans(settings.activeTracer, node: member.name), logger: logger)
-        core.seeds = settings.joining?.seeds ?? []
+            limits: settings.limits, seeds: settings.joining?.seeds ?? [],
+            spans: RequestSpans(settings.activeTracer, node: member.name), logger: logger)
         core.whenDismissed = { [self] in Task { await self.stop() } }
         let doors = BinaryDoors(before: core, settings: settings, logger: logger)
         do {

@@ -41,6 +41,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var isHandling = false
     /// When the first and the last input of this tick were handled.
     private var tick: (began: Instant, last: Instant)?
+    private var turns = TakingTurns()
     /// Who waits for an answer. (In a generic table a bare function would be wrapped at each step.)
     private struct Asker {
         let done: @Sendable (ClientReply) -> Void
@@ -54,7 +55,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var timers: [TimerName: Scheduled<Void>] = [:]
     private let outbox: Outbox<Answer>
     /// Whom it asks for the layout besides the members, while it reaches none.
-    var seeds: [Endpoint] = []
+    private let seeds: [Endpoint]
     private lazy var inquiry = LayoutInquiry(self, seeds: seeds)
     /// Why the store takes nothing, as it was logged last.
     private var refusal: String?
@@ -68,7 +69,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     init(
         eventLoop: any EventLoop, member: Member, machine: NodeMachine, network: Network, lanes: DiskLanes,
-        limits: Limits, spans: RequestSpans? = nil, logger: Logger
+        limits: Limits, seeds: [Endpoint], spans: RequestSpans?, logger: Logger
     ) {
         self.eventLoop = eventLoop
         self.member = member
@@ -76,6 +77,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         self.network = network
         self.lanes = lanes
         listingPatience = .nanoseconds(limits.defaultTimeout.nanoseconds)
+        self.seeds = seeds
         self.spans = spans
         self.logger = logger
         outbox = Outbox(on: eventLoop)
@@ -259,6 +261,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     func tickEnded() {
         feed(.tickEnded)
+        if let tick, let waits = turns.change(at: tick.last, isAlone: !machine.layout.sharesHost(member)) {
+            coterie_thread_waits_its_turn(waits)
+        }
         tick = nil
     }
 
@@ -328,6 +333,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private func handle(_ input: Input) {
         let now = now
         tick = (tick?.began ?? now.monotonic, now.monotonic)
+        turns.inputs += 1
         machine.handle(input, at: now, into: &effects)
         while let effect = effects.next() { perform(effect) }
     }

@@ -2,6 +2,7 @@
 #ifndef COTERIE_SYSTEM_H
 #define COTERIE_SYSTEM_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -17,6 +18,10 @@ int coterie_data_sync(int fd);
 /// How often the calling thread has waited for something, as opposed to: for a processor (Linux: ru_nvcsw of getrusage).
 /// Returns -1 where the system cannot tell.
 int64_t coterie_thread_waits(void);
+
+/// Whether the calling thread, when it is woken, waits for its turn instead of interrupting who runs (Linux: SCHED_BATCH). Does nothing
+/// where the system has no such policy, and to a thread that has another one than these two.
+void coterie_thread_waits_its_turn(bool waits);
 
 /// The time of day, in milliseconds since 1970.
 int64_t coterie_wall_clock(void);
