@@ -63,6 +63,26 @@ import Testing
         }
     }
 
+    /// Long keys make many branches. Those with a common middle have equal heads.
+    @Test(arguments: ["", "/what many keys have in common/"]) func branchesComeAndGo(middle: String) throws {
+        var generator = SeededGenerator(seed: 6)
+        var index = GroupIndex()
+        let keys = (0 ..< 1_200).map { Array("b/\($0 % 3)\(middle)\($0)".utf8) + repeatElement(0, count: 1_500) }
+        var order = Array(keys.indices)
+        for place in order.indices { order.swapAt(place, generator.below(place + 1)) }
+        for number in order {
+            #expect(keys[number].withUnsafeBytes { index.set($0, location(number)) } == nil)
+            try #require(index.heads == Heads(of: index.branches))
+        }
+        #expect(index.branches.count > 3)
+        index.checkInvariants()
+        for number in order {
+            #expect(keys[number].withUnsafeBytes { index.remove($0) } == location(number))
+            try #require(index.heads == Heads(of: index.branches))
+        }
+        #expect(index.branches.isEmpty)
+    }
+
     @Test func scansBeginWhereTheyAreToldAndEndAtTheLimit() {
         var generator = SeededGenerator(seed: 5)
         var index = GroupIndex()

@@ -17,7 +17,7 @@ import Testing
         // Before all, behind all, between two, and shorter than what a page's keys share.
         let absent = ["", "a", "a long common prefix/", "a long common prefix/3x", "a long common prefix/~", "z"]
         let accesses = [group(0), group(1), group(4_000, n: 200)].flatMap { group in
-            (stored + absent).map { Access(group, bytes($0), isWrite: true) }
+            (stored + absent).flatMap { key in [true, false].map { Access(group, bytes(key), isWrite: $0) } }
         }
         engine.prefetch(accesses)
         try engine.commit(stored.map { put($0, "of \($0)") }, on: disk)

@@ -77,6 +77,7 @@ extension GroupIndex {
                 byteTotal += page.bytes.count
             }
         }
+        precondition(heads == Heads(of: branches), "the index does not know its branches' first keys")
         precondition(keys == count, "the index counts \(count) keys and holds \(keys)")
         precondition(byteTotal + pageTotal * Self.bytesBesidePage == bytes, "the index miscounts its bytes")
     }

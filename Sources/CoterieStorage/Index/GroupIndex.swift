@@ -3,7 +3,7 @@
 //
 // Invariants (checked by `checkInvariants`):
 //   - no page and no branch is empty; keys ascend strictly within and across pages;
-//   - a branch's heads are those of its pages' first keys;
+//   - the heads are those of the branches' first keys, and a branch's heads those of its pages';
 //   - `count` is the number of keys, `bytes` the size of all pages.
 
 import CoteriePrimitives
@@ -15,6 +15,7 @@ struct GroupIndex: Sendable {
     static let bytesBesidePage = 32 + 8 + 8 + 16
 
     private(set) var branches: [Branch] = []
+    private(set) var heads = Heads()
     private(set) var count = 0
     private var pageBytes = 0
     private(set) var pages = 0
@@ -29,7 +30,7 @@ struct GroupIndex: Sendable {
     func find(_ key: UnsafeRawBufferPointer) -> Location? {
         guard !branches.isEmpty else { return nil }
         return branches.withUnsafeBufferPointer { branches in
-            let branch = Self.branch(for: key, in: branches)
+            let branch = branch(for: key)
             let page = branches[branch].page(for: key)
             return branches[branch].pages[page].bytes.withUnsafeBytes { raw in
                 let view = PageView(raw)
@@ -43,7 +44,7 @@ struct GroupIndex: Sendable {
     @inline(__always)
     func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer) {
         guard !branches.isEmpty else { return }
-        branches.withUnsafeBufferPointer { $0[Self.branch(for: key, in: $0)].prefetch(step, of: key) }
+        branches.withUnsafeBufferPointer { $0[branch(for: key)].prefetch(step, of: key) }
     }
 
     /// Inserts or replaces; returns what was there. O(log keys).
@@ -51,10 +52,7 @@ struct GroupIndex: Sendable {
         guard let (branch, page) = place(of: key) else {
             var first = Page(room: Page.overheadPerKey + key.count)
             first.insert(key, location, at: 0)
-            branches = [Branch([first])]
-            count = 1
-            pages = 1
-            pageBytes = first.bytes.count
+            _ = append(first)
             return nil
         }
         let (index, found) = branches[branch].pages[page].search(key)
@@ -65,7 +63,7 @@ struct GroupIndex: Sendable {
                 return old
             }.result
         }
-        insert(key, location, at: (branch, page, index))
+        change(branch, movesFirstKey: page == 0 && index == 0) { $0.insert(key, location, at: (branch, page, index)) }
         count += 1
         return nil
     }
@@ -82,7 +80,7 @@ struct GroupIndex: Sendable {
         }
         pageBytes += grown
         count -= 1
-        shrink(branch, page)
+        change(branch, movesFirstKey: page == 0 && index == 0) { $0.shrink(branch, page) }
         return old
     }
 
@@ -94,9 +92,10 @@ struct GroupIndex: Sendable {
             guard end.withUnsafeBytes({ page.compareKey(at: 0, with: $0) }) > 0 else { return false }
         }
         if let last = branches.indices.last, branches[last].count < Branch.limit {
-            branches[last].append(page)
+            branches[last].insert(page, at: branches[last].count)
         } else {
             branches.append(Branch([page]))
+            heads.replace(branches.count - 1 ..< branches.count - 1, by: 1, in: branches)
         }
         count += page.count
         pages += 1
@@ -111,20 +110,21 @@ extension GroupIndex {
     func place(of key: UnsafeRawBufferPointer) -> (branch: Int, page: Int)? {
         guard !branches.isEmpty else { return nil }
         return branches.withUnsafeBufferPointer { branches in
-            let branch = Self.branch(for: key, in: branches)
+            let branch = branch(for: key)
             return (branch, branches[branch].page(for: key))
         }
     }
 
     @inline(__always)
-    private static func branch(for key: UnsafeRawBufferPointer, in branches: UnsafeBufferPointer<Branch>) -> Int {
-        var low = 0
-        var high = branches.count
-        while high &- low > 1 {
-            let middle = (low &+ high) &>> 1
-            if branches[middle].compareFirstKey(with: key) > 0 { high = middle } else { low = middle }
-        }
-        return low
+    private func branch(for key: UnsafeRawBufferPointer) -> Int { heads.place(for: key, in: branches) }
+
+    /// Keeps the heads while a branch is changed, split or removed.
+    @inline(__always)
+    private mutating func change(_ branch: Int, movesFirstKey: Bool, _ body: (inout GroupIndex) -> Void) {
+        let before = branches.count
+        body(&self)
+        guard movesFirstKey || branches.count != before else { return }
+        heads.replace(branch ..< branch + 1, by: 1 + branches.count - before, in: branches)
     }
 
     private mutating func insert(

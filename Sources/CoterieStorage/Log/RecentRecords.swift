@@ -79,18 +79,19 @@ struct RecentRecords: ~Copyable {
         }
     }
 
-    /// Of `value`.
+    /// Of `value`. False: that will find nothing.
     @inline(__always)
-    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group, end: UInt64) {
-        guard !newest.isEmpty else { return }
+    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group, end: UInt64) -> Bool {
+        guard !newest.isEmpty else { return false }
         let hash = Self.hash(group, key)
         switch step {
         case .way: newest.withUnsafeBytes { $0.prefetch(at: first(of: hash) * MemoryLayout<Put>.stride) }
         case .target:
-            guard let start = start(ofNewest: hash, end: end) else { return }
+            guard let start = start(ofNewest: hash, end: end) else { return false }
             // How long it is stands in the record itself; the processor follows a longer one by itself.
             bytes.withVeryUnsafeBytes { $0.prefetch(at: start, count: Self.bytesPerPlace + 64) }
         }
+        return true
     }
 
     /// Where the newest put lies whose key has this hash, if it is here.

@@ -117,9 +117,9 @@ struct WriteQueue: ~Copyable {
         key.withUnsafeReadableBytes { recent.value(of: $0, in: group, end: appliedEnd) }
     }
 
-    /// Of `recentValue`.
-    @inline(__always)
-    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group) {
+    /// Of `recentValue`. False: that will find nothing.
+    @inline(__always) @discardableResult
+    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group) -> Bool {
         recent.prefetch(step, of: key, in: group, end: appliedEnd)
     }
 
