@@ -75,7 +75,9 @@ public final class CoterieNode: Sendable {
         for note in layout.moves.isEmpty ? layout.placementNotes : [] {
             logger.warning("placement", metadata: ["note": "\(note)"])
         }
-        let lanes = DiskLanes(disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads)
+        let lanes = DiskLanes(
+            disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads,
+            readAroundBytes: settings.readAroundBytes)
         let machine = NodeMachine(
             NodeMachine.Birth(
                 member: member.number, nonce: nonce, layout: layout, settings: settings.replication,

@@ -34,10 +34,16 @@ final class DiskLanes: @unchecked Sendable {
     /// An append has once waited while an fsync was under way.
     private var waitsForSyncs = false
     private var trustsDiskFrom = NIODeadline.distantPast
+    private var readAround: ReadAround
+    private let memory: FreeMemory
 
-    init(disk: any Disk, eventLoop: any EventLoop, readers: Int) {
+    init(
+        disk: any Disk, eventLoop: any EventLoop, readers: Int, readAroundBytes: Int, memory: FreeMemory = FreeMemory()
+    ) {
         self.disk = disk
         self.eventLoop = eventLoop
+        self.memory = memory
+        readAround = ReadAround(blockBytes: readAroundBytes)
         read = NIOThreadPool(numberOfThreads: readers)
         for pool in [write, sync, read, background] { pool.start() }
     }
@@ -61,11 +67,23 @@ final class DiskLanes: @unchecked Sendable {
     func perform(_ work: DiskWork, _ done: @escaping @Sendable (DiskCompletion) -> Void) {
         guard work.lane == .read, work.steps.count == 1, case .read(let file, let offset, let count) = work.steps[0]
         else { return performOnThread(work, done) }
+        if let start = readAround.missed(offset, at: eventLoop.now) { readBlock(of: file, at: start) }
         eventLoop.execute { [self] in
             guard let bytes = disk.readNow(file, at: offset, count: count) else {
                 return performOnThread(work, done)
             }
             done(DiskCompletion(id: work.id, outcome: .done([bytes])))
+        }
+    }
+
+    /// For the system's cache alone. What cannot be read is told by whoever needs it.
+    private func readBlock(of file: String, at offset: UInt64) {
+        let count = readAround.blockBytes
+        background.submit { [self] state in
+            guard state == .active else { return }
+            let hasMemory = memory.isAmple
+            if hasMemory { _ = try? disk.read(file, at: offset, count: count) }
+            eventLoop.execute { self.readAround.end(hadMemory: hasMemory) }
         }
     }
 

@@ -14,6 +14,7 @@ import Testing
     /// Counts bytes; waits where a test says so.
     private final class Disk: CoterieStorage.Disk {
         let appended = Mutex(0)
+        let reads = Mutex<[Range<UInt64>]>([])
         let appendTakes: TimeInterval
         /// An fsync ends when somebody signals.
         let mayEnd = DispatchSemaphore(value: 0)
@@ -34,7 +35,8 @@ import Testing
         }
         func fsync(_ file: String) throws(DiskError) { mayEnd.wait() }
         func read(_ file: String, at offset: UInt64, count: Int) throws(DiskError) -> ByteBuffer {
-            ByteBuffer(string: "disk")
+            reads.withLock { $0.append(offset ..< offset + UInt64(count)) }
+            return ByteBuffer(string: "disk")
         }
         func readNow(_ file: String, at offset: UInt64, count: Int) -> ByteBuffer? { cached }
         func truncate(_ file: String, to size: UInt64) throws(DiskError) {}
@@ -47,11 +49,14 @@ import Testing
     }
 
     /// The lanes, on an event loop of their own.
-    private func onEventLoop(_ disk: Disk, _ body: @escaping @Sendable (DiskLanes, any EventLoop) async throws -> Void)
+    private func onEventLoop(
+        _ disk: Disk, memory: FreeMemory = FreeMemory(),
+        _ body: @escaping @Sendable (DiskLanes, any EventLoop) async throws -> Void
+    )
         async throws
     {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let lanes = DiskLanes(disk: disk, eventLoop: group.next(), readers: 1)
+        let lanes = DiskLanes(disk: disk, eventLoop: group.next(), readers: 1, readAroundBytes: 1_000, memory: memory)
         try await body(lanes, group.next())
         await lanes.stop()
         try await group.shutdownGracefully()
@@ -110,6 +115,22 @@ import Testing
             let done = try await promise.futureResult.get()
             #expect(done == DiskCompletion(id: 7, outcome: .done([ByteBuffer(string: hasCome ? "memory" : "disk")])))
         }
+    }
+
+    @Test(arguments: [(free: 7, blocks: [2_000 ..< 3_000]), (free: 0, blocks: [Range<UInt64>]())])
+    func manyReadsFromTheDiskBringTheirBlockIntoFreeMemory(free: Int, blocks: [Range<UInt64>]) async throws {
+        let disk = Disk(cached: ByteBuffer(string: "memory"))
+        let memory = FreeMemory { $0 == "/proc/meminfo" ? "MemTotal: 8 kB\nMemFree: \(free) kB" : nil }
+        try await onEventLoop(disk, memory: memory) { lanes, loop in
+            let work = DiskWork(id: 1, lane: .read, steps: [.read(file: "1.log", offset: 2_345, count: 1)])
+            let ended = loop.makePromise(of: Void.self)
+            loop.execute {
+                for _ in 0 ..< 2 * ReadAround.toleratedMisses { lanes.perform(work) { _ in } }
+                lanes.perform(DiskWork(id: 2, lane: .background, steps: [])) { _ in ended.succeed() }
+            }
+            try await ended.futureResult.get()
+        }
+        #expect(disk.reads.withLock { $0 } == blocks)
     }
 
     @Test func whatIsReadInTheBackgroundKeepsNoAppendFromTheEventLoop() async throws {

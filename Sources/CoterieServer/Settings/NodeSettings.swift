@@ -33,6 +33,8 @@ public struct NodeSettings: Sendable {
     /// Threads that read records which are not in memory, 1 ... 256: so many reads are at the disk at once. With two cores
     /// and a fast disk eight are no faster than two.
     public var readThreads = 2
+    /// While many reads wait for the disk and memory is free, the log is read into it in blocks of so many bytes, up to 64 MiB; 0: never.
+    public var readAroundBytes = 1 << 20
     /// Event loops, 1 ... 64. The first decides everything and speaks with members and native clients; the others, if there are any,
     /// take over the connections of Redis' and Riak's clients.
     public var eventLoops = 1

@@ -42,6 +42,9 @@ extension SettingsTable {
         .count(
             "storage.readThreads", \.readThreads, 1 ... 256,
             "So many records that are not in memory are read from the disk at once."),
+        .size(
+            "storage.readAroundBytes", \.readAroundBytes, 0 ... 64 << 20,
+            "While many reads wait for the disk and memory is free, the log is read in blocks of this size; 0: never."),
         .count(
             "storage.refusalsPerProbe", \.storage.refusalsPerProbe, 1 ... 1_000_000,
             "With a full disk, every so many refused writes one is tried again."),
