@@ -22,6 +22,7 @@ extension Store {
             if let hintFor { $0.present(10, varint: UInt64(hintFor.rawValue)) }
             if let digest { $0.present(11, fixed64: digest) }
             $0.field(12, varint: isPatient ? 1 : 0)
+            $0.field(13, varint: mayPutOffFsync ? 1 : 0)
         }
     }
 
@@ -36,6 +37,7 @@ extension Store {
         var event: Event?
         var durable = false
         var isPatient = false
+        var mayPutOffFsync = false
         var hintFor: MemberNumber?
         var digest: UInt64?
         while try reader.next() {
@@ -52,6 +54,7 @@ extension Store {
             case 10: hintFor = try reader.member()
             case 11: digest = try reader.fixed64()
             case 12: isPatient = try reader.bool()
+            case 13: mayPutOffFsync = try reader.bool()
             default: try reader.skip()
             }
         }
@@ -60,7 +63,8 @@ extension Store {
         guard let object else { throw .missingField(7) }
         self.init(
             exchange: exchange, epoch: epoch, round: round, group: Group(partition: partition, n: n), key: key,
-            object: object, digest: digest, event: event, durable: durable, isPatient: isPatient, hintFor: hintFor)
+            object: object, digest: digest, event: event, durable: durable, isPatient: isPatient,
+            mayPutOffFsync: mayPutOffFsync, hintFor: hintFor)
     }
 }
 

@@ -187,8 +187,10 @@ public struct Store: Hashable, Sendable {
     public var event: Event?
     /// Whether the acknowledgement must wait for fsync whatever the node's durability policy says.
     public var durable: Bool
-    /// Enough others were sent the write at once: the fsync may wait for another, the acknowledgement for other messages.
+    /// Enough others were sent the write at once: the acknowledgement may wait for other messages.
     public var isPatient: Bool
+    /// And it has not waited on its way: its fsync may wait for another.
+    public var mayPutOffFsync: Bool
     /// The owner that cannot be reached, for whom the receiver, a fallback, is to keep the object as a hint; nil: the
     /// receiver is an owner itself.
     public var hintFor: MemberNumber?
@@ -210,7 +212,8 @@ public struct Store: Hashable, Sendable {
 
     public init(
         exchange: UInt64, epoch: Epoch, round: UInt64 = 0, group: Group, key: ObjectKey, object: ByteBuffer,
-        digest: UInt64? = nil, event: Event?, durable: Bool, isPatient: Bool = false, hintFor: MemberNumber? = nil
+        digest: UInt64? = nil, event: Event?, durable: Bool, isPatient: Bool = false, mayPutOffFsync: Bool = false,
+        hintFor: MemberNumber? = nil
     ) {
         self.exchange = exchange
         self.epoch = epoch
@@ -222,6 +225,7 @@ public struct Store: Hashable, Sendable {
         self.event = event
         self.durable = durable
         self.isPatient = isPatient
+        self.mayPutOffFsync = mayPutOffFsync
         self.hintFor = hintFor
     }
 }

@@ -63,6 +63,18 @@ import Testing
         #expect(cluster[1].machine.counters.confirmedReads == names.count)
     }
 
+    @Test(arguments: [(onDisk: 1, questions: 1), (onDisk: 8, questions: 0)])
+    func onlyManyRecordsOnDiskEndTheQuestions(onDisk: Int, questions count: Int) throws {
+        let cluster = try cluster()
+        cluster[1].engine.readsAreSlow = true
+        for name in names.prefix(onDisk) { #expect(cluster.call(1, get(name)).values == ["v"]) }
+        cluster[1].engine.readsAreSlow = false
+        let watch = questions(cluster)
+        _ = cluster.ask(1, names.map { get($0) })
+        #expect(isOver(cluster))
+        #expect(watch.keys.count == count)
+    }
+
     /// R=1 is answered at once, and compared all the same.
     @Test func whoNeedsOneReplicaWaitsForNoWord() throws {
         let cluster = try cluster()

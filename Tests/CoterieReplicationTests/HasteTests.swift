@@ -97,10 +97,13 @@ import Testing
         #expect(cluster.reply(write)?.isStored == true)
     }
 
-    @Test func aPutHasWaitedOnItsWayAndWaitsForNoFsync() throws {
+    @Test(arguments: [put("k", "v"), delete("k", type: "counters")])
+    func whatHasWaitedOnItsWayWaitsForNoFsync(request: ClientRequest) throws {
         let cluster = try cluster(3, patience: .milliseconds(20))
+        #expect(cluster.call(1, add(1)).isStored)
+        cluster.pass(.milliseconds(20))
         cluster[2].diskHangs = true
-        let write = cluster.ask(1, put("k", "v"))
+        let write = cluster.ask(1, request)
         cluster.settle()
         #expect(cluster.reply(write)?.isStored == true)
     }

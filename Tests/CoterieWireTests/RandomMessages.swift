@@ -326,7 +326,8 @@ struct RandomMessages {
             return .store(
                 Store(
                     exchange: number(), epoch: epoch(), round: number(), group: group(), key: key(), object: bytes(),
-                    digest: maybe { $0.generator.next() }, event: event, durable: flag(), hintFor: maybe { $0.member() }
+                    digest: maybe { $0.generator.next() }, event: event, durable: flag(), isPatient: flag(),
+                    mayPutOffFsync: flag(), hintFor: maybe { $0.member() }
                 ))
         }
     }

@@ -383,7 +383,7 @@ extension NodeMachine {
         if service == .serving {
             acknowledge(
                 .store(exchange: store.exchange, to: member, isPatient: store.isPatient), of: store.group,
-                strength(forcedDurable: store.durable), isPatient: mayPutOffFsync(of: store))
+                strength(forcedDurable: store.durable), isPatient: store.mayPutOffFsync && fsyncPatience > .zero)
         } else {
             // It has it, and counts in nothing until it is refilled.
             refuse(store, .notInSync, member, &effects)

@@ -84,9 +84,18 @@ struct Confirmations {
     var waiting = 0
     var lingering = 0
     /// Until then reads go the usual way.
-    var restsUntil = Instant(nanoseconds: 0)
+    private(set) var restsUntil = Instant(nanoseconds: 0)
+    /// Grows while more than a fifth of the records that are read lie on disk.
+    private var misses = 0
 
     init(life: UInt64) { sent = SlotTable(life: life) }
+
+    /// Where many records lie on disk, those of other owners do too, and a question in between only costs time.
+    mutating func foundOnDisk(at now: Instant) {
+        if misses >= 16 { restsUntil = now + .milliseconds(100) } else { misses += 4 }
+    }
+
+    mutating func foundInMemory() { misses = max(0, misses - 1) }
 
     /// It belongs to no question any more.
     mutating func forget(_ read: Read) {

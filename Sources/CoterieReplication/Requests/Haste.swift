@@ -16,17 +16,16 @@ import CoterieWire
 struct Haste {
     /// By their places in the preference list, one bit each, without this node's own; none where nobody is spared.
     private(set) var countedOn: UInt32 = 0
-    private let sparesNone: Bool
     /// Whether the write does without the slot that is handed over, which counts only when two nodes have it.
     let sparesSuccessor: Bool
 
     /// O(owners²).
     init(_ plan: RequestPlan, at me: MemberNumber, sparesNone: Bool) {
         let asked = plan.options.asked
-        self.sparesNone = sparesNone || asked.most >= plan.owners.count || asked.quorum * 2 <= asked.n
-        let spared = self.sparesNone ? nil : plan.underWay?.place
+        let sparesNone = sparesNone || asked.most >= plan.owners.count || asked.quorum * 2 <= asked.n
+        let spared = sparesNone ? nil : plan.underWay?.place
         sparesSuccessor = spared != nil
-        guard !self.sparesNone else { return }
+        guard !sparesNone else { return }
         let wanted = spared.map { plan.owners[$0] == me } == true ? asked.most : asked.most - 1
         // Those whose numbers follow its own, round the ring: each member is counted on by as many as every other.
         func distance(_ place: Int) -> UInt32 { plan.owners[place].rawValue &- me.rawValue }
@@ -38,15 +37,7 @@ struct Haste {
     }
 
     /// Whether the owner at this place, which is another node, may take its time.
-    func spares(_ place: Int) -> Bool { !sparesNone && countedOn & 1 << place == 0 }
-}
-
-extension NodeMachine {
-    /// Whether the write may wait for an fsync that something else asks for. One that is no update has waited on its way.
-    func mayPutOffFsync(of store: Store) -> Bool {
-        guard store.isPatient, fsyncPatience > .zero, case .typed = rule(of: store.key) else { return false }
-        return true
-    }
+    func spares(_ place: Int) -> Bool { countedOn != 0 && countedOn & 1 << place == 0 }
 }
 
 extension Peer {

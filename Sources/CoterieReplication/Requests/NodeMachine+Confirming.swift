@@ -31,9 +31,10 @@ extension NodeMachine {
         case .absent where plan.options.notfoundOK: object = CausalObject()
         case .absent, .corrupt: return false
         case .pending:
-            rest(now)
+            confirmations.foundOnDisk(at: now.monotonic)
             return false
         }
+        confirmations.foundInMemory()
         guard plan.rule.hidden(in: object) == 0 else { return false }
         counters.gets += 1
         hedging.earn()
@@ -159,9 +160,6 @@ extension NodeMachine {
             round: rounds.current)
         deliver(ClientReply(result: .object(read.object), receipt: receipt), to: read.target, &effects)
     }
-
-    /// Records lie on disk: there a question in between only costs time.
-    private func rest(_ now: Now) { confirmations.restsUntil = now.monotonic + .milliseconds(100) }
 }
 
 // Reads that become requests like others.

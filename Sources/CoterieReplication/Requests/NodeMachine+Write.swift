@@ -132,7 +132,7 @@ extension NodeMachine {
         let haste = Haste(plan, at: me, sparesNone: spansZones || !areAllQuick)
         let urgent = Message.store(store)
         func send(to member: MemberNumber, patiently: Bool) {
-            let message = patiently ? .store(store.patient) : urgent
+            let message = patiently ? .store(store.patient(leavesAtOnce: isUpdate)) : urgent
             effects.append(patiently && !isUpdate ? .sendPatiently(message, to: member) : .send(message, to: member))
         }
         for (place, owner) in plan.owners.enumerated() where owner != me {
@@ -145,7 +145,7 @@ extension NodeMachine {
         machine.countedOn = haste.countedOn
         if let successor = plan.underWay?.successor {
             if successor == me {
-                toItself.append(haste.sparesSuccessor ? .store(store.patient) : urgent)
+                toItself.append(haste.sparesSuccessor ? .store(store.patient(leavesAtOnce: isUpdate)) : urgent)
             } else if isReachable(successor) {
                 send(to: successor, patiently: haste.sparesSuccessor)
             } else {
@@ -284,10 +284,11 @@ extension NodeMachine {
 }
 
 extension Store {
-    /// For an owner that the write does not count on.
-    fileprivate var patient: Store {
+    /// For an owner that the write does not count on. It waits once: on its way, or there.
+    fileprivate func patient(leavesAtOnce: Bool) -> Store {
         var store = self
         store.isPatient = true
+        store.mayPutOffFsync = leavesAtOnce
         return store
     }
 }

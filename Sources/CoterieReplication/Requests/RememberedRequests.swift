@@ -27,7 +27,7 @@ struct RememberedRequests {
     private var origins: [UInt64: Origin] = [:]
 
     init(limit: Int) {
-        precondition(limit > 0 && limit < Int32.max, "\(limit) requests cannot be remembered")
+        precondition(limit > 0, "\(limit) requests cannot be remembered")
         self.limit = limit
     }
 
@@ -37,7 +37,7 @@ struct RememberedRequests {
 
     private func place(of id: RequestID) -> Int? { origins[id.origin]?.place(of: id.sequence) }
 
-    /// Remembers a request that begins. Amortised O(1).
+    /// Remembers a request that begins. Amortised O(1) where its origin's requests come nearly in order.
     mutating func begin(_ id: RequestID, slot: UInt64) { remember(id, .underWay(slot)) }
 
     /// Remembers the answer of a request that was refused at once.
