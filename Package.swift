@@ -190,7 +190,8 @@ let package = Package(
             [nioCore, nioPosix, logging, .product(name: "HTTPTypes", package: "swift-http-types")],
             resources: [.copy("Transcripts")]),
         tests(
-            "Client", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Client"],
+            "Client",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Transport", "Client"],
             [
                 nioCore, nioPosix, logging, tracing, inMemoryTracing,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),

@@ -46,6 +46,10 @@ public final class LoopClient: @unchecked Sendable {
     private var inbox = Deque<ClientInput>()
     private var effects: [ClientEffect] = []
     private var isBusy = false
+    /// So many reads leave without waiting for the end of the tick: else the nodes would have nothing to do while this client takes a long
+    /// pipeline's answers, and then it would wait for them. Writes gain more by sharing an fsync.
+    static let readsInABatch = 192
+    private var batchedReads = 0
     private var whenClosed: [() -> Void] = []
     private var isClosed = false
     /// Called on the loop for each newer layout.
@@ -85,6 +89,7 @@ public final class LoopClient: @unchecked Sendable {
     public func submit(_ request: ClientRequest, tag: UInt64, to receiver: any CompletionReceiver) -> CallToken {
         eventLoop.assertInEventLoop()
         generations += 1
+        if !request.operation.isWrite { batchedReads += 1 }
         let waiter = Waiter(receiver: receiver, tag: tag, generation: generations, request: nil)
         let slot: Int
         if let free = freeWaiters.popLast() {
@@ -142,6 +147,9 @@ public final class LoopClient: @unchecked Sendable {
         step(input)
         while let next = inbox.popFirst() { step(next) }
         isBusy = false
+        guard batchedReads >= Self.readsInABatch else { return }
+        batchedReads = 0
+        network.flush()
     }
 
     private func step(_ input: ClientInput) {
@@ -188,10 +196,11 @@ public final class LoopClient: @unchecked Sendable {
 
     private func set(_ timer: ClientTimer, _ at: Instant) {
         timers[timer]?.cancel()
-        timers[timer] = network.schedule(at: at) { [weak self] in
-            self?.timers[timer] = nil
-            if timer == .attention { self?.tellWhatMoves() }
-            self?.handle(.timer(timer))
+        // Closing cancels it. A weak reference would make every other one to this object dearer to count.
+        timers[timer] = network.schedule(at: at) { [self] in
+            timers[timer] = nil
+            if timer == .attention { tellWhatMoves() }
+            handle(.timer(timer))
         }
     }
 
@@ -256,6 +265,8 @@ protocol ClientNetwork: AnyObject {
     var now: Now { get }
     /// Tells `receiver` later, never from within.
     func connect(_ endpoint: Endpoint, _ hello: Hello, _ receiver: LinkReceiver) -> any ClientLink
+    /// Sends now what waits for the end of the tick.
+    func flush()
     func schedule(at instant: Instant, _ body: @escaping () -> Void) -> Scheduled<Void>
 }
 

@@ -57,6 +57,8 @@ final class TransportNetwork: ClientNetwork {
         return link
     }
 
+    func flush() { tick.endEarly() }
+
     func schedule(at instant: Instant, _ body: @escaping () -> Void) -> Scheduled<Void> {
         let deadline = NIODeadline.uptimeNanoseconds(UInt64(max(0, instant.nanoseconds)))
         return eventLoop.assumeIsolated().scheduleTask(deadline: deadline, body)

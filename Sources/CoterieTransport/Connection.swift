@@ -73,6 +73,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     var hold: ClientHold?
     /// Of a client: how long it may take for a frame.
     private var patience: FramePatience?
+    private var helloTimer: Scheduled<Void>?
     /// Nil on every link that nothing was done to on purpose.
     private var faults: ConnectionFaults?
 
@@ -86,8 +87,18 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         decoder = FrameDecoder(maxFrameBytes: settings.maxHelloBytes)
     }
 
+    /// Ends the connection where the other end does not say in time who it is.
+    func awaitHello() {
+        let timeout = settings.helloTimeout
+        helloTimer = tick.eventLoop.assumeIsolated().scheduleTask(in: timeout.timeAmount) { [self] in
+            if case .candidate = identity { return }
+            refuse(Refusal(.malformed, "no hello within \(timeout)"))
+        }
+    }
+
     /// After the hellos: larger frames, another backlog. `pauseBytes`: unsent bytes beyond which nothing is read.
     func raiseLimits(maxFrameBytes: Int, maxBacklogBytes: Int, pauseBytes: Int?) {
+        helloTimer.take()?.cancel()
         decoder.maxFrameBytes = maxFrameBytes
         self.maxFrameBytes = maxFrameBytes
         self.maxBacklogBytes = maxBacklogBytes
@@ -261,6 +272,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         if case .ended = state { return }
         let told: ConnectionEnd = if case .draining(let first) = state { first } else { end }
         state = .ended
+        helloTimer.take()?.cancel()
         outbound = ByteBuffer()
         faults?.discard()
         faults = nil

@@ -53,7 +53,7 @@ public final class EndOfTick: @unchecked Sendable {
     }
 
     /// Ends this tick now; what the loop has read besides belongs to the next one. Not from within `whenTouched`.
-    func endEarly() {
+    public func endEarly() {
         tell()
         flushAll()
     }

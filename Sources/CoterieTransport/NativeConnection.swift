@@ -95,11 +95,7 @@ extension NativeConnection: ConnectionOwner {
         guard owner != nil else { return connection.drain(.closed) }
         self.connection = connection
         _ = connection.send(.hello(hello))
-        let timeout = settings.helloTimeout
-        eventLoop.scheduleTask(in: timeout.timeAmount) { [weak self] in
-            guard let self, !self.isConnected else { return }
-            connection.refuse(Refusal(.malformed, "no hello within \(timeout)"))
-        }
+        connection.awaitHello()
     }
 
     func connection(_ connection: Connection, received message: Message) {

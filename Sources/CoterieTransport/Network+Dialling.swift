@@ -36,7 +36,7 @@ extension Network {
         peer.state = .greeting(connection)
         guard !isCut(.member(peer.member.name)) else { return connection.doom(Self.cutEnd) }
         _ = connection.send(.hello(local.hello(layout)))
-        awaitHello(connection)
+        connection.awaitHello()
     }
 
     /// The dialled end's hello: it has accepted ours.

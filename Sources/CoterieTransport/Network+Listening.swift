@@ -52,7 +52,7 @@ extension Network {
             return connection.refuse(Refusal(.tooManyConnections, "too many connections to \(local.name)"))
         }
         strangers[ObjectIdentifier(connection)] = connection
-        awaitHello(connection)
+        connection.awaitHello()
     }
 
     /// The first message of an inbound connection.

@@ -65,18 +65,6 @@ extension Network: ConnectionOwner {
         _ = connection.send(.heartbeat(reply))
     }
 
-    /// Ends the connection where the other end does not say who it is in time.
-    func awaitHello(_ connection: Connection) {
-        let timeout = settings.helloTimeout
-        eventLoop.assumeIsolated().scheduleTask(in: timeout.timeAmount) { [weak connection] in
-            switch connection?.identity {
-            case .unknown, .greeting:
-                connection?.refuse(Refusal(.malformed, "no hello within \(timeout)"))
-            case .candidate, .member, .client, nil: break
-            }
-        }
-    }
-
     /// Both hellos are accepted: from here on the peer is connected.
     func establish(_ peer: Peer, _ connection: Connection, _ hello: Hello, nonce: UInt64) {
         strangers[ObjectIdentifier(connection)] = nil

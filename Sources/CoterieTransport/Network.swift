@@ -57,7 +57,6 @@ public final class Network: @unchecked Sendable {
         tick = EndOfTick(eventLoop: eventLoop)
         heldByClients = ByteBudget(limit: limits.maxHeldBytes)
         faults = settings.allowsFaults ? NetworkFaults() : nil
-        tick.whenTouched = { [weak self] in self?.receiver?.tickEnded() }
         adoptMembers()
     }
 
@@ -68,6 +67,7 @@ public final class Network: @unchecked Sendable {
         eventLoop.preconditionInEventLoop()
         precondition(self.receiver == nil, "started twice")
         self.receiver = receiver
+        tick.whenTouched = { receiver.tickEnded() }
         let bound = listener.map { eventLoop.makeSucceededFuture(endpoint(of: $0)) } ?? listen()
         return bound.map { endpoint in
             for peer in self.sortedPeers { self.dial(peer) }
@@ -153,6 +153,7 @@ public final class Network: @unchecked Sendable {
         stopListening()
         isShutDown = true
         receiver = nil
+        tick.whenTouched = nil
         let goodbye = Refusal(.shuttingDown, "\(local.name) is shutting down")
         let connections =
             Array(clients.values) + Array(strangers.values) + sortedPeers.flatMap(\.allConnections)
