@@ -141,7 +141,9 @@ def at_half(loads, redis, nodes, options):
             continue
         rate = load["perSecond"] // 2
         tell(f"open loop: {load['command']}, {rate:,} requests/s")
-        flags = [WORKLOADS[load["command"]], *loaded("--connections", CLIENTS, "--pipeline", load["pipeline"], "--rate", rate)]
+        # As many arrive together as did at the highest rate: one by one they would be another load, and cost several times as much.
+        shape = ["--connections", CLIENTS, "--pipeline", load["pipeline"], "--burst", load["pipeline"]]
+        flags = [WORKLOADS[load["command"]], *loaded(*shape, "--rate", rate)]
         p99s = [(nodes.run(*flags, "--node", "n1")["p99"], redis.run(*flags)["p99"]) for _ in range(options.rounds)]
         row = {"command": load["command"], "pipeline": load["pipeline"], "perSecond": rate}
         rows.append(row | dict(zip(["p99Milliseconds", "ofRedis"], map(median, zip(*p99s)))))
@@ -161,8 +163,9 @@ def by_itself(options, scratch):
     if options.keys:
         tell(f"{options.keys:,} keys")
         rows, memory = many_keys(options, f"{scratch}/keys")
-        put, get = [many["perSecond"] / few["perSecond"] for few, many in zip(rows[:2], rows[2:])]
+        put, get = [many["perSecond"] / few["perSecond"] for few, many in zip(rows[:2], rows[2:4])]
         report["manyKeys"] = {"keys": options.keys, "bytesPerMillion": memory, "put": put, "get": get}
+        report["manyKeys"] |= {"getAtOnce": rows[4]["perSecond"] / rows[1]["perSecond"], "rows": rows}
     return report
 
 

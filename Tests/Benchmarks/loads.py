@@ -85,19 +85,28 @@ class Bench:
 
 
 def many_keys(options, directory):
-    """The same load on few and on many keys: rows of put and get with few, then with many; and bytes of memory for a million."""
-    with cluster(options.coterie, directory, nodes=3) as target:
-        bench = Bench(options, target)
+    """The same load on two clusters in turn: rows of put and get with few keys, then with many; and bytes of memory for a million.
 
-        def rows(keys):
-            # Blind: the load is to remember nothing of each key. The gets write all of them first.
-            get, put = [bench.row(f"{what}, {keys:,}", what, "--keys", keys, "--blind", "") for what in ("get", "put")]
-            return [put, get]
+    The system may have dropped much of the large log from its memory while it was written. So reads are measured at once too: a last row.
+    """
+    with cluster(options.coterie, f"{directory}-few", nodes=3) as small, cluster(options.coterie, directory, nodes=3) as large:
+        sizes = [(Bench(options, small), KEYS), (Bench(options, large), options.keys)]
 
-        few = rows(KEYS)
-        before = max(map(resident_bytes, target.pids))
-        many = rows(options.keys)
+        def row(size, what, *more):
+            # Blind: the load is to remember nothing of each key. Gets write all of them first.
+            return size[0].row(f"{what}, {size[1]:,}", what, "--keys", size[1], "--blind", "", *more)
+
+        def in_turn(what):
+            rounds = [[row(size, what, "--no-preload", "") for size in sizes] for _ in range(options.rounds)]
+            return [sorted(rows, key=lambda one: one["perSecond"])[len(rows) // 2] for rows in zip(*rounds)]
+
+        row(sizes[0], "get")
+        before = max(map(resident_bytes, small.pids))
+        cold = row(sizes[1], "get")
+        cold["name"] += ", at once"
+        row(sizes[1], "get", "--no-preload", "", "--duration", "15s")
+        gets, puts = in_turn("get"), in_turn("put")
         # Memory for what was under way is given back after a while.
         time.sleep(10)
-        grown = max(map(resident_bytes, target.pids)) - before
-        return few + many, grown / (options.keys - KEYS) * 1e6
+        grown = max(map(resident_bytes, large.pids)) - before
+        return [puts[0], gets[0], puts[1], gets[1], cold], grown / (options.keys - KEYS) * 1e6

@@ -35,6 +35,7 @@ def marks(report):
         at_most(f"memory for a million keys, of {many['keys']:,}", many["bytesPerMillion"] / 1e6, "MB", 150, 60)
         for what in ("put", "get"):
             at_least(f"{what} with {many['keys']:,} keys, against 100,000", many[what], "×", 0.7, 0.95)
+        found[-1]["measure"] += f" (at once after loading: {many['getAtOnce']:.2f})"
     return found
 
 

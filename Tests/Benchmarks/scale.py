@@ -72,6 +72,7 @@ def parse_options():
     parser.add_argument("--coterie", default=".build/release/coterie", help="the binary")
     parser.add_argument("--seconds", type=float, default=2, help="how long each point is measured")
     parser.add_argument("--keys", type=int, default=1_000_000, help="how many keys are many")
+    parser.add_argument("--rounds", type=int, default=3, help="how often few and many keys are measured in turn")
     parser.add_argument("--large-keys", type=int, default=400_000, help="how many keys of 4 KiB exceed the memory")
     parser.add_argument("--nodes", type=int, nargs="*", default=[3, 5, 7, 9], help="sizes of clusters")
     parser.add_argument("--json", default="scale-results.json", help="where all figures go")

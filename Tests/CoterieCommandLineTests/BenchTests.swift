@@ -85,6 +85,14 @@ struct BenchTests {
         }
     }
 
+    @Test func burstsArriveWholeAndAtTheRate() async throws {
+        try await Scratch.withCluster(nodes: 1) { scratch in
+            let report = try await bench(
+                "--door redis --workload get --no-preload --rate 1000 --burst 37 --duration 1s", in: scratch)
+            #expect(report.outcomes.ok.isMultiple(of: 37) && (500 ... 2_000).contains(report.outcomes.ok))
+        }
+    }
+
     @Test func aRunEndsThoughANodeIsSilent() async throws {
         try await Scratch.withCluster { scratch in
             #expect(try await Binary.run(["local", "pause", "n3"], in: scratch).status == 0)

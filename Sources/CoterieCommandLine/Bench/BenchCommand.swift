@@ -63,6 +63,8 @@ struct BenchCommand: AsyncParsableCommand {
     var warmup = TimeFlag(span: .seconds(2))
     @Option(help: ArgumentHelp("Measure so many requests instead of a time.", valueName: "requests")) var count: Int?
     @Option(help: ArgumentHelp("Open loop: requests a second.", valueName: "requests")) var rate: Double?
+    @Option(help: ArgumentHelp("Open loop: so many requests arrive together, as a pipeline's do.", valueName: "count"))
+    var burst = 1
     @Option(help: ArgumentHelp("Connections; the native client has so many to each node.", valueName: "count"))
     var connections = 4
     @Option(help: ArgumentHelp("Requests under way for each connection (closed loop).", valueName: "count"))
@@ -87,7 +89,7 @@ struct BenchCommand: AsyncParsableCommand {
         let ranges: [(String, Int?, ClosedRange<Int>)] = [
             ("reads", reads, 0 ... 100), ("keys", keys, 1 ... 20_000_000), ("value-size", valueSize, 0 ... 16 << 20),
             ("connections", connections, 1 ... (door == .native ? 64 : 50_000)), ("pipeline", pipeline, 1 ... 10_000),
-            ("threads", threads, 1 ... 64),
+            ("threads", threads, 1 ... 64), ("burst", burst, 1 ... 10_000),
         ]
         for case (let name, let value?, let allowed) in ranges where !allowed.contains(value) {
             throw ValidationError("--\(name) \(value): allowed are \(allowed.lowerBound) to \(allowed.upperBound)")
@@ -102,6 +104,9 @@ struct BenchCommand: AsyncParsableCommand {
         if let count, count < 1 { throw ValidationError("--count \(count): at least 1") }
         if let rate, !(rate > 0 && rate <= 10_000_000) {
             throw ValidationError("--rate \(rate): more than 0, up to 10000000")
+        }
+        if burst > 1, rate == nil {
+            throw ValidationError("--burst \(burst): it needs --rate; a closed loop has --pipeline")
         }
         guard theta > 0, theta < 1 else { throw ValidationError("--theta \(theta): more than 0 and less than 1") }
         for (name, time) in [("duration", duration), ("timeout", timeout)] where time.span <= .zero {

@@ -26,6 +26,8 @@ struct BenchPlan: Sendable {
     var warmup: TimeSpan
     var count: Int?
     var rate: Double?
+    /// Requests that arrive together in an open loop.
+    var burst = 1
     var connections: Int
     var pipeline: Int
     var threads: Int
@@ -50,6 +52,7 @@ struct BenchPlan: Sendable {
         warmup = command.warmup.span
         count = command.count
         rate = command.rate
+        burst = command.burst
         connections = command.connections
         pipeline = command.pipeline
         threads = command.threads
@@ -110,7 +113,10 @@ struct BenchPlan: Sendable {
             + "\(grouped(connections)) connection\(connections == 1 ? "" : "s") to "
             + (door == .native ? "each node" : "the door \(door)")
         let warmup = SettingText.text(of: warmup)
-        if let rate { return "open loop: \(grouped(Int(rate))) requests/s, \(client), \(until) after \(warmup)" }
+        if let rate {
+            let together = burst == 1 ? "" : " (\(burst) at a time)"
+            return "open loop: \(grouped(Int(rate))) requests/s\(together), \(client), \(until) after \(warmup)"
+        }
         return
             "closed loop: \(grouped(inFlight)) requests under way (\(grouped(connections)) × \(pipeline)), "
             + "\(client), \(until) after \(warmup)"

@@ -64,6 +64,7 @@ struct BenchReport: Encodable {
         let type: String
         let loop: String
         let rate: Double?
+        let burst: Int
         let connections: Int
         let pipeline: Int
         let threads: Int
@@ -147,7 +148,8 @@ extension BenchReport.Parameters {
         self.init(
             door: plan.door, workload: plan.mix, keys: plan.keys,
             theta: plan.mix.popularity == .uniform ? nil : plan.theta, valueSize: plan.valueSize, type: plan.type,
-            loop: plan.rate == nil ? "closed" : "open", rate: plan.rate, connections: plan.connections,
+            loop: plan.rate == nil ? "closed" : "open", rate: plan.rate, burst: plan.burst,
+            connections: plan.connections,
             pipeline: plan.pipeline, threads: plan.threads, r: plan.options.r?.description,
             w: plan.options.w?.description, dw: plan.options.dw?.description, isBlind: plan.isBlind, seed: plan.seed,
             warmupSeconds: Double(plan.warmup.nanoseconds) / 1e9)

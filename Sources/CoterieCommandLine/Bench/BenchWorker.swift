@@ -234,15 +234,15 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
     private func arrive() {
         guard case .openLoop(var next) = activity else { return }
         let now = Self.now
-        let rate = (plan.rate ?? 1) / Double(plan.threads)
+        let rate = (plan.rate ?? 1) / Double(plan.threads * plan.burst)
         while next <= now {
             guard next < measureUntil, countLeft > 0 else { return stop() }
-            issue(at: next)
+            for _ in 0 ..< plan.burst { issue(at: next) }
             // Exponential gaps are what makes arrivals independent of each other.
             next += Int64(-log(1 - generator.unit()) / rate * 1e9) + 1
         }
         activity = .openLoop(nextArrival: next)
-        eventLoop.assumeIsolated().scheduleTask(deadline: .uptimeNanoseconds(UInt64(next))) { self.arrive() }
+        eventLoop.scheduleBehindSockets(deadline: .uptimeNanoseconds(UInt64(next))) { self.arrive() }
     }
 
     // MARK: Loading
