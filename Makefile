@@ -82,7 +82,7 @@ link-jemalloc = [ ! -f $(MERGED) ] || echo -Xlinker $(MERGED) -Xlinker -lm
 define link-small
 $$(lld="$$(dirname "$$(readlink -f "$$(command -v $(SWIFT))")")/ld.lld"; \
 	if [ $(OS) = Linux ] && [ -x "$$lld" ]; then \
-	    echo "-Xswiftc -use-ld=lld -Xlinker -z -Xlinker keep-text-section-prefix"; \
+	    echo "-Xswiftc -use-ld=lld -Xlinker -z -Xlinker keep-text-section-prefix -Xlinker --no-export-dynamic"; \
 	    if grep -aqs GLIBC_ABI_DT_RELR /lib/*/libc.so.6 /lib64/libc.so.6; then \
 	        echo "-Xlinker -z -Xlinker pack-relative-relocs"; fi; fi)
 endef
@@ -102,14 +102,16 @@ DIRECT := -Xfrontend -disable-type-layout -Xfrontend -enable-single-module-llvm-
     -Xllvm -static-func-full-module-prefix=false
 # The optimiser follows each field of a struct by itself, however many there are: else it copies the whole to look at one.
 FIELDWISE := -Xllvm -enable-expand-all
+# The linker may leave out each function that nothing calls, public or not.
+TRIMMED := -Xfrontend -function-sections -Xfrontend -internalize-at-link
 # The instructions of most x86 processors (AVX2, BMI), where this one has them. For a binary that runs on all: PROCESSOR=
 PROCESSOR ?= $(shell /lib64/ld-linux-x86-64.so.2 --help 2>/dev/null | sed -n 's/^ *\(x86-64-v3\) .supported.*/\1/p')
 OPTIMISED = -c release --product coterie $(UNWATCHED) $(STATIC) $(call if-taken,$(DIRECT)) $(call if-taken,$(FIELDWISE)) \
-    $(if $(PROCESSOR),-Xcc -march=$(PROCESSOR))
+    $(call if-taken,$(TRIMMED)) $(if $(PROCESSOR),-Xcc -march=$(PROCESSOR))
 
 # Removes what was compiled in this folder with other options or another profile: SwiftPM would see no reason to.
 define forget-other-builds
-made="$(UNWATCHED) $(DIRECT) $(FIELDWISE) $(PROCESSOR) $(2)"; mkdir -p $(1); \
+made="$(UNWATCHED) $(DIRECT) $(FIELDWISE) $(TRIMMED) $(PROCESSOR) $(2)"; mkdir -p $(1); \
 	if [ "$$made" != "$$(cat $(1)/made-with 2>/dev/null)" ]; then \
 	    [ ! -e $(1)/release ] || find $(1)/release/ -name '*.o' -delete; echo "$$made" > $(1)/made-with; fi
 endef
