@@ -76,9 +76,12 @@ public final class DoorListener: Sendable {
         }
         try? await listener?.close().get()
         for channel in connections {
-            channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
-            let latest = channel.eventLoop.scheduleTask(in: timeout.timeAmount) { channel.close(promise: nil) }
-            channel.closeFuture.whenComplete { _ in latest.cancel() }
+            // In one task: a loop that is late would else come to the timer first.
+            channel.eventLoop.execute {
+                channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
+                let latest = channel.eventLoop.scheduleTask(in: timeout.timeAmount) { channel.close(promise: nil) }
+                channel.closeFuture.whenComplete { _ in latest.cancel() }
+            }
         }
         for channel in connections { try? await channel.closeFuture.get() }
     }

@@ -6,6 +6,7 @@ import CoterieTransport
 import CoterieWire
 import NIOCore
 import NIOPosix
+import Synchronization
 import Testing
 
 @Suite struct DoorListenerTests {
@@ -59,5 +60,22 @@ import Testing
         try await wait(forClients: 1)
         await listener.stop(within: .milliseconds(10))
         #expect(try await client.waitForEnd() == [Self.farewell])
+    }
+
+    @Test func aSessionIsAskedToFinishHoweverBusyItsLoopIs() async throws {
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let port = try await listener.listen(host: "127.0.0.1", port: 0, on: group, limits: Limits()) { _ in
+            Session(closes: false)
+        }
+        let client = try await RawConnection.connect(to: Endpoint(host: "127.0.0.1", port: port))
+        try await wait(forClients: 1)
+        // Timers that are due overtake tasks that wait in a long queue.
+        let isBusy = Mutex(true)
+        @Sendable func again() { if isBusy.withLock({ $0 }) { group.next().execute(again) } }
+        for _ in 0 ..< 10_000 { again() }
+        await listener.stop(within: .zero)
+        isBusy.withLock { $0 = false }
+        #expect(try await client.waitForEnd() == [Self.farewell])
+        try await group.shutdownGracefully()
     }
 }
