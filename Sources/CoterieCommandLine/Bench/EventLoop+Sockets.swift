@@ -7,6 +7,7 @@ extension EventLoop {
     /// Runs `body` at the deadline, but not before the tasks that wait now are done and the loop has had a moment to read. On the loop.
     func scheduleBehindSockets(deadline: NIODeadline, _ body: @escaping () -> Void) {
         let loop = assumeIsolated()
-        loop.execute { loop.scheduleTask(deadline: max(deadline, .now() + .microseconds(5)), body) }
+        // The moment must outlast setting the timer, which takes a debug build some 5 µs.
+        loop.execute { loop.scheduleTask(deadline: max(deadline, .now() + .microseconds(50)), body) }
     }
 }
