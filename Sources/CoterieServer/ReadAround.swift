@@ -1,5 +1,5 @@
 // After a reboot, or where the system takes back memory that is not used, the log is on the disk only. Record by record it takes
-// many minutes to come back, in which requests wait for the disk; in large blocks it takes seconds. So a read that had to go to the
+// minutes to come back, in which requests wait for the disk; in large blocks it takes seconds. So a read that had to go to the
 // disk has what lies around it read too, as Linux does for a mapped file.
 //
 // What must hold: nothing is pushed out of memory for it; a few reads from the disk cause no more; one block is read at a time, so that
