@@ -69,7 +69,7 @@ import Testing
         var index = GroupIndex()
         let keys = (0 ..< 1_200).map { Array("b/\($0 % 3)\(middle)\($0)".utf8) + repeatElement(0, count: 1_500) }
         var order = Array(keys.indices)
-        for place in order.indices { order.swapAt(place, generator.below(place + 1)) }
+        generator.shuffle(&order)
         for number in order {
             #expect(keys[number].withUnsafeBytes { index.set($0, location(number)) } == nil)
             try #require(index.heads == Heads(of: index.branches))
