@@ -25,5 +25,24 @@ import Testing
         engine.prefetch(accesses)
         #expect(disk.operations == operations && engine.nextWork() == nil)
         #expect(stored.allSatisfy { engine.text($0) == "of \($0)" } && absent.allSatisfy { engine.text($0) == nil })
+        try engine.commit(stored.map { remove($0) }, on: disk)
+        engine.prefetch(accesses)
+    }
+
+    /// A wrong guess would only be slow, and nothing else would tell.
+    @Test func aDescentEndsAtTheKeysPage() {
+        var index = GroupIndex()
+        var generator = SeededGenerator(seed: 1)
+        let keys = (0 ..< 4_000).map { _ in bytes("bucket/\(generator.next())" + String(repeating: "x", count: 200)) }
+        let location = Location(segment: 1, offset: 2, length: 3, checksum: 4)
+        for key in keys { _ = key.withUnsafeReadableBytes { index.set($0, location) } }
+        #expect(index.branches.count > 1)
+        for key in keys {
+            var descent = Descent(access: 0, group: 0)
+            for level in [Descent.Level.branches, .heads, .reference, .slots, .cell] {
+                index.prefetch(level, of: key, &descent)
+            }
+            #expect(key.withUnsafeReadableBytes { index.place(of: $0)! } == (descent.branch, descent.page))
+        }
     }
 }

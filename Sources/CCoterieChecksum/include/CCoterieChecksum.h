@@ -5,7 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/// The checksum of `count` bytes, continuing from `seed`: the same number as zlib's `crc32_z` gives.
-uint32_t coterie_crc32(uint32_t seed, const uint8_t *bytes, size_t count);
+/// The checksum of `count` bytes, continuing from `seed`: the same number as zlib's `crc32_z` gives. (Pure: so Swift need not
+/// count the references that it holds across the call.)
+__attribute__((pure)) uint32_t coterie_crc32(uint32_t seed, const uint8_t *bytes, size_t count);
 
 #endif

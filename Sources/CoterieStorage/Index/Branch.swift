@@ -22,16 +22,25 @@ struct Branch: KeyRun, Sendable {
     @inline(__always)
     func page(for key: UnsafeRawBufferPointer) -> Int { heads.place(for: key, in: pages) }
 
-    /// Of a search in the key's page.
+    /// Of `page(for:)`.
     @inline(__always)
-    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer) {
-        let page = page(for: key)
-        switch step {
-        // With as many slots as most pages have.
-        case .way:
-            pages.withUnsafeBytes { $0.prefetchObject(referredToAt: page * MemoryLayout<Page>.stride, count: 640) }
-        case .target: pages[page].bytes.withUnsafeBytes { PageView($0).prefetchCell(of: key) }
-        }
+    func prefetchHeads() {
+        heads.prefetch()
+        pages.prefetch(bytes: 0)
+    }
+
+    /// Of the reference to the page that is likely to have the key. Returns its place.
+    @inline(__always)
+    func prefetchReference(for key: UnsafeRawBufferPointer) -> Int {
+        let page = heads.likelyPlace(for: key)
+        pages.withUnsafeBytes { $0.prefetch(at: page &* MemoryLayout<Page>.stride) }
+        return page
+    }
+
+    /// As many as most pages have.
+    @inline(__always)
+    func prefetchSlots(of page: Int) {
+        pages.withUnsafeBytes { $0.prefetchObject(referredToAt: page &* MemoryLayout<Page>.stride, count: 640) }
     }
 
     /// Changes a page in place. Returns by how many bytes its array has grown, and what `change` returns.

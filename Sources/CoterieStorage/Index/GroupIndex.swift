@@ -40,13 +40,6 @@ struct GroupIndex: Sendable {
         }
     }
 
-    /// Of `find` and `set`.
-    @inline(__always)
-    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer) {
-        guard !branches.isEmpty else { return }
-        branches.withUnsafeBufferPointer { $0[branch(for: key)].prefetch(step, of: key) }
-    }
-
     /// Inserts or replaces; returns what was there. O(log keys).
     mutating func set(_ key: UnsafeRawBufferPointer, _ location: Location) -> Location? {
         guard let (branch, page) = place(of: key) else {

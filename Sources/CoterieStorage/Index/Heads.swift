@@ -18,35 +18,51 @@ struct Heads: Equatable, Sendable {
     private var prefix: [UInt8] = []
     /// Of each first key, the eight bytes behind the prefix as a number, zeros behind a shorter one.
     private var heads: [UInt64] = []
+    /// Of both arrays, to be known before they are fetched.
+    private var prefixLength: Int32 = 0
+    private var count: Int32 = 0
 
     init() {}
 
     /// O(runs).
     init(of runs: [some KeyRun]) {
         prefix = Self.sharedPrefix(of: runs)
+        prefixLength = Int32(prefix.count)
         heads = runs.map(head)
+        count = Int32(runs.count)
     }
 
     /// The last run whose first key is not behind `key`; the first run for a key before all. O(log runs).
     @inline(__always)
     func place(for key: UnsafeRawBufferPointer, in runs: [some KeyRun]) -> Int {
-        guard heads.count > 1 else { return 0 }
+        guard count > 1 else { return 0 }
         let prefixOrder = prefix.withUnsafeBytes { prefix in
             compareBytes(key.part(0, min(prefix.count, key.count)), prefix)
         }
         guard prefixOrder == 0 else { return prefixOrder < 0 ? 0 : heads.count &- 1 }
         let head = Self.head(of: key, behind: prefix.count)
-        return heads.withUnsafeBufferPointer { heads in
-            var low = 0
-            var high = heads.count
-            while high &- low > 1 {
-                let middle = (low &+ high) &>> 1
-                let other = heads[middle]
-                let isBehind = other == head ? runs[middle].firstPage.compareKey(at: 0, with: key) > 0 : other > head
-                if isBehind { high = middle } else { low = middle }
-            }
-            return low
-        }
+        let last = lastPlace(upTo: head)
+        guard heads[last] == head else { return last }
+        return (0 ..< last &+ 1).lastPlace { heads[$0] == head && runs[$0].firstPage.compareKey(at: 0, with: key) > 0 }
+    }
+
+    /// `place` of most keys that are there, by the heads alone. O(log runs).
+    @inline(__always)
+    func likelyPlace(for key: UnsafeRawBufferPointer) -> Int {
+        count > 1 ? lastPlace(upTo: Self.head(of: key, behind: Int(prefixLength))) : 0
+    }
+
+    /// Of `place`.
+    @inline(__always)
+    func prefetch() {
+        guard count > 1 else { return }
+        heads.prefetch(bytes: 8 &* Int(count))
+        prefix.prefetch(bytes: Int(prefixLength))
+    }
+
+    @inline(__always)
+    private func lastPlace(upTo head: UInt64) -> Int {
+        heads.withUnsafeBufferPointer { heads in heads.indices.lastPlace { heads[$0] > head } }
     }
 
     /// The runs at `old` have been replaced by `count` others, or have other first keys. The rest is not looked at unless the prefix
@@ -54,6 +70,7 @@ struct Heads: Equatable, Sendable {
     mutating func replace(_ old: Range<Int>, by count: Int, in runs: [some KeyRun]) {
         if Self.sharedPrefix(of: runs) == prefix {
             heads.replaceSubrange(old, with: runs[old.lowerBound ..< old.lowerBound + count].map(head))
+            self.count = Int32(runs.count)
         } else {
             self = Heads(of: runs)
         }

@@ -34,10 +34,21 @@ struct KeyIndex: Sendable {
         return indexes[place].keys.find(key)
     }
 
-    /// Of `find` and `set`.
+    /// The way to the key of an access, to be prefetched; nil where its group has no keys.
     @inline(__always)
-    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group) {
-        if let place = place(of: group) { indexes[place].keys.prefetch(step, of: key) }
+    func descent(to access: Int, in group: Group) -> Descent? {
+        guard let place = place(of: group), indexes[place].keys.count > 0 else { return nil }
+        return Descent(access: access, group: place)
+    }
+
+    /// Of `find` and `set`: one level of each descent, after those above it. Nothing may have changed since they began.
+    @inline(__always)
+    func prefetch(_ level: Descent.Level, of descents: inout [Descent], to accesses: [Access]) {
+        for place in descents.indices {
+            var descent = descents[place]
+            indexes[descent.group].keys.prefetch(level, of: accesses[descent.access].key, &descent)
+            descents[place] = descent
+        }
     }
 
     mutating func set(_ group: Group, _ key: UnsafeRawBufferPointer, _ location: Location) -> Location? {

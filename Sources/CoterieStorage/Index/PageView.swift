@@ -76,15 +76,14 @@ struct PageView {
         return (low, false)
     }
 
-    /// Of `search`. Neither prefix nor cells are read: the key is taken to be the first one with its head.
+    /// Of `search`. Neither prefix nor cells are read: the key is taken to be the last one with its head.
     @inline(__always)
     func prefetchCell(of key: UnsafeRawBufferPointer) {
         raw.prefetch(at: raw.count &- prefixLength, count: prefixLength)
         raw.prefetch(at: raw.count &- 1)
         guard key.count >= prefixLength else { return }
         let head = Self.head(of: key.part(prefixLength, key.count &- prefixLength))
-        let index = (0 ..< count).partitionPoint { self.head(at: $0) < head }
-        if index < count { raw.prefetch(at: cell(at: index), count: 128) }
+        raw.prefetch(at: cell(at: (0 ..< count).lastPlace { self.head(at: $0) > head }), count: 128)
     }
 
     @inline(__always)

@@ -6,38 +6,34 @@
 import CoteriePrimitives
 import NIOCore
 
-/// The steps of a look-up whose memory is asked for ahead.
+/// The steps of a look-up by hash whose memory is asked for ahead.
 enum PrefetchStep {
-    /// What tells where something is: a place of the hash table, the slots of a page.
+    /// The place of the hash table that tells where a record is.
     case way
-    /// What is there: a record, a cell. The way has to be read for it.
+    /// The record. The way has to be read for it.
     case target
 }
 
 extension LogEngine {
     public func prefetch(_ accesses: [Access]) {
-        forEach(accesses) { key, group, isWrite in
-            queue.prefetch(.way, of: key, in: group)
-            if isWrite { index.prefetch(.way, of: key, in: group) }
+        for place in accesses.indices { prefetch(.way, of: accesses[place]) }
+        for place in accesses.indices {
+            let isRecent = prefetch(.target, of: accesses[place])
+            guard accesses[place].isWrite || !isRecent else { continue }
+            if let descent = index.descent(to: place, in: accesses[place].group) { descents.append(descent) }
         }
-        var readsOldRecords = false
-        forEach(accesses) { key, group, isWrite in
-            let isRecent = queue.prefetch(.target, of: key, in: group)
-            guard isWrite || !isRecent else { return }
-            index.prefetch(isWrite ? .target : .way, of: key, in: group)
-            if !isWrite { readsOldRecords = true }
-        }
-        guard readsOldRecords else { return }
-        forEach(accesses) { key, group, isWrite in
-            if !isWrite, !queue.prefetch(.target, of: key, in: group) { index.prefetch(.target, of: key, in: group) }
-        }
+        guard !descents.isEmpty else { return }
+        // One by one: each is compiled for its level.
+        index.prefetch(.branches, of: &descents, to: accesses)
+        index.prefetch(.heads, of: &descents, to: accesses)
+        index.prefetch(.reference, of: &descents, to: accesses)
+        index.prefetch(.slots, of: &descents, to: accesses)
+        index.prefetch(.cell, of: &descents, to: accesses)
+        descents.removeAll(keepingCapacity: true)
     }
 
-    @inline(__always)
-    private func forEach(_ accesses: [Access], _ body: (UnsafeRawBufferPointer, Group, _ isWrite: Bool) -> Void) {
-        for place in accesses.indices {
-            let (group, isWrite) = (accesses[place].group, accesses[place].isWrite)
-            accesses[place].key.withUnsafeReadableBytes { body($0, group, isWrite) }
-        }
+    @inline(__always) @discardableResult
+    private func prefetch(_ step: PrefetchStep, of access: borrowing Access) -> Bool {
+        access.key.withUnsafeReadableBytes { [group = access.group] in queue.prefetch(step, of: $0, in: group) }
     }
 }

@@ -39,6 +39,8 @@ public final class LogEngine: StorageEngine {
     var queue: WriteQueue
     var flushes = FlushState()
     var loads = LoadState()
+    /// Empty but while accesses are prefetched; kept for its memory.
+    var descents: [Descent] = []
     var compaction = CompactionState()
     var checkpoint: CheckpointState
     var counters = StorageStatistics()
