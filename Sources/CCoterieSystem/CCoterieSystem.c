@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -18,6 +19,33 @@ ssize_t coterie_read_now(int fd, void *buffer, size_t count, int64_t offset) {
     (void)fd; (void)buffer; (void)count; (void)offset;
     errno = EOPNOTSUPP;
     return -1;
+#endif
+}
+
+void coterie_read_huge_pages(int fd, int64_t offset, size_t count) {
+#if defined(MADV_HUGEPAGE) && defined(MADV_POPULATE_READ)
+    const size_t page = 4096, huge = 2 << 20;
+    if (sysconf(_SC_PAGESIZE) != (long)page || (size_t)offset % huge != 0 || count % huge != 0) return;
+    // Only a mapping can ask for them. It is never touched: what cannot be read is an error of madvise, and no signal.
+    char *start = mmap(NULL, count, PROT_READ, MAP_SHARED, fd, (off_t)offset);
+    if (start == MAP_FAILED) return;
+    if (madvise(start, count, MADV_HUGEPAGE) == 0 && madvise(start, count, MADV_RANDOM) == 0) {
+        // Any small page is in the way, such as that of the read which has missed. One that is not written yet stays.
+        posix_fadvise(fd, (off_t)offset, (off_t)count, POSIX_FADV_DONTNEED);
+        for (size_t place = 0; place < count; place += huge) madvise(start + place, page, MADV_POPULATE_READ);
+    }
+    munmap(start, count);
+#else
+    (void)fd; (void)offset; (void)count;
+#endif
+}
+
+void coterie_skip_access_times(int fd) {
+#if defined(O_NOATIME)
+    int flags = fcntl(fd, F_GETFL);
+    if (flags >= 0) fcntl(fd, F_SETFL, flags | O_NOATIME);
+#else
+    (void)fd;
 #endif
 }
 

@@ -164,6 +164,15 @@ extension FileDisk {
         return read == count ? bytes : nil
     }
 
+    /// In huge pages where the system has them. Some record of one is read all the time, so it is not given up for being unused, as small
+    /// ones are; and the system finds it sooner. Not where the file is appended to: each fsync would go through all of the page.
+    public func cache(_ file: String, at offset: UInt64, count: Int) {
+        guard let open = try? existing(file) else { return }
+        let end = table.withLock { $0.extents[file]?.end } ?? .max
+        if offset + UInt64(count) <= end { coterie_read_huge_pages(open.number, Int64(offset), count) }
+        _ = try? read(file, at: offset, count: count)
+    }
+
     public func truncate(_ file: String, to size: UInt64) throws(DiskError) {
         let open = try existing(file)
         guard retrying({ ftruncate(open.number, off_t(size)) }) == 0 else { throw diskError(path(file)) }
@@ -234,7 +243,12 @@ extension FileDisk {
 /// An open file; closed with the last reference.
 final class OpenFile: Sendable {
     let number: Int32
-    init(_ number: Int32) { self.number = number }
+
+    init(_ number: Int32) {
+        self.number = number
+        coterie_skip_access_times(number)
+    }
+
     deinit { close(number) }
 }
 

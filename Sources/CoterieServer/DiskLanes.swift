@@ -76,13 +76,13 @@ final class DiskLanes: @unchecked Sendable {
         }
     }
 
-    /// For the system's cache alone. What cannot be read is told by whoever needs it.
+    /// For the system's cache alone.
     private func readBlock(of file: String, at offset: UInt64) {
         let count = readAround.blockBytes
         background.submit { [self] state in
             guard state == .active else { return }
             let hasMemory = memory.isAmple
-            if hasMemory { _ = try? disk.read(file, at: offset, count: count) }
+            if hasMemory { disk.cache(file, at: offset, count: count) }
             eventLoop.execute { self.readAround.end(hadMemory: hasMemory) }
         }
     }

@@ -18,17 +18,21 @@ struct ReadAround {
     private var misses = 0
     private var isReading = false
     private var lacksMemory = false
+    /// Of this second. Reads miss a block while it comes, and some tell of that later.
+    private var lastBlock: UInt64?
 
     init(blockBytes: Int) { self.blockBytes = blockBytes }
 
     /// What lies at this offset of a file was not in memory. Returns where the block begins that is to be read, if one is; `end`
     /// must follow then.
     mutating func missed(_ offset: UInt64, at now: NIODeadline) -> UInt64? {
-        if now >= second + .seconds(1) { (second, misses, lacksMemory) = (now, 0, false) }
+        if now >= second + .seconds(1) { (second, misses, lacksMemory, lastBlock) = (now, 0, false, nil) }
         misses += 1
         guard blockBytes > 0, misses > Self.toleratedMisses, !isReading, !lacksMemory else { return nil }
-        isReading = true
-        return offset - offset % UInt64(blockBytes)
+        let block = offset - offset % UInt64(blockBytes)
+        guard block != lastBlock else { return nil }
+        (isReading, lastBlock) = (true, block)
+        return block
     }
 
     /// The block was read; or it was not, for want of free memory, and none is for the rest of the second.

@@ -26,6 +26,8 @@ public protocol Disk: AnyObject, Sendable {
     func read(_ file: String, at offset: UInt64, count: Int) throws(DiskError) -> ByteBuffer
     /// The same where it surely does not block; nil where it might. Called on the event loop.
     func readNow(_ file: String, at offset: UInt64, count: Int) -> ByteBuffer?
+    /// Brings these bytes into the system's memory, for `readNow`. Advice: what cannot be read is told by whoever needs it.
+    func cache(_ file: String, at offset: UInt64, count: Int)
     /// Cuts a file to `size` bytes, durably.
     func truncate(_ file: String, to size: UInt64) throws(DiskError)
     /// Renames, replacing `target`, durably. The content must have been fsynced before.
@@ -98,6 +100,8 @@ public struct DiskWork: Equatable, Sendable {
 }
 
 extension Disk {
+    public func cache(_ file: String, at offset: UInt64, count: Int) { _ = try? read(file, at: offset, count: count) }
+
     fileprivate func truncateIfThere(_ file: String, to size: UInt64) throws(DiskError) {
         do throws(DiskError) {
             try truncate(file, to: size)

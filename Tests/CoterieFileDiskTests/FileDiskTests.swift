@@ -142,6 +142,23 @@ private func bytes(_ text: String) -> ByteBuffer { ByteBuffer(string: text) }
         #expect(disk.readNow("a", at: 8, count: 3) == nil, "the file ends before")
     }
 
+    /// The system is told to forget what it has of a block before it reads it anew.
+    @Test func cachingLosesNothingThatWasNotFsyncedAndTakesAnyPlace() throws {
+        let (disk, block) = (try FileDisk(directory: directory.path), 2 << 20)
+        var content = ByteBuffer()
+        for number in 0 ..< block / 4 + 9 { content.writeInteger(UInt64(number)) }
+        try disk.append(content, to: "sealed")
+        try disk.truncate("sealed", to: UInt64(content.readableBytes))
+        try disk.append(content, to: "active")
+        for file in ["sealed", "active", "none"] {
+            for offset in [0, 7, block, 2 * block, 9 * block] {
+                for count in [0, 100, block, 2 * block] { disk.cache(file, at: UInt64(offset), count: count) }
+            }
+        }
+        #expect(try disk.list() == ["active", "sealed"])
+        for file in ["sealed", "active"] { #expect(try disk.read(file, at: 0, count: 4 * block) == content) }
+    }
+
     @Test func aSecondProcessIsRefusedAndTheFirstIsNamed() throws {
         var disk: FileDisk? = try FileDisk(directory: directory.path)
         do {

@@ -23,6 +23,15 @@ import Testing
         #expect(around.missed(7_000, at: start) == 7_000)
     }
 
+    @Test func aBlockIsNotReadAgainForWhoMissedItWhileItCame() {
+        var around = provoked()
+        #expect(around.missed(2_345, at: start) == 2_000)
+        around.end(hadMemory: true)
+        #expect(around.missed(2_999, at: start) == nil)
+        let later = (0 ... ReadAround.toleratedMisses).compactMap { _ in around.missed(2_999, at: start + .seconds(1)) }
+        #expect(later == [2_000])
+    }
+
     @Test func missesOfAnotherSecondDoNotCount() {
         var around = provoked()
         #expect(around.missed(2_345, at: start + .seconds(1)) == nil)

@@ -12,6 +12,14 @@
 /// or errno EOPNOTSUPP where the system or file system cannot tell.
 ssize_t coterie_read_now(int fd, void *buffer, size_t count, int64_t offset);
 
+/// Has the system read a part of a file anew in pieces of 2 MiB, and waits for that (Linux 5.18 and a file system with large folios).
+/// Advice: it does nothing elsewhere, nor where `offset` or `count` is no multiple of that size; and changes nothing of the content.
+void coterie_read_huge_pages(int fd, int64_t offset, size_t count);
+
+/// Reads of this open file no longer note when they were made (Linux: O_NOATIME). Does nothing where the system cannot, or will not
+/// since the file is somebody else's.
+void coterie_skip_access_times(int fd);
+
 /// Makes written data durable: fdatasync on Linux, F_FULLFSYNC on Darwin.
 int coterie_data_sync(int fd);
 

@@ -34,7 +34,7 @@ public struct NodeSettings: Sendable {
     /// and a fast disk eight are no faster than two.
     public var readThreads = 2
     /// While many reads wait for the disk and memory is free, the log is read into it in blocks of so many bytes, up to 64 MiB; 0: never.
-    public var readAroundBytes = 1 << 20
+    public var readAroundBytes = 2 << 20
     /// Event loops, 1 ... 64. The first decides everything and speaks with members and native clients; the others, if there are any,
     /// take over the connections of Redis' and Riak's clients.
     public var eventLoops = 1
