@@ -179,7 +179,7 @@ final class LabWorker: CompletionReceiver, @unchecked Sendable {
             next += Int64(requests.wait(&draws) * 1e6) + 1
         }
         activity = .measuring(nextArrival: next, until: until)
-        client.eventLoop.assumeIsolated().scheduleTask(deadline: .uptimeNanoseconds(UInt64(next))) { self.arrive() }
+        client.eventLoop.scheduleBehindSockets(deadline: .uptimeNanoseconds(UInt64(next))) { self.arrive() }
     }
 
     // MARK: Requests

@@ -31,6 +31,9 @@ final class PipelinedConnection<Spoken: Dialect>: ChannelInboundHandler {
         self.client = client
     }
 
+    /// Whether it takes another request.
+    var hasRoom: Bool { isReady && asked.count < client.depth }
+
     func ask(_ request: BenchRequest, tag: Int) {
         dialect.ask(request)
         asked.append(Asked(tag: tag, isRead: request.value == nil, at: .now()))
@@ -88,7 +91,7 @@ final class PipelinedConnection<Spoken: Dialect>: ChannelInboundHandler {
         if greeted.take() != nil {
             if case .failed(let refusal) = answer { end(refusal.code, refusal.description) } else { begin() }
         } else if let first = asked.popFirst() {
-            client.answered(first.tag, answer, at: place, hasRoom: asked.count < client.depth)
+            client.answered(first.tag, answer, at: place, hasRoom: hasRoom)
         } else if case .failed(let refusal) = answer {
             // So a door says that it takes no more connections.
             end(refusal.code, refusal.description)

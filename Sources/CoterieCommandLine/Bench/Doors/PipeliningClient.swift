@@ -1,5 +1,5 @@
 // Connections to the doors that answer in order, spread over the nodes. As other people's clients it knows no owners: a request takes
-// a connection that has room. What is said in one tick of the event loop leaves together.
+// a connection that has room. What is said in one tick of the event loop leaves together, on as few connections as hold it.
 
 import CoteriePrimitives
 import CoterieRing
@@ -13,13 +13,15 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
     private struct Place {
         let endpoint: Endpoint
         var connection: PipelinedConnection<Spoken>?
+        /// Whether it stands in `room`.
+        var isListed = false
     }
 
     let eventLoop: any EventLoop
     private let plan: BenchPlan
     private var receiver: (any BenchReceiver)?
     private var places: [Place]
-    /// Places, each as often as its pipeline has room. Some may have lost their connection since.
+    /// Places whose pipelines have room, each once. Some may have lost it since, or their connection.
     private var room = Deque<Int>()
     /// The place that took the last request for which none had room.
     private var lastCrowded = 0
@@ -74,7 +76,10 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
         unsent.append(connection)
         guard unsent.count == 1 else { return }
         eventLoop.execute { [self] in
-            for connection in exchange(&unsent, with: []) { connection.send() }
+            for connection in exchange(&unsent, with: []) {
+                connection.send()
+                if connection.hasRoom { list(connection.place) }
+            }
         }
     }
 
@@ -90,10 +95,21 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
     // MARK: Which connection
 
     private func withRoom() -> PipelinedConnection<Spoken>? {
+        if let last = unsent.last, last.hasRoom { return last }
         while let place = room.popFirst() {
-            if let connection = places[place].connection, connection.isReady { return connection }
+            places[place].isListed = false
+            guard let connection = places[place].connection, connection.hasRoom else { continue }
+            // One that was begun earlier in this tick is not the last any more.
+            if connection.hasUnsent { list(place) }
+            return connection
         }
         return nil
+    }
+
+    private func list(_ place: Int) {
+        guard !places[place].isListed else { return }
+        places[place].isListed = true
+        room.append(place)
     }
 
     /// An open loop does not wait for room.
@@ -133,14 +149,14 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
 
     func isReady(_ place: Int) {
         ready += 1
-        room += repeatElement(place, count: plan.pipeline)
+        list(place)
         if untried.remove(place) != nil { dialNext() }
     }
 
     /// - Parameter hasRoom: whether its connection takes another request for this one.
     func answered(_ tag: Int, _ answer: BenchAnswer, at place: Int, hasRoom: Bool) {
         underWay -= 1
-        if hasRoom { room.append(place) }
+        if hasRoom { list(place) }
         receiver?.answered(tag, answer)
     }
 
