@@ -163,9 +163,12 @@ def by_itself(options, scratch):
     if options.keys:
         tell(f"{options.keys:,} keys")
         rows, memory = many_keys(options, f"{scratch}/keys")
-        put, get = [many["perSecond"] / few["perSecond"] for few, many in zip(rows[:2], rows[2:4])]
-        report["manyKeys"] = {"keys": options.keys, "bytesPerMillion": memory, "put": put, "get": get}
-        report["manyKeys"] |= {"getAtOnce": rows[4]["perSecond"] / rows[1]["perSecond"], "rows": rows}
+
+        def ratio(many, few):
+            return rows[many, options.keys]["perSecond"] / rows[few, KEYS]["perSecond"]
+
+        report["manyKeys"] = {"keys": options.keys, "bytesPerMillion": memory, "rows": list(rows.values())}
+        report["manyKeys"] |= {"put": ratio("put", "put"), "get": ratio("get", "get"), "getAtOnce": ratio("get at once", "get")}
     return report
 
 

@@ -85,9 +85,9 @@ class Bench:
 
 
 def many_keys(options, directory):
-    """The same load on two clusters in turn: rows of put and get with few keys, then with many; and bytes of memory for a million.
+    """The same load on two clusters in turn: rows by workload and number of keys; and bytes of memory for a million.
 
-    The system may have dropped much of the large log from its memory while it was written. So reads are measured at once too: a last row.
+    The system may have dropped much of the large log from its memory while it was written. So reads are measured at once too.
     """
     with cluster(options.coterie, f"{directory}-few", nodes=3) as small, cluster(options.coterie, directory, nodes=3) as large:
         sizes = [(Bench(options, small), KEYS), (Bench(options, large), options.keys)]
@@ -98,15 +98,16 @@ def many_keys(options, directory):
 
         def in_turn(what):
             rounds = [[row(size, what, "--no-preload", "") for size in sizes] for _ in range(options.rounds)]
-            return [sorted(rows, key=lambda one: one["perSecond"])[len(rows) // 2] for rows in zip(*rounds)]
+            medians = [sorted(rows, key=lambda one: one["perSecond"])[len(rows) // 2] for rows in zip(*rounds)]
+            return {(what, keys): one for (_, keys), one in zip(sizes, medians)}
 
         row(sizes[0], "get")
         before = max(map(resident_bytes, small.pids))
         cold = row(sizes[1], "get")
         cold["name"] += ", at once"
         row(sizes[1], "get", "--no-preload", "", "--duration", "15s")
-        gets, puts = in_turn("get"), in_turn("put")
+        rows = {("get at once", options.keys): cold} | in_turn("get") | in_turn("put")
         # Memory for what was under way is given back after a while.
         time.sleep(10)
         grown = max(map(resident_bytes, large.pids)) - before
-        return [puts[0], gets[0], puts[1], gets[1], cold], grown / (options.keys - KEYS) * 1e6
+        return rows, grown / (options.keys - KEYS) * 1e6

@@ -55,7 +55,8 @@ def main():
                 bench = Bench(options, target)
                 curves["nodes"] += [bench.row(f"{what}, {nodes} nodes", what) for what in ("put", "get")]
         curves["event loops of each node"] = event_loops(options, f"{scratch}/loops")
-        curves["keys"], memory = many_keys(options, f"{scratch}/keys")
+        rows, memory = many_keys(options, f"{scratch}/keys")
+        curves["keys"] = list(rows.values())
         if beyond := beyond_memory(options, f"{scratch}/beyond"):
             curves["records, in sizes of the memory"] = beyond
     report = {"curves": curves, "bytesPerMillionKeys": memory}
