@@ -43,7 +43,7 @@ public final class LoopClient: @unchecked Sendable {
     private var freeWaiters: [Int] = []
     private var generations: UInt64 = 0
     private var timers: [ClientTimer: Scheduled<Void>] = [:]
-    private var inbox = Deque<ClientInput>()
+    private var inbox = UniqueDeque<ClientInput>()
     private var effects: [ClientEffect] = []
     private var isBusy = false
     /// So many reads leave without waiting for the end of the tick: else the nodes would have nothing to do while this client takes a long
@@ -159,11 +159,9 @@ public final class LoopClient: @unchecked Sendable {
             toldRound = machine.round
             whenRoundMoved?(toldRound)
         }
-        var performing: [ClientEffect] = []
-        swap(&performing, &effects)
-        for effect in performing { perform(effect) }
-        performing.removeAll(keepingCapacity: true)
-        swap(&performing, &effects)
+        // None is added meanwhile: further inputs wait.
+        if effects.count > 1 { effects.reverse() }
+        while let effect = effects.popLast() { perform(effect) }
     }
 
     private func perform(_ effect: ClientEffect) {
@@ -188,8 +186,7 @@ public final class LoopClient: @unchecked Sendable {
 
     private func complete(_ id: CallID, _ completion: Completion) {
         let slot = Int(id.rawValue)
-        let waiter = waiters[slot]
-        waiters[slot] = Waiter(receiver: nil, tag: 0, generation: 0, request: nil)
+        let waiter = exchange(&waiters[slot], with: Waiter(receiver: nil, tag: 0, generation: 0, request: nil))
         freeWaiters.append(slot)
         waiter.receiver?.completed(waiter.tag, completion)
     }

@@ -1,54 +1,61 @@
-// The calls that wait, by sequence number, without hashing: a call sits at its sequence number modulo the capacity.
+// The calls that wait, by sequence number, without hashing: a call is found at its sequence number modulo the capacity.
 //
 // Numbers are given in rising order and a number whose place is still taken by an older call is passed over, so that
-// each place holds one call. Doubling the capacity never brings two calls to one place. Slots are walked in an order
+// each place names one call. Doubling the capacity never brings two calls to one place. The calls themselves are large, and lie
+// apart: a new one takes the slot that was left last, which the processor still has at hand. Slots are walked in an order
 // that depends on nothing but the calls, which keeps runs repeatable.
 
 /// Calls by sequence number. Find, insert and remove are O(1), amortised.
 struct CallTable: Sendable {
-    private var slots: [Call?]
-    /// The number of the call in each slot, or 0: to look at a slot itself copies it.
-    private var numbers = [UInt64](repeating: 0, count: 64)
-    private(set) var count = 0
+    private struct Place {
+        /// 0: it is free.
+        var sequence: UInt64 = 0
+        var slot = 0
+    }
+
+    private var places = [Place](repeating: Place(), count: 64)
+    private var slots: [Call?] = []
+    private var freeSlots: [Int] = []
     private(set) var bytes = 0
     /// What the next call is to be numbered. Its place is free.
     private(set) var next: UInt64 = 1
 
-    init() { slots = Array(repeating: nil, count: numbers.count) }
+    var count: Int { slots.count - freeSlots.count }
+    var capacity: Int { max(places.count, slots.count) }
 
-    var capacity: Int { slots.count }
+    private func place(_ sequence: UInt64) -> Int { Int(truncatingIfNeeded: sequence) & (places.count - 1) }
 
-    private func place(_ sequence: UInt64) -> Int { Int(truncatingIfNeeded: sequence) & (slots.count - 1) }
+    private func slot(_ sequence: UInt64) -> Int? {
+        let found = places[place(sequence)]
+        return sequence != 0 && found.sequence == sequence ? found.slot : nil
+    }
 
     /// The call of that number, if it still waits.
-    subscript(_ sequence: UInt64) -> Call? {
-        numbers[place(sequence)] == sequence ? slots[place(sequence)] : nil
-    }
+    subscript(_ sequence: UInt64) -> Call? { slot(sequence).flatMap { slots[$0] } }
 
     /// Changes a call in place; nil where it waits no longer.
     mutating func update<Result>(_ sequence: UInt64, _ change: (inout Call) -> Result) -> Result? {
-        let place = place(sequence)
-        guard numbers[place] == sequence else { return nil }
-        return slots[place]?.changed(by: change)
+        guard let slot = slot(sequence) else { return nil }
+        return slots[slot]?.changed(by: change)
     }
 
     /// Takes a call numbered `next`.
-    mutating func insert(_ call: Call) {
+    mutating func insert(_ call: consuming Call) {
         precondition(call.sequence == next, "call \(call.sequence) is not the next one, \(next)")
-        slots[place(next)] = call
-        numbers[place(next)] = next
-        count += 1
         bytes += call.bytes
-        if count * 2 > slots.count { grow() }
-        repeat { next += 1 } while numbers[place(next)] != 0
+        let slot = freeSlots.popLast() ?? slots.count
+        if slot == slots.count { slots.append(nil) }
+        slots[slot] = consume call
+        places[place(next)] = Place(sequence: next, slot: slot)
+        if count * 2 > places.count { grow() }
+        repeat { next += 1 } while places[place(next)].sequence != 0
     }
 
     /// Forgets a call and returns it; nil where it waits no longer.
     mutating func remove(_ sequence: UInt64) -> Call? {
-        let place = place(sequence)
-        guard numbers[place] == sequence, let call = slots[place].take() else { return nil }
-        numbers[place] = 0
-        count -= 1
+        guard let slot = slot(sequence), let call = slots[slot].take() else { return nil }
+        places[place(sequence)] = Place()
+        freeSlots.append(slot)
         bytes -= call.bytes
         return call
     }
@@ -62,19 +69,12 @@ struct CallTable: Sendable {
 
     /// Looks at every call, in no order that matters. O(capacity).
     func forEach(_ body: (borrowing Call) -> Void) {
-        for place in numbers.indices where numbers[place] != 0 {
-            if let call = slots[place] { body(call) }
-        }
+        for case let call? in slots { body(call) }
     }
 
     private mutating func grow() {
-        var larger = [Call?](repeating: nil, count: slots.count * 2)
-        for slot in slots {
-            guard let slot else { continue }
-            larger[Int(truncatingIfNeeded: slot.sequence) & (larger.count - 1)] = slot
-        }
-        slots = larger
-        numbers = larger.map { $0?.sequence ?? 0 }
+        let smaller = exchange(&places, with: [Place](repeating: Place(), count: places.count * 2))
+        for taken in smaller where taken.sequence != 0 { places[place(taken.sequence)] = taken }
     }
 }
 

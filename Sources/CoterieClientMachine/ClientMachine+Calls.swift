@@ -28,11 +28,12 @@ extension ClientMachine {
         budget.earn()
         let timeout = max(request.options.timeout ?? settings.defaultTimeout, .milliseconds(1))
         let sequence = calls.next
-        calls.insert(
-            Call(
-                sequence: sequence, id: id, request: request, bytes: bytes, started: now, nodeDeadline: now + timeout,
-                deadline: now + timeout + settings.answerGrace))
-        dispatch(sequence, at: now, into: &effects)
+        let call = Call(
+            sequence: sequence, id: id, request: request, bytes: bytes, started: now, nodeDeadline: now + timeout,
+            deadline: now + timeout + settings.answerGrace)
+        let destination = destination(of: call)
+        calls.insert(call)
+        dispatch(sequence, to: destination, at: now, into: &effects)
     }
 
     private func refuse(

@@ -8,7 +8,7 @@ import CoterieWire
 import DequeModule
 
 extension ClientMachine {
-    private enum Destination {
+    enum Destination {
         case link(node: Int, lane: Int)
         case queue(node: Int)
         case nowhere
@@ -17,14 +17,22 @@ extension ClientMachine {
     /// Sends a call, or queues it, or lets it wait for a connection.
     mutating func dispatch(_ sequence: UInt64, at now: Instant, into effects: inout [ClientEffect]) {
         guard let call = calls[sequence] else { return }
-        switch destination(of: call) {
+        dispatch(sequence, to: destination(of: call), at: now, into: &effects)
+    }
+
+    mutating func dispatch(
+        _ sequence: UInt64, to destination: Destination, at now: Instant, into effects: inout [ClientEffect]
+    ) {
+        switch destination {
         case .link(let node, let lane):
             guard let link = nodes[node].links[lane]?.id else { return }
             send(sequence, over: link, at: now, into: &effects)
         case .queue(let node):
+            guard let call = calls[sequence] else { return }
             move(sequence, to: .queued(node: node))
             look(by: call.deadline, into: &effects)
         case .nowhere:
+            guard let call = calls[sequence] else { return }
             if now >= call.started + settings.reachPatience, cannotReach {
                 return end(sequence, .unreachable, unreachableText, into: &effects)
             }
@@ -56,15 +64,15 @@ extension ClientMachine {
         let epoch = settings.routing == .owners ? layout?.epoch ?? Epoch(0) : Epoch(0)
         let hedgeAfter = settings.hedgeAfter
         let origin = origin
-        let sent: (request: Request, attention: Instant)? = calls.update(sequence) { call in
+        let sent: (message: Message, attention: Instant)? = calls.update(sequence) { call in
             call.sends += 1
             let request = Request(
                 id: call.requestID(from: origin), epoch: epoch,
                 timeLeft: max(call.nodeDeadline - now, .milliseconds(1)), request: call.request)
-            return (request, call.attention(hedgeAfter: hedgeAfter))
+            return (.request(request), call.attention(hedgeAfter: hedgeAfter))
         }
         guard let sent else { return }
-        effects.append(.send(link, .request(sent.request)))
+        effects.append(.send(link, sent.message))
         look(by: sent.attention, into: &effects)
         if nodes[link.node].links[link.lane]?.silentSince == nil {
             nodes[link.node].links[link.lane]?.silentSince = now
@@ -80,7 +88,7 @@ extension ClientMachine {
         return nodes[node].links[lane]?.id
     }
 
-    private mutating func destination(of call: Call) -> Destination {
+    mutating func destination(of call: borrowing Call) -> Destination {
         var best = Candidate()
         turn &+= 1
         if settings.routing == .owners, let owners = routes?.owners(of: call.key) {

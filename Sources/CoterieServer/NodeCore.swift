@@ -338,8 +338,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         while let effect = effects.next() { perform(effect) }
     }
 
-    private func perform(_ effect: Effect) {
-        switch effect {
+    private func perform(_ effect: consuming Effect) {
+        switch consume effect {
         case .send(let message, let member): send(message, to: member)
         case .sendPatiently(let message, let member): send(message, to: member, patiently: true)
         case .answer(let message, let connection):

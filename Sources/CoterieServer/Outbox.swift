@@ -7,7 +7,7 @@ import NIOCore
 
 /// Something that knows whom it is for.
 protocol Parcel: Sendable {
-    func deliver()
+    consuming func deliver()
 }
 
 /// An answer of the machine, with whoever asked.
@@ -15,8 +15,8 @@ enum Answer: Parcel {
     case reply(ClientReply, to: @Sendable (ClientReply) -> Void)
     case listed(ListedPage.Status, to: @Sendable (ListedPage.Status) -> Void)
 
-    func deliver() {
-        switch self {
+    consuming func deliver() {
+        switch consume self {
         case .reply(let reply, let done): done(reply)
         case .listed(let status, let done): done(status)
         }

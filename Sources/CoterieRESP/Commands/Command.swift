@@ -86,8 +86,7 @@ final class Command: Sendable {
     }
 
     func reach(of arguments: inout Arguments) -> Reach {
-        let words = arguments.words
-        func names(_ places: StrideTo<Int>) -> [ObjectKey] { places.map { RESPClient.key(words[$0]) } }
+        func names(_ places: StrideTo<Int>) -> [ObjectKey] { places.map { RESPClient.key(arguments[$0]) } }
         switch keys {
         case .none: return .nothing
         case .everything: return .everything

@@ -29,7 +29,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var answers = AnswerQueue()
     private var window: PipelineWindow
     /// Commands that were read, and whose turn has not come.
-    private var ahead = Deque<Turn>()
+    private var ahead = UniqueDeque<Turn>()
     /// Empty; kept for its memory.
     private var expected: [ExpectedKey] = []
     private var context: ChannelHandlerContext?
@@ -150,9 +150,10 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     private func beginCommands() {
-        guard !isResting, let eventLoop = context?.eventLoop else { return }
+        // Nothing is sent in here: it stays writable.
+        guard !isResting, let eventLoop = context?.eventLoop, context?.channel.isWritable == true else { return }
         let end = eventLoop.now + Self.turn
-        while let context, context.channel.isWritable, answers.count < window.size {
+        while answers.count < window.size {
             if ahead.isEmpty { readAhead() }
             switch ahead.popFirst() {
             case nil: return
@@ -225,8 +226,8 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
 
     // MARK: Performing
 
-    private func perform(_ step: Step, _ ticket: AnswerQueue.Ticket) {
-        switch step {
+    private func perform(_ step: consuming Step, _ ticket: AnswerQueue.Ticket) {
+        switch consume step {
         case .answer(let value): answers.answer(ticket, value)
         case .end(let value):
             answers.answer(ticket, value)
@@ -242,7 +243,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     private func ask(
-        _ request: ClientRequest, _ ticket: AnswerQueue.Ticket,
+        _ request: consuming ClientRequest, _ ticket: AnswerQueue.Ticket,
         _ then: @escaping @Sendable (ClientReply) throws(RESPError) -> Step
     ) -> Bool {
         client.node.perform(request) { reply in

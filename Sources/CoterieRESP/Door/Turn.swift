@@ -11,17 +11,18 @@ enum Turn {
     case end(RESPError)
 
     /// - Parameter words: one at least.
-    init(_ words: [ByteBuffer]) {
+    init(_ words: consuming [ByteBuffer]) {
+        let (count, named) = (words.count, Command.named(words[0]))
         var arguments = Arguments(words)
-        guard let command = Command.named(words[0]) else {
+        guard let command = named else {
             self =
                 Self.isBrowser(arguments)
                 ? .end(.bad("this is no HTTP server")) : .refusal(Refused.error(for: arguments))
             return
         }
-        if !command.words.contains(words.count) {
+        if !command.words.contains(count) {
             self = .refusal(.bad("wrong number of arguments for '\(command.name.lowercased())' command"))
-        } else if words.count > Self.mostKeys, command.hasManyKeys {
+        } else if count > Self.mostKeys, command.hasManyKeys {
             self = .refusal(
                 .bad("too many keys for '\(command.name.lowercased())' command: at most \(Self.mostKeys) words"))
         } else {

@@ -56,7 +56,10 @@ public final class Knowledge {
         lagging.index(forKey: group).map { lagging.values[$0].clock } ?? PartitionClock()
     }
 
-    func hasHandled(_ dot: Dot, in group: Group) -> Bool { clock(of: group).contains(dot) }
+    func hasHandled(_ dot: Dot, in group: Group) -> Bool {
+        guard let place = lagging.index(forKey: group) else { return false }
+        return lagging.values[place].clock.contains(dot)
+    }
 
     func update<T>(_ group: Group, _ change: (inout GroupKnowledge) -> T) -> T {
         change(&groups[group, default: GroupKnowledge()])

@@ -166,14 +166,18 @@ extension ObjectStore: StorageEngine {
     func apply(_ batch: Batch) throws(StorageFailure) {
         var removals: [Change] = []
         for place in batch.changes.indices {
-            let (group, key) = (batch.changes[place].group, batch.changes[place].key)
-            guard let patches = PatchKey.group(of: group) else { continue }
+            let group = batch.changes[place].group
+            guard let patches = PatchKey.group(of: group), engine.count(in: patches) > 0 else { continue }
+            let key = batch.changes[place].key
             for number in patchNumbers(group, key) {
                 removals.append(Change(group: patches, key: PatchKey.key(key, number), action: .remove))
             }
         }
-        try engine.apply(
-            removals.isEmpty ? batch : Batch(batch.changes + removals, metadata: batch.metadata))
+        if removals.isEmpty {
+            try engine.apply(batch)
+        } else {
+            try engine.apply(Batch(batch.changes + removals, metadata: batch.metadata))
+        }
         if known.isEmpty, readings.isEmpty { return }
         for change in batch.changes {
             _ = known.take(change.group, change.key)

@@ -111,17 +111,17 @@ extension Batch {
     /// What the batch's records take in the log; throws where a part of it exceeds a limit.
     func recordBytes(within limits: StorageLimits) throws(StorageFailure) -> Int {
         var total = 0
-        for change in changes {
-            let key = change.key.readableBytes
+        for place in changes.indices {
+            let key = changes[place].key.readableBytes
             guard key <= limits.maxKeyBytes else {
                 throw .keyTooLarge(bytes: key, limit: limits.maxKeyBytes)
             }
-            let note = change.note.readableBytes
+            let note = changes[place].note.readableBytes
             guard note <= StorageLimits.maxNoteBytes else {
                 throw .valueTooLarge(bytes: note, limit: StorageLimits.maxNoteBytes)
             }
             var value = 0
-            if case .put(let bytes) = change.action { value = bytes.readableBytes }
+            if case .put(let bytes) = changes[place].action { value = bytes.readableBytes }
             guard value <= limits.maxValueBytes else {
                 throw .valueTooLarge(bytes: value, limit: limits.maxValueBytes)
             }
