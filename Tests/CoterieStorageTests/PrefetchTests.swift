@@ -30,7 +30,7 @@ import Testing
     }
 
     /// A wrong guess would only be slow, and nothing else would tell.
-    @Test func aDescentEndsAtTheKeysPage() {
+    @Test func aDescentEndsAtTheKeysPage() throws {
         var index = GroupIndex()
         var generator = SeededGenerator(seed: 1)
         let keys = (0 ..< 4_000).map { _ in bytes("bucket/\(generator.next())" + String(repeating: "x", count: 200)) }
@@ -42,7 +42,7 @@ import Testing
             for level in [Descent.Level.branches, .heads, .reference, .slots, .cell] {
                 index.prefetch(level, of: key, &descent)
             }
-            #expect(key.withUnsafeReadableBytes { index.place(of: $0)! } == (descent.branch, descent.page))
+            try #require(key.withUnsafeReadableBytes { index.place(of: $0)! } == (descent.branch, descent.page))
         }
     }
 }
