@@ -42,16 +42,19 @@ import Testing
         }
     }
 
-    @Test func aBurstTakesOneConnectionHoweverTheLastOnesWereAnswered() async throws {
+    @Test(arguments: [false, true])
+    func aBurstTakesOneConnectionHoweverTheLastOnesWereAnswered(isOpenLoop: Bool) async throws {
         let (loop, seen) = (MultiThreadedEventLoopGroup.singleton.next(), Seen())
         let server = try await ServerBootstrap(group: loop)
             .childChannelInitializer { channel in
                 loop.makeCompletedFuture { try channel.pipeline.syncOperations.addHandler(Listener(channel, seen)) }
             }
             .bind(host: "127.0.0.1", port: 0).get()
-        let plan = try BenchPlan(
+        var made = try BenchPlan(
             BenchCommand.parse(["--door", "redis", "--connections", "2", "--pipeline", "4", "--timeout", "60s"]),
             KnownCluster(list: "127.0.0.1:\(server.localAddress!.port!)"))
+        if isOpenLoop { made.rate = 1 }
+        let plan = made
         let client = plan.door.client(plan, number: 0, on: loop)
         loop.execute { client.start(for: seen) }
         try #require(await eventually { seen.commands == [0, 0] })
@@ -73,8 +76,9 @@ import Testing
             try #require(await eventually { seen.answers.withLock { $0 } == number + 1 })
         }
         #expect(await ask(3) == [0, 3])
-        // Each has room for what is missing to its four.
         #expect(await ask(5) == [1, 4])
+        // Now neither has room.
+        if isOpenLoop { #expect(await ask(4) == [0, 4]) }
         try await loop.flatSubmit { client.close() }.get()
         try await server.close()
     }

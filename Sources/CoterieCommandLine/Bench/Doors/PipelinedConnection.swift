@@ -23,7 +23,8 @@ final class PipelinedConnection<Spoken: Dialect>: ChannelInboundHandler {
     private var asked = Deque<Asked>()
     private var greeted: NIODeadline?
     private(set) var isReady = false
-    private(set) var hasUnsent = false
+    /// Requests that wait for the end of the tick.
+    private(set) var unsent = 0
 
     init(_ dialect: Spoken, place: Int, of client: PipeliningClient<Spoken>) {
         self.dialect = dialect
@@ -37,11 +38,11 @@ final class PipelinedConnection<Spoken: Dialect>: ChannelInboundHandler {
     func ask(_ request: BenchRequest, tag: Int) {
         dialect.ask(request)
         asked.append(Asked(tag: tag, isRead: request.value == nil, at: .now()))
-        hasUnsent = true
+        unsent += 1
     }
 
     func send() {
-        hasUnsent = false
+        unsent = 0
         guard let context else { return }
         for part in dialect.takeOutput() { context.write(wrapOutboundOut(part), promise: nil) }
         context.flush()

@@ -26,6 +26,8 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
     /// The place that took the last request for which none had room.
     private var lastCrowded = 0
     private var unsent: [PipelinedConnection<Spoken>] = []
+    /// In this tick.
+    private var lastAsked: PipelinedConnection<Spoken>?
     private var underWay = 0
     private var ready = 0
     /// Places whose first attempt has not ended, and those that have not begun it.
@@ -66,16 +68,17 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
         guard underWay < BenchPlan.maxOpenInFlight || plan.rate == nil else {
             return refuse(tag, BenchFailure(code: "overloaded", message: "\(grouped(underWay)) requests wait already"))
         }
-        guard let connection = withRoom() ?? leastLately() else {
+        guard let connection = begun() ?? withRoom() ?? leastLately() else {
             return refuse(tag, BenchFailure(code: "unreachable", message: lastTrouble))
         }
         underWay += 1
-        let hadUnsent = connection.hasUnsent
         connection.ask(request, tag: tag)
-        guard !hadUnsent else { return }
+        lastAsked = connection
+        guard connection.unsent == 1 else { return }
         unsent.append(connection)
         guard unsent.count == 1 else { return }
         eventLoop.execute { [self] in
+            lastAsked = nil
             for connection in exchange(&unsent, with: []) {
                 connection.send()
                 if connection.hasRoom { list(connection.place) }
@@ -94,14 +97,17 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
 
     // MARK: Which connection
 
+    /// The one that took the last request of this tick, if it takes another. In an open loop that is a whole pipeline, whatever is unanswered:
+    /// bursts cut into pieces cost several times as much, and one pause would leave the load behind for good.
+    private func begun() -> PipelinedConnection<Spoken>? {
+        guard let last = lastAsked, last.isReady else { return nil }
+        return (plan.rate == nil ? last.hasRoom : last.unsent % depth != 0) ? last : nil
+    }
+
     private func withRoom() -> PipelinedConnection<Spoken>? {
-        if let last = unsent.last, last.hasRoom { return last }
         while let place = room.popFirst() {
             places[place].isListed = false
-            guard let connection = places[place].connection, connection.hasRoom else { continue }
-            // One that was begun earlier in this tick is not the last any more.
-            if connection.hasUnsent { list(place) }
-            return connection
+            if let connection = places[place].connection, connection.hasRoom { return connection }
         }
         return nil
     }
