@@ -98,7 +98,7 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
     // MARK: Which connection
 
     /// The one that took the last request of this tick, if it takes another. In an open loop that is a whole pipeline, whatever is unanswered:
-    /// bursts cut into pieces cost several times as much, and one pause would leave the load behind for good.
+    /// bursts cut into pieces would cost more just when the load is behind.
     private func begun() -> PipelinedConnection<Spoken>? {
         guard let last = lastAsked, last.isReady else { return nil }
         return (plan.rate == nil ? last.hasRoom : last.unsent % depth != 0) ? last : nil
