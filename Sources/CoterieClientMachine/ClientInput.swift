@@ -31,6 +31,9 @@ public struct LinkID: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     @inlinable public static func < (a: Self, b: Self) -> Bool { a.serial < b.serial }
     public var description: String { "link \(serial)" }
+
+    /// As that of an `OwnNumber`: each request looks its link up.
+    public func _rawHashValue(seed: Int) -> Int { fibonacciHash(serial, seed: seed) }
 }
 
 /// Why a link is down, as far as the shell can tell.

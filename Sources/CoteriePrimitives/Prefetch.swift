@@ -12,14 +12,6 @@ extension UnsafeRawBufferPointer {
         guard let start = baseAddress else { return }
         for place in stride(from: offset, to: offset &+ count, by: 64) { coterie_prefetch(start + place) }
     }
-
-    /// The same for the first `count` bytes of the object, such as an array's storage, to which the word at `offset` refers. To take the
-    /// reference in hand would count it, and wait for just these bytes. Where the word is no reference nothing comes of it.
-    @inlinable @inline(__always)
-    public func prefetchObject(referredToAt offset: Int, count: Int = 1) {
-        UnsafeRawBufferPointer(start: load(fromByteOffset: offset, as: UnsafeRawPointer?.self), count: 0)
-            .prefetch(at: 0, count: count)
-    }
 }
 
 extension Array {

@@ -58,7 +58,7 @@ import Testing
         let client = plan.door.client(plan, number: 0, on: loop)
         loop.execute { client.start(for: seen) }
         try #require(await eventually { seen.commands == [0, 0] })
-        while try await !loop.submit({ client.isFullyConnected }).get() {}
+        try #require(await eventually { (try? await loop.submit { client.isFullyConnected }.get()) == true })
         func ask(_ count: Int) async -> [Int] {
             let before = seen.commands
             loop.execute {

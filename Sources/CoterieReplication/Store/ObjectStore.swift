@@ -166,9 +166,8 @@ extension ObjectStore: StorageEngine {
     func apply(_ batch: Batch) throws(StorageFailure) {
         var removals: [Change] = []
         for place in batch.changes.indices {
-            let group = batch.changes[place].group
-            guard let patches = PatchKey.group(of: group), engine.count(in: patches) > 0 else { continue }
-            let key = batch.changes[place].key
+            let (group, key) = (batch.changes[place].group, batch.changes[place].key)
+            guard let patches = PatchKey.group(of: group) else { continue }
             for number in patchNumbers(group, key) {
                 removals.append(Change(group: patches, key: PatchKey.key(key, number), action: .remove))
             }

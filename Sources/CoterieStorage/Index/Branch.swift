@@ -39,9 +39,7 @@ struct Branch: KeyRun, Sendable {
 
     /// As many as most pages have.
     @inline(__always)
-    func prefetchSlots(of page: Int) {
-        pages.withUnsafeBytes { $0.prefetchObject(referredToAt: page &* MemoryLayout<Page>.stride, count: 640) }
-    }
+    func prefetchSlots(of page: Int) { pages[page].bytes.prefetch(bytes: 608) }
 
     /// Changes a page in place. Returns by how many bytes its array has grown, and what `change` returns.
     @inline(__always)
