@@ -78,17 +78,24 @@ final class Conversation {
     let node: NodeBehindDoor
     let channel: EmbeddedChannel
     let client: RESPClient
+    private let roster: Roster
 
-    init(_ node: NodeBehindDoor = NodeBehindDoor(), _ change: (inout RESPDoor.Settings) -> Void = { _ in }) throws {
+    /// - Parameter other: a connection of the same event loop.
+    init(
+        _ node: NodeBehindDoor = NodeBehindDoor(), beside other: Conversation? = nil,
+        _ change: (inout RESPDoor.Settings) -> Void = { _ in }
+    ) throws {
         self.node = node
+        roster = other?.roster ?? Roster(before: node)
         var settings = RESPDoor.Settings()
         change(&settings)
         // What is drawn is always the first.
         client = RESPClient(node: node, door: DoorFigures { 0 }, id: 7, address: "127.0.0.1:1") { _ in 0 }
         channel = EmbeddedChannel(
             handler: RESPSession(
-                client, settings: settings, held: ByteBudget(limit: node.limits.maxHeldBytes),
-                logger: Logger(label: "test")))
+                client, roster: roster, settings: settings, held: ByteBudget(limit: node.limits.maxHeldBytes),
+                logger: Logger(label: "test")),
+            loop: other?.channel.embeddedEventLoop ?? EmbeddedEventLoop())
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }
 
@@ -99,6 +106,9 @@ final class Conversation {
     }
 
     func say(_ text: String) throws -> String { try say(ByteBuffer(string: text)) }
+
+    /// The socket is read, and the tick goes on.
+    func read(_ text: String) { channel.pipeline.fireChannelRead(ByteBuffer(string: text)) }
 
     func heard() throws -> String {
         repeat { channel.embeddedEventLoop.run() } while node.answer()

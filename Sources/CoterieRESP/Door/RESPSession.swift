@@ -20,6 +20,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     typealias OutboundOut = ByteBuffer
 
     private let client: RESPClient
+    private let roster: Roster
     private let settings: RESPDoor.Settings
     private let logger: Logger
     private let hold: ClientHold
@@ -30,14 +31,12 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var window: PipelineWindow
     /// Commands that were read, and whose turn has not come.
     private var ahead = UniqueDeque<Turn>()
-    /// Empty; kept for its memory.
-    private var expected: [ExpectedKey] = []
     private var context: ChannelHandlerContext?
     private var isBeginning = false
     /// It has had the event loop for long enough: others have their turn before it goes on.
     private var isResting = false
-    /// `begin` comes once behind all that this tick brings.
-    private var isBeginSet = false
+    /// It is on the roster.
+    private var isDue = false
     /// Written answers; kept for its memory.
     private var outbound = ByteBuffer()
     private var wantsRead = false
@@ -52,9 +51,10 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var partial: (before: UInt64, since: NIODeadline)?
 
     init(
-        _ client: RESPClient, settings: RESPDoor.Settings, held: ByteBudget, logger: Logger
+        _ client: RESPClient, roster: Roster, settings: RESPDoor.Settings, held: ByteBudget, logger: Logger
     ) {
         self.client = client
+        self.roster = roster
         self.settings = settings
         self.logger = logger
         reader = CommandReader(maxBytes: settings.maxCommandBytes, maxArguments: settings.maxArguments)
@@ -70,6 +70,8 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
+        // Who does not wait for the answer has still given the command.
+        if isDue { beginCommands() }
         self.context = nil
         patience?.cancel()
         hold.end()
@@ -98,11 +100,15 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         guard !isEnding else { return }
         lastHeard = context.eventLoop.now
         reader.receive(unwrapInboundIn(data))
+        guard reader.waiting >= Self.fewBytes else { return beginSoon() }
         // The node is asked at once; answers wait for the tick's end, so that they leave together.
         beginCommands()
         if answers.isReady { beginSoon() }
         if !hold.holdsRequest(reader.waiting) { closeGreedy() }
     }
+
+    /// Commands of fewer bytes wait for those of the other connections. More are enough by themselves, and count against the limits.
+    private static let fewBytes = 512
 
     /// Reads on only while there is room for more.
     func read(context: ChannelHandlerContext) {
@@ -141,20 +147,27 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
 
     /// The same at the end of this tick.
     private func beginSoon() {
-        guard !isBeginSet, let context else { return }
-        isBeginSet = true
-        context.eventLoop.assumeIsolated().execute {
-            self.isBeginSet = false
-            self.begin()
-        }
+        guard !isDue, let context else { return }
+        isDue = true
+        roster.add(self, on: context.eventLoop)
+    }
+
+    /// What `beginSoon` has asked for.
+    func takeTurn() {
+        isDue = false
+        begin()
     }
 
     private func beginCommands() {
+        guard !isResting, !ahead.isEmpty || reader.waiting > 0 else { return }
         // Nothing is sent in here: it stays writable.
-        guard !isResting, let eventLoop = context?.eventLoop, context?.channel.isWritable == true else { return }
+        guard let eventLoop = context?.eventLoop, context?.channel.isWritable == true else { return }
         let end = eventLoop.now + Self.turn
         while answers.count < window.size {
-            if ahead.isEmpty { readAhead() }
+            if ahead.isEmpty {
+                readAhead()
+                roster.announce()
+            }
             switch ahead.popFirst() {
             case nil: return
             case .refusal(let error): answer(.error(error))
@@ -192,15 +205,16 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         }
     }
 
-    /// Reads the next few commands, and tells the node their keys: it looks for all of them at once.
-    private func readAhead() {
+    /// Reads the next few commands, unless some wait, and has the roster expect their keys: the node looks for all of them at once.
+    func readAhead() {
         let waiting = reader.waiting
+        guard waiting > 0, ahead.isEmpty else { return }
         while !isEnding, ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
             do throws(ProtocolFault) {
                 guard let words = try reader.next() else { break }
                 let turn = Turn(words)
                 if case .command(_, _, .key(let key, let isWrite)) = turn {
-                    expected.append(ExpectedKey(key: key, isWrite: isWrite))
+                    roster.expect(ExpectedKey(key: key, isWrite: isWrite))
                 }
                 ahead.append(turn)
             } catch {
@@ -208,13 +222,10 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
                 break
             }
         }
-        guard !expected.isEmpty else { return }
-        client.node.expect(expected)
-        expected.removeAll(keepingCapacity: true)
     }
 
     /// What is read ahead is not counted among the bytes that clients hold.
-    private static let mostAhead = (commands: 16, bytes: 4 << 10)
+    private static let mostAhead = (commands: Roster.mostExpected, bytes: 4 << 10)
 
     private func answer(_ value: RESPValue) { answers.answer(answers.begin(.nothing, client.version), value) }
 
@@ -378,6 +389,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
 
     /// Ends the connection when what is under way is answered.
     private func end() {
+        if isDue { beginCommands() }
         stopReading()
         closeIfDone()
     }
