@@ -10,6 +10,7 @@
 # make scale      how speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys and many keys (SCALE_FLAGS="--keys 10000000")
 # make parts      what single parts take, in instructions and allocations, against their budget (PARTS_FLAGS=--renew)
 # make profile    notes what runs often, for the optimiser (after large changes; takes as long as a build from nothing)
+# make start-order   notes what a node runs when it starts, for the linker (after make profile; half a minute)
 # make sim        a minute of simulated clusters under faults, seeds from the commit (FROM=n: from there); planted bugs; changing layouts and members; two bad disks; the types' laws
 # make random     the random tests of single modules with more seeds (SEEDS=n multiplies them)
 # make races      real nodes with several event loops under the thread sanitizer (a build of its own)
@@ -79,10 +80,13 @@ link-jemalloc = [ ! -f $(MERGED) ] || echo -Xlinker $(MERGED) -Xlinker -lm
 
 # lld, which Swift brings along, lays side by side what runs often, and packs the addresses that a program sets right when it starts: an
 # idle node has 6 MB less in memory. C libraries older than glibc 2.36 cannot read packed ones. Elsewhere the usual linker does.
+# What a node runs when it starts lies side by side too (`make start-order`); names that are not there any more are passed over.
+START_ORDER := Tests/Benchmarks/start-order.txt
 define link-small
 $$(lld="$$(dirname "$$(readlink -f "$$(command -v $(SWIFT))")")/ld.lld"; \
 	if [ $(OS) = Linux ] && [ -x "$$lld" ]; then \
 	    echo "-Xswiftc -use-ld=lld -Xlinker -z -Xlinker keep-text-section-prefix -Xlinker --no-export-dynamic"; \
+	    echo "-Xlinker --symbol-ordering-file=$(abspath $(START_ORDER)) -Xlinker --no-warn-symbol-ordering"; \
 	    if grep -aqs GLIBC_ABI_DT_RELR /lib/*/libc.so.6 /lib64/libc.so.6; then \
 	        echo "-Xlinker -z -Xlinker pack-relative-relocs"; fi; fi)
 endef
@@ -123,9 +127,9 @@ PROFILE := Tests/Benchmarks/coterie.profdata
 profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(abspath $(PROFILE))) \
     $(call if-taken,-Xllvm -profile-summary-cutoff-hot=999000 -Xllvm -enable-ext-tsp-block-placement)
 
-.PHONY: help run demo release build test check lint format bench parts profile scale sim random races digests scenario scenario-processes \
-    soak deletes trouble rebalance catch-up lab collections clients riak-client redis-tools connections python deps browser \
-    clean
+.PHONY: help run demo release build test check lint format bench parts profile start-order scale sim random races digests scenario \
+    scenario-processes soak deletes trouble rebalance catch-up lab collections clients riak-client redis-tools connections python \
+    deps browser clean
 
 help:
 	@sed -n 's/^# make /make /p' Makefile
@@ -211,6 +215,13 @@ profile: deps
 	$(COTERIE) sim swarm --layouts --from 100001 --seeds 100
 	PATH="$$(dirname "$$(readlink -f "$$(command -v $(SWIFT))")"):$$PATH" \
 	    llvm-profdata merge -sparse --failure-mode=all --no-function='^__swift_' -o $(PROFILE) $(COUNTING)/*.profraw
+
+# SwiftPM would see no reason to link anew.
+start-order: release
+	$(call needs,valgrind,valgrind)
+	python3 Tests/Benchmarks/start_order.py --coterie $(COTERIE) --into $(START_ORDER)
+	rm $(COTERIE)
+	@$(MAKE) --no-print-directory release
 
 lab: release
 	@$(COTERIE) lab run $(LAB_FLAGS)

@@ -49,12 +49,17 @@ def is_over(part, budget):
     return any(part[what] > budget[what] * (1 + ALLOWANCE) + 1 for what in ("instructions", "allocations"))
 
 
+def for_valgrind(coterie, scratch):
+    """A copy of the binary. Valgrind 3.19 gives up on the compiler's debugging information; the names of functions are kept."""
+    binary = f"{scratch}/coterie"
+    subprocess.run(["strip", "--strip-debug", "-o", binary, coterie], check=True)
+    return binary
+
+
 def count(coterie):
     """Each part's instructions and allocations for one operation."""
     with tempfile.TemporaryDirectory() as scratch:
-        # Valgrind 3.19 gives up on the compiler's debugging information; the names of functions are kept.
-        binary = f"{scratch}/coterie"
-        subprocess.run(["strip", "--strip-debug", "-o", binary, coterie], check=True)
+        binary = for_valgrind(coterie, scratch)
         listed = subprocess.run([binary, "storage", "parts", "--list"], check=True, capture_output=True, text=True)
         parts = [line.split("\t") for line in listed.stdout.splitlines()]
         # What comes before the loop is in both runs, and so in neither figure.
