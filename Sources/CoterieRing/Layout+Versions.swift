@@ -85,6 +85,9 @@ extension Layout {
         return Layout(parts: Parts(checked: next))
     }
 
+    /// The next version, which changes nothing: moves go on, and their successors say anew that they have everything.
+    public func goingOn() -> Layout { Layout(parts: Parts(checked: following())) }
+
     /// The next version, with other bucket types. A transition goes on.
     /// - Parameter bucketTypes: all there are to be. Types that exist are among them, with their n and kind, which are
     ///   fixed at a type's creation; their properties may change.

@@ -137,7 +137,7 @@ import Testing
         let (cluster, successor) = (handover.cluster, handover.successor)
         cluster.kill(successor)
         for _ in 0 ..< 2 {
-            cluster.decide(try cluster.layout.goingOn(), at: handover.second)
+            cluster.decide(cluster.layout.goingOn(), at: handover.second)
             cluster.pass(.seconds(3))
         }
         cluster.swallow { message, _, _ in message.isOfAntiEntropy || message.isScan }
@@ -151,7 +151,7 @@ import Testing
     @Test func aSuccessorSaysItAgainWhenThatIsDurable() throws {
         let handover = try Handover.completeWithTheOnlyCopy()
         let (cluster, successor) = (handover.cluster, handover.successor)
-        cluster.decide(try cluster.layout.goingOn(), at: successor)
+        cluster.decide(cluster.layout.goingOn(), at: successor)
         let life = cluster[successor]
         let backup = life.engine.backup()
         cluster.swallow { message, from, _ in
@@ -165,11 +165,46 @@ import Testing
         handover.expectThatItWaitsAndEndsWell()
     }
 
+    /// Rule 3: the successor finds a record rotten, and the next version is decided before anybody has heard of that.
+    @Test(arguments: [false, true]) func aSuccessorKeepsWhatItHasToldOfWhileThatMayCount(restarts: Bool) throws {
+        let handover = try Handover.completeWithTheOnlyCopy()
+        let (cluster, successor) = (handover.cluster, handover.successor)
+        cluster.swallow { message, from, _ in message.isOfAntiEntropy || from == successor }
+        try handover.rotAtTheSuccessor()
+        cluster.pass(.seconds(1))
+        if restarts { cluster.restart(successor) }
+        cluster.pass(.seconds(1))
+        cluster.swallow { message, from, _ in message.isOfAntiEntropy || (from == successor && message.isScan) }
+        handover.finalise(at: handover.second)
+        cluster.swallow { _, _, _ in false }
+        cluster.pass(.seconds(30))
+        #expect(cluster.held(handover.owner, "k") == nil)
+        #expect(handover.read(handover.second, r: 3).values == ["v"])
+    }
+
+    /// Where it was heard, the successor has a version decided in which the move goes on, and begins anew in that.
+    @Test func aSuccessorThatHasLostSomethingBeginsAnewInAnotherVersion() throws {
+        let handover = try Handover.completeWithTheOnlyCopy()
+        let (cluster, successor) = (handover.cluster, handover.successor)
+        let epoch = cluster.layout.epoch.rawValue
+        cluster.swallow { message, _, _ in message.isOfAntiEntropy }
+        let rotten = try handover.rotAtTheSuccessor()
+        cluster.pass(.seconds(10))
+        #expect((1 ... 4).filter { handover.status($0).mayBeFinalised } == [])
+        #expect(handover.status(successor).takeovers.map(\.waitsFor) == ["it has lost a part, and needs a new layout"])
+        cluster.decidesByHand = false
+        cluster.pass(.seconds(30))
+        let layout = cluster[successor].machine.layout
+        #expect(layout.epoch.rawValue == epoch + 2 && layout.moves.isEmpty)
+        #expect(cluster.held(successor, "k")?.values == ["v"])
+        #expect(cluster.held(successor, rotten)?.values == ["v", "w"])
+    }
+
     @Test func aVersionInWhichTheMoveGoesOnCostsNoScan() throws {
         let handover = try Handover.completeWithTheOnlyCopy()
         let cluster = handover.cluster
         cluster.swallow { message, _, _ in message.isOfAntiEntropy || message.isScan }
-        cluster.decide(try cluster.layout.goingOn(), at: handover.second)
+        cluster.decide(cluster.layout.goingOn(), at: handover.second)
         cluster.pass(.seconds(3))
         handover.finalise(at: handover.second)
         #expect(cluster.held(handover.successor, "k")?.values == ["v"])

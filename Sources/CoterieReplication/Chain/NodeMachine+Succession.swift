@@ -1,5 +1,5 @@
 // Versions that follow by themselves: when what a version began is done, the next one says so. Whoever sees it may propose
-// it, and all would propose the same; those with lower numbers go first, so that usually one does.
+// it, and nearly always all would propose the same; those with lower numbers go first, so that usually one does.
 
 import CoteriePrimitives
 import CoterieRing
@@ -19,6 +19,8 @@ extension NodeMachine {
     /// The version that follows by itself as soon as there is no obstacle; nil: nothing is left to do, or not by this node.
     var nextByItself: Layout? {
         guard layout.moves.isEmpty else {
+            // Only the successor can tell that it waits for this one.
+            if transition.takeovers.values.contains(where: \.awaitsVersion) { return layout.goingOn() }
             return layout.movesUnderWay.allSatisfy { transition.isComplete($0.partition) } ? layout.finalising() : nil
         }
         // Who leaves may still keep writes for others: it alone can tell when it has delivered them, and then takes no more.

@@ -16,7 +16,7 @@ extension NodeMachine {
             return
         }
         var left = Self.step
-        for partition in transition.leftovers.sorted() {
+        for partition in transition.leftovers.sorted() where transition.takeovers[partition]?.awaitsVersion != true {
             guard remove(from: partition, atMost: &left, &effects) else { return }
             transition.leftovers.remove(partition)
             guard var takeover = transition.takeovers[partition] else { continue }

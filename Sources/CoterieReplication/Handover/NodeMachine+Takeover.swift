@@ -316,6 +316,7 @@ extension NodeMachine {
     func restartTakeover(of partition: PartitionIndex) {
         guard var takeover = transition.takeovers[partition] else { return }
         if takeover.isDone { transition.areVoid([takeover.attempt]) }
+        if transition.void.contains(takeover.attempt) { takeover.awaitsVersion = true }
         for place in takeover.scans.indices { takeover.scans[place].restart() }
         takeover.attempt = exchanges.nextExchange()
         takeover.isAdopted = false

@@ -69,6 +69,9 @@ struct Takeover: Equatable {
     var isDone = false
     /// So is a record of that which names the present epoch. Only then is it told: under any other record the next life begins anew.
     var mayBeTold = false
+    /// An earlier attempt may have been told in this epoch, and the next version may make this node the owner for that. Until it
+    /// is known what that version is, nothing is removed: what is here may be all that is left of the slot then.
+    var awaitsVersion = false
     /// Keys of which no owner has the record any more.
     var lost: Set<ObjectKey> = []
     /// When it began in this life; for people.
@@ -89,6 +92,7 @@ struct Takeover: Equatable {
         for place in scans.indices { scans[place].batch = nil }
         if !isDone { isAdopted = false }
         mayBeTold = false
+        awaitsVersion = false
     }
 
     /// Time has passed: sources that were asked in vain may be asked again.
@@ -117,7 +121,7 @@ extension Takeover {
         out.writeInteger(UInt8(move.slot))
         out.writeInteger(move.to.rawValue)
         out.writeInteger(attempt)
-        out.writeInteger(UInt8((isCleared ? 1 : 0) | (isAdopted ? 2 : 0)))
+        out.writeInteger(UInt8((isCleared ? 1 : 0) | (isAdopted ? 2 : 0) | (awaitsVersion ? 4 : 0)))
         for scan in scans {
             out.writeInteger(scan.group.n)
             out.writeInteger(scan.source.rawValue)
@@ -147,6 +151,7 @@ extension Takeover {
         isCleared = flags & 1 != 0
         isAdopted = flags & 2 != 0
         isDone = isAdopted
+        awaitsVersion = flags & 4 != 0
         scans = []
         while bytes.readableBytes > 0 {
             guard let scan = Scan(decoding: &bytes, of: partition) else { return nil }

@@ -62,6 +62,19 @@ struct Handover {
         return handover
     }
 
+    /// A write to another key of the slot finds that the successor cannot read its record. Returns that key.
+    @discardableResult
+    func rotAtTheSuccessor() throws -> String {
+        let name = try #require(
+            (0...).lazy.map { "n\($0)" }.first { cluster.layout.partition(for: key($0)) == partition })
+        #expect(write(second, "v", w: 2, name).isStored)
+        cluster.pass(.milliseconds(100))
+        try #require(cluster.held(successor, name) != nil)
+        cluster[successor].engine.corrupt = [key(name).bytes]
+        #expect(write(second, "w", w: 2, name).isStored)
+        return name
+    }
+
     /// Nobody takes the move for complete before the successor may scan again; then it has that write.
     func expectThatItWaitsAndEndsWell() {
         #expect((1 ... 4).filter { status($0).mayBeFinalised } == [])
@@ -96,11 +109,6 @@ struct Handover {
                 $0.timeout = .seconds(1)
             })
     }
-}
-
-extension Layout {
-    /// The next version, in which the moves go on.
-    func goingOn() throws -> Layout { try changing(bucketTypes: bucketTypes) }
 }
 
 extension Message {
