@@ -2,6 +2,12 @@
 
 import CCoteriePrefetch
 
+/// How much is asked for ahead.
+public enum Prefetch {
+    /// Keys that are looked for side by side: so many look-ups are about what a processor has under way.
+    @inlinable public static var keysAtOnce: Int { 16 }
+}
+
 extension UnsafeRawBufferPointer {
     /// Has `count` bytes from `offset` on brought into the processor's caches, without waiting for them. Advice: it reads nothing, so they
     /// may also lie outside of the buffer. O(count / 64).

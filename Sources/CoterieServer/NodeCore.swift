@@ -286,12 +286,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         return Now(monotonic: monotonic, wall: wall)
     }
 
-    /// So many look-ups are about what a processor has under way.
-    private static let mostArrived = 16
-
     private func arrive(_ input: consuming Input) {
         arrived.append(input)
-        guard arrived.count == Self.mostArrived else { return }
+        guard arrived.count == Prefetch.keysAtOnce else { return }
         handleArrived()
         endLongTick()
     }

@@ -8,6 +8,10 @@ import Synchronization
 
 /// Accepts clients, each on the next of some event loops. Any thread.
 public final class DoorListener: Sendable {
+    /// Makes a connection's handler, on the connection's event loop. At a `ChannelShouldQuiesceEvent` that is to answer what is
+    /// under way, and close.
+    public typealias SessionMaker = @Sendable (any Channel) -> any ChannelHandler
+
     private struct State {
         var listener: (any Channel)?
         var connections: [ObjectIdentifier: any Channel] = [:]
@@ -26,15 +30,15 @@ public final class DoorListener: Sendable {
     public var count: Int { state.withLock { $0.connections.count } }
 
     /// Listens.
-    /// - Parameter session: makes a connection's handler, on the connection's event loop. At a `ChannelShouldQuiesceEvent` that
-    ///   is to answer what is under way, and close.
+    /// - Parameter sessions: called once for each event loop, for what its connections share.
     /// - Returns: the port, which is a free one where 0 was asked for.
     /// - Throws: `ListenError`.
     @discardableResult
     public func listen(
         host: String, port: Int, on loops: any EventLoopGroup, limits: Limits,
-        session: @escaping @Sendable (any Channel) -> any ChannelHandler
+        sessions: (any EventLoop) -> SessionMaker
     ) async throws(ListenError) -> Int {
+        let makers = loops.makeIterator().map { (loop: $0, session: sessions($0)) }
         let bootstrap = ServerBootstrap(group: loops)
             .serverChannelOption(.backlog, value: 1_024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -46,6 +50,9 @@ public final class DoorListener: Sendable {
             .noticingLostClients(limits)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    guard let session = makers.first(where: { $0.loop === channel.eventLoop })?.session else {
+                        preconditionFailure("a connection is on a loop that is not the door's")
+                    }
                     try self.admit(channel)
                     try channel.pipeline.syncOperations.addHandler(session(channel))
                 }

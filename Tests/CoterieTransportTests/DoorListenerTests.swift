@@ -35,7 +35,7 @@ import Testing
 
     private func listen(closing: Bool = true) async throws -> Endpoint {
         let port = try await listener.listen(host: "127.0.0.1", port: 0, on: group, limits: Limits()) { _ in
-            Session(closes: closing)
+            { _ in Session(closes: closing) }
         }
         return Endpoint(host: "127.0.0.1", port: port)
     }
@@ -65,7 +65,7 @@ import Testing
     @Test func aSessionIsAskedToFinishHoweverBusyItsLoopIs() async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let port = try await listener.listen(host: "127.0.0.1", port: 0, on: group, limits: Limits()) { _ in
-            Session(closes: false)
+            { _ in Session(closes: false) }
         }
         let client = try await RawConnection.connect(to: Endpoint(host: "127.0.0.1", port: port))
         try await wait(forClients: 1)

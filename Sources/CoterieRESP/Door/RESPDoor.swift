@@ -44,22 +44,20 @@ public struct RESPDoor: Sendable {
     }
 
     /// Listens.
-    /// - Parameter node: what a connection on that loop asks.
+    /// - Parameter node: what the connections of a loop ask; called once for each.
     public func listen(
         host: String, on loops: any EventLoopGroup, node: (any EventLoop) -> any RESPNode
     ) async throws(ListenError) {
         let held = ByteBudget(limit: limits.maxHeldBytes)
         let figures = DoorFigures { [listener] in listener.count }
-        let rosters = Dictionary(
-            uniqueKeysWithValues: loops.makeIterator().map { (ObjectIdentifier($0), Roster(before: node($0))) })
-        try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { channel in
-            guard let roster = rosters[ObjectIdentifier(channel.eventLoop)] else {
-                preconditionFailure("a connection is on a loop that is not the door's")
+        try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
+            let roster = Roster(before: node(loop))
+            return { channel in
+                let id = figures.accepted.add(1, ordering: .relaxed).newValue
+                let address = channel.remoteAddress.map { "\($0.ipAddress ?? ""):\($0.port ?? 0)" } ?? ""
+                let client = RESPClient(node: roster.node, door: figures, id: id, address: address)
+                return RESPSession(client, roster: roster, settings: settings, held: held, logger: logger)
             }
-            let id = figures.accepted.add(1, ordering: .relaxed).newValue
-            let address = channel.remoteAddress.map { "\($0.ipAddress ?? ""):\($0.port ?? 0)" } ?? ""
-            let client = RESPClient(node: roster.node, door: figures, id: id, address: address)
-            return RESPSession(client, roster: roster, settings: settings, held: held, logger: logger)
         }
     }
 

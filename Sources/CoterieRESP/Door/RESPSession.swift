@@ -225,7 +225,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     /// What is read ahead is not counted among the bytes that clients hold.
-    private static let mostAhead = (commands: Roster.mostExpected, bytes: 4 << 10)
+    private static let mostAhead = (commands: Prefetch.keysAtOnce, bytes: 4 << 10)
 
     private func answer(_ value: RESPValue) { answers.answer(answers.begin(.nothing, client.version), value) }
 

@@ -1,13 +1,11 @@
 // Many clients without a pipeline are served as one with a pipeline is: when all their sockets have been read. The node then looks for
 // their keys side by side.
 
+import CoteriePrimitives
 import NIOCore
 
 /// The connections of one event loop that have something to do behind all that this tick brings. Confined to that loop.
 final class Roster: @unchecked Sendable {
-    /// So many look-ups are about what a processor has under way.
-    static let mostExpected = 16
-
     let node: any RESPNode
     private var due: [RESPSession] = []
     /// Of commands that were read, and of which the node has not been told.
@@ -35,7 +33,7 @@ final class Roster: @unchecked Sendable {
         var next = 0
         while next < sessions.count {
             let first = next
-            while next < sessions.count, expected.count < Self.mostExpected {
+            while next < sessions.count, expected.count < Prefetch.keysAtOnce {
                 sessions[next].readAhead()
                 next += 1
             }

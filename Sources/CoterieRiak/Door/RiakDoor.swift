@@ -38,15 +38,18 @@ public struct RiakDoor: Sendable {
     }
 
     /// Listens.
-    /// - Parameter node: what a connection on that loop asks.
+    /// - Parameter node: what the connections of a loop ask; called once for each.
     public func listen(
-        host: String, on loops: any EventLoopGroup, node: @escaping @Sendable (any EventLoop) -> any RiakNode
+        host: String, on loops: any EventLoopGroup, node: (any EventLoop) -> any RiakNode
     ) async throws(ListenError) {
         let held = ByteBudget(limit: limits.maxHeldBytes)
-        try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { channel in
-            let conversation = RiakProtocol(
-                node: node(channel.eventLoop), drawName: { base62(UInt128.random(in: .min ... .max)) })
-            return RiakSession(conversation, settings: settings, held: held, logger: logger)
+        try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
+            let node = node(loop)
+            return { _ in
+                let conversation = RiakProtocol(
+                    node: node, drawName: { base62(UInt128.random(in: .min ... .max)) })
+                return RiakSession(conversation, settings: settings, held: held, logger: logger)
+            }
         }
     }
 

@@ -9,27 +9,21 @@ import NIOPosix
 
 /// Both doors of one node.
 struct BinaryDoors: Sendable {
+    private let core: NodeCore
     private let settings: NodeSettings
     private let riak: RiakDoor
     private let resp: RESPDoor
     /// Nil where the node has one event loop.
     private let ownLoops: MultiThreadedEventLoopGroup?
     private let loops: any EventLoopGroup
-    /// One for each loop.
-    private let gateways: [(loop: any EventLoop, node: any RiakNode & RESPNode)]
 
     init(before core: NodeCore, settings: NodeSettings, logger: Logger) {
+        self.core = core
         self.settings = settings
         riak = RiakDoor(settings: settings.riak, limits: settings.limits, logger: logger)
         resp = RESPDoor(settings: settings.resp, limits: settings.limits, logger: logger)
-        if settings.eventLoops > 1 {
-            let group = MultiThreadedEventLoopGroup(numberOfThreads: settings.eventLoops - 1)
-            (ownLoops, loops) = (group, group)
-            gateways = group.makeIterator().map { ($0, RelayedGateway(core, settings: settings, on: $0)) }
-        } else {
-            (ownLoops, loops) = (nil, core.eventLoop)
-            gateways = [(core.eventLoop, DoorGateway(core, settings: settings))]
-        }
+        ownLoops = settings.eventLoops > 1 ? MultiThreadedEventLoopGroup(numberOfThreads: settings.eventLoops - 1) : nil
+        loops = ownLoops ?? core.eventLoop
     }
 
     /// Opens those that have a port.
@@ -47,10 +41,7 @@ struct BinaryDoors: Sendable {
     }
 
     private func gateway(on loop: any EventLoop) -> any RiakNode & RESPNode {
-        guard let gateway = gateways.first(where: { $0.loop === loop }) else {
-            preconditionFailure("a connection is on a loop that is not the doors'")
-        }
-        return gateway.node
+        ownLoops == nil ? DoorGateway(core, settings: settings) : RelayedGateway(core, settings: settings, on: loop)
     }
 
     /// Answers what is under way, and closes all connections. Nothing is asked of the machine afterwards.
