@@ -4,6 +4,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
+import CoterieStorage
 import CoterieWire
 import NIOCore
 import Testing
@@ -198,6 +199,50 @@ import Testing
         #expect(layout.epoch.rawValue == epoch + 2 && layout.moves.isEmpty)
         #expect(cluster.held(successor, "k")?.values == ["v"])
         #expect(cluster.held(successor, rotten)?.values == ["v", "w"])
+    }
+
+    /// Rule 7: rot takes the new owner's newest layouts, and it starts under one in which the slot is another's.
+    @Test(arguments: [1, 2]) func aStoreThatHasLostItsLayoutRemovesNothingByAnOlderOne(versionsLost: Int) throws {
+        let handover = try Handover()
+        let (cluster, successor) = (handover.cluster, handover.successor)
+        cluster.swallow { message, _, _ in message.isStore || message.isOfAntiEntropy }
+        cluster.decide(cluster.layout.goingOn(), at: handover.second)
+        cluster.pass(.seconds(1))
+        #expect(handover.write(handover.owner, "v", w: 1).isStored)
+        var layouts = [cluster.layout]
+        try handover.begin()
+        layouts.insert(cluster.layout, at: 0)
+        cluster.pass(.seconds(3))
+        handover.finalise(at: handover.second)
+        cluster.pass(.seconds(3))
+        #expect((1 ... 4).filter { cluster.held($0, "k") != nil } == [successor])
+
+        let older = MetadataChange(name: "layout", value: layouts[versionsLost - 1].encoded())
+        try cluster[successor].engine.apply(Batch(metadata: [older]))
+        cluster[successor].engine.isDoubtful = true
+        cluster.swallow { _, from, to in from == successor || to == successor }
+        cluster.restart(successor)
+        cluster.pass(.seconds(3))
+        cluster.swallow { _, _, _ in false }
+        cluster.pass(.seconds(30))
+        #expect(cluster.status(successor).service == .serving)
+        #expect(handover.read(handover.second, r: 3).values == ["v"])
+    }
+
+    /// Rule 3: rot takes the successor's record that it had everything, and the others go by what it had told.
+    @Test func aSuccessorThatHasLostRecordsCannotTellWhatItHasTold() throws {
+        let handover = try Handover.completeWithTheOnlyCopy()
+        let (cluster, successor) = (handover.cluster, handover.successor)
+        let record = MetadataChange(name: "takeover/\(handover.partition.rawValue)", value: ByteBuffer())
+        try cluster[successor].engine.apply(Batch(metadata: [record]))
+        cluster[successor].engine.isDoubtful = true
+        cluster.swallow { message, _, _ in message.isOfAntiEntropy || message.isScan }
+        cluster.restart(successor)
+        cluster.pass(.seconds(3))
+        handover.finalise(at: handover.second)
+        cluster.swallow { _, _, _ in false }
+        cluster.pass(.seconds(30))
+        #expect(handover.read(handover.second, r: 3).values == ["v"])
     }
 
     @Test func aVersionInWhichTheMoveGoesOnCostsNoScan() throws {

@@ -1,6 +1,9 @@
 // What a node has of partitions in which it has no slot any more goes, in small steps, as far as the budget for background
 // work does. A partition that it gets back is emptied first. Until nothing is left the node reports no round in the new
 // epoch: what it holds might be older than what the others have forgotten (design, section 4, rule 8).
+//
+// What must hold: **nothing is removed by a layout that may be older than one which this store has had.** Rot may have taken the newest.
+// So a store that has lost records first hears a majority, who tell it theirs.
 
 import CoteriePrimitives
 import CoterieRing
@@ -15,6 +18,7 @@ extension NodeMachine {
         guard !transition.leftovers.isEmpty, transition.changes.isEmpty, !isReadOnly, mayBegin(.reclaim, now) else {
             return
         }
+        guard service == .serving || (service == .refilling && isAcquainted) else { return }
         var left = Self.step
         for partition in transition.leftovers.sorted() where transition.takeovers[partition]?.awaitsVersion != true {
             guard remove(from: partition, atMost: &left, &effects) else { return }

@@ -298,9 +298,12 @@ extension NodeMachine {
                 to: owner))
     }
 
-    /// What is here vouches for nothing any more: what was taken over is taken over anew.
+    /// What is here vouches for nothing any more: what was taken over is taken over anew. The record of what was told may be lost too.
     func restartTakeovers() {
-        for partition in transition.takeovers.keys.sorted() { restartTakeover(of: partition) }
+        for partition in transition.takeovers.keys.sorted() {
+            if hasLeftovers(in: partition) { transition.takeovers[partition]?.awaitsVersion = true }
+            restartTakeover(of: partition)
+        }
     }
 
     /// An earlier life has told that what it had taken over is lost, and did not get to writing that down.

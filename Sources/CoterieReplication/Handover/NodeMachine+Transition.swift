@@ -7,7 +7,7 @@
 //     that has the old layout would else read a quorum without this node.
 //   - A move that goes on in the next version is not begun anew; one that was given up and begun again is. Whoever has missed
 //     a version cannot tell, and begins anew. So a move is complete only in the version in which its successor has said so.
-//   - A successor that has said so removes nothing in that version, whatever it finds lost: the next may be decided already.
+//   - A successor that may have said so removes nothing in that version, whatever it finds lost: the next may be decided already.
 
 import CoterieCausality
 import CoteriePrimitives
