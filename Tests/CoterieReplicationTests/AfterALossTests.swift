@@ -16,13 +16,6 @@ import Testing
         cluster.settle()
     }
 
-    private func writeOff(at owner: Int, in cluster: TestCluster) throws -> ClientReply {
-        let token = 9_000 + UInt64(cluster[owner].notes.count) + UInt64(cluster.clock)
-        cluster.feed(.writeOff(ReplyToken(rawValue: token), key("k")), to: MemberNumber(UInt32(owner)))
-        cluster.pass(.seconds(6))
-        return try #require(cluster.reply(token))
-    }
-
     /// Seed 890000736. The notes of older records tell of the event still. Who believed them would have others drop it as deleted.
     @Test func anEventThatWasLostStaysUnhandledAfterARestartUntilItComesBack() throws {
         let cluster = try TestCluster(settings: .fastRounds())
@@ -93,7 +86,7 @@ import Testing
         lose(at: 1, in: cluster)
         try #require(cluster[1].machine.lostRecords == [key("k")] && cluster[2].machine.lostRecords == [key("k")])
 
-        #expect(try writeOff(at: 1, in: cluster).isStored)
+        #expect(try cluster.writeOff(key("k"), at: 1).isStored)
         #expect(cluster[1].notes.contains(.writtenOff(key("k"))))
         _ = cluster.call(3, get("k") { $0.r = .all })
         cluster.settle()
@@ -110,7 +103,7 @@ import Testing
         let object = try #require(cluster.held(1, "k"))
         for node in 2 ... 3 { cluster[node].engine.corrupt = [key("k").bytes] }
         lose(at: 1, in: cluster)
-        for node in 1 ... 3 { try #require(try writeOff(at: node, in: cluster).isStored) }
+        for node in 1 ... 3 { try #require(try cluster.writeOff(key("k"), at: node).isStored) }
         try #require(cluster.copies("k") == 0)
 
         cluster.deliver(cluster.repair("k", object, round: cluster.reclaim(1).round), from: 2, to: 1)
@@ -126,7 +119,7 @@ import Testing
         cluster.kill(3)
         cluster[2].engine.corrupt = [key("k").bytes]
         lose(at: 1, in: cluster)
-        let refusal = try #require(try writeOff(at: 1, in: cluster).failure)
+        let refusal = try #require(try cluster.writeOff(key("k"), at: 1).failure)
         #expect(refusal.code == .insufficientReplicas && refusal.message.hasPrefix("n3 may have"))
         #expect(cluster[1].machine.lostRecords == [key("k")])
     }
@@ -134,7 +127,7 @@ import Testing
     @Test func aRecordThatIsNotLostStays() throws {
         let cluster = try TestCluster(nodes: 1, replicas: 1)
         _ = cluster.call(1, put("k", "a"))
-        #expect(try writeOff(at: 1, in: cluster).isStored)
+        #expect(try cluster.writeOff(key("k"), at: 1).isStored)
         #expect(cluster.call(1, get("k")).values == ["a"])
     }
 
@@ -154,7 +147,7 @@ import Testing
         cluster.pass(.seconds(30))
         try #require(cluster.copies(other) > 0 && cluster.call(1, get("k") { $0.r = .all }).failure != nil)
 
-        #expect(try writeOff(at: 1, in: cluster).isStored)
+        #expect(try cluster.writeOff(key("k"), at: 1).isStored)
         cluster.restart(1)
         cluster.pass(.seconds(30))
         #expect(cluster.copies(other) == 0)

@@ -209,6 +209,36 @@ extension TestCluster {
         #expect(lacking == 1 && sent == 1, "\(lacking) lacking, \(sent) sent")
     }
 
+    /// All owners have written the set off, and their clocks go on vouching for its events: one that comes late shows no new loss.
+    @Test func anEventThatWasWrittenOffIsAskedForAsAWhole() throws {
+        let cluster = try TestCluster(settings: .fastRounds())
+        #expect(cluster.call(1, add(0 ..< 500, everywhere)).isStored)
+        var sent: Store?
+        cluster.swallow { message, _, _ in
+            if case .store(let store) = message { sent = store }
+            return false
+        }
+        #expect(cluster.call(1, add(500 ..< 501, everywhere)).isStored)
+        var late = try #require(sent)
+        try #require(late.digest != nil)
+        cluster.pass(.seconds(5))
+        for node in 1 ... 3 {
+            cluster[node].engine.corrupt = [late.key.bytes]
+            cluster.restart(node)
+        }
+        cluster.settle()
+        for node in 1 ... 3 {
+            #expect(cluster.call(node, get("k", type: "sets") { $0.r = .all }).failure != nil)
+            try #require(cluster[node].machine.lostRecords == [late.key])
+            try #require(try cluster.writeOff(late.key, at: node).isStored)
+        }
+
+        late.round = cluster.reclaim(1).round
+        cluster.deliver(.store(late), from: 2, to: 1)
+        #expect(cluster[1].machine.counters.eventsLacking == 1)
+        #expect(!cluster[1].notes.contains(.quarantined))
+    }
+
     /// The rule left out: an acknowledged element is covered and not there, at a replica that says it is in sync.
     @Test func withoutTheRuleAnElementIsCoveredAndNotThere() throws {
         var settings = ReplicationSettings()

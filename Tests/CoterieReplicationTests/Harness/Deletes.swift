@@ -39,6 +39,14 @@ extension TestCluster {
         settle()
     }
 
+    /// What an operator is told who writes a lost record off.
+    func writeOff(_ key: ObjectKey, at owner: Int) throws -> ClientReply {
+        let token = 9_000 + UInt64(self[owner].notes.count) + UInt64(clock)
+        feed(.writeOff(ReplyToken(rawValue: token), key), to: MemberNumber(UInt32(owner)))
+        pass(.seconds(6))
+        return try #require(reply(token))
+    }
+
     /// Writes to "k" at node 1, which nobody else gets, and loses the record. Returns what was on its way to node 2, for later.
     func loseWriteThatOneNodeHas(_ value: String) throws -> Message {
         var late: Message?
