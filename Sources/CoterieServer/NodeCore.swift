@@ -441,6 +441,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         case .layoutLearnt(let epoch): logger.notice("new layout", metadata: ["epoch": "\(epoch)"])
         case .slotTakenOver(let move, let keys, let bytes):
             logger.info("slot taken over", metadata: ["slot": "\(move)", "keys": "\(keys)", "bytes": "\(bytes)"])
+        case .partitionEmptied(let partition):
+            logger.info("what was left of a partition is removed", metadata: ["partition": "\(partition)"])
         case .layoutRefused(let epoch, let reason):
             logger.error(
                 "a new layout cannot be served; this node stays at the old one",

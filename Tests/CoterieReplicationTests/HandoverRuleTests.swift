@@ -162,6 +162,10 @@ import Testing
         cluster.pass(.seconds(10))
         cluster.restart(successor, from: backup)
         cluster.pass(.seconds(10))
+        #expect((1 ... 4).filter { handover.status($0).mayBeFinalised } == [])
+        #expect(cluster.held(successor, "k") != nil, "it cannot tell that it has said nothing")
+        cluster.decide(cluster.layout.goingOn(), at: handover.second)
+        cluster.pass(.seconds(10))
         #expect(cluster.held(successor, "k") == nil)
         handover.expectThatItWaitsAndEndsWell()
     }
@@ -192,7 +196,7 @@ import Testing
         let rotten = try handover.rotAtTheSuccessor()
         cluster.pass(.seconds(10))
         #expect((1 ... 4).filter { handover.status($0).mayBeFinalised } == [])
-        #expect(handover.status(successor).takeovers.map(\.waitsFor) == ["it has lost a part, and needs a new layout"])
+        #expect(handover.status(successor).takeovers.map(\.waitsFor) == ["it has to begin anew, under the next layout"])
         cluster.decidesByHand = false
         cluster.pass(.seconds(30))
         let layout = cluster[successor].machine.layout

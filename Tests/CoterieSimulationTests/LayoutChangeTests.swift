@@ -146,8 +146,7 @@ import Testing
         var options = SimulationRun.Options()
         options.changesLayouts = true
         options.changesMembers = true
-        let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: changes))
-        expectOK(try SimulationRun(plan: plan, options: options).run())
+        try expectOK(seed: seed, options, with: changes)
     }
 
     /// Members come and go, and many of them, or their disks, are lost at once.

@@ -51,3 +51,9 @@ func m(_ number: UInt32) -> MemberNumber { MemberNumber(number) }
 func expectOK(_ report: RunReport) {
     #expect(report.verdict.isOK, "\(report.description)")
 }
+
+/// The same of a seed whose plan is changed, as by `--with`.
+func expectOK(seed: UInt64, _ options: SimulationRun.Options, with changes: String) throws {
+    let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: changes))
+    expectOK(try SimulationRun(plan: plan, options: options).run())
+}

@@ -47,8 +47,12 @@ import Testing
     /// - 1265: a slot waited for a record that two owners had lost.
     /// - 927808750863: hints for a lost record held up the rounds when one owner had reclaimed a marker and the other had not.
     /// - 770003005: both members of two lost what they knew of each other, and neither answered the other's introduction.
+    /// - 986000036, 987008868: a successor emptied a partition under the version in which it had said that it had everything.
     @Test(
-        arguments: [(4853, false), (5251, false), (1265, true), (927_808_750_863, false), (770_003_005, false)]
+        arguments: [
+            (4853, false), (5251, false), (1265, true), (927_808_750_863, false), (770_003_005, false),
+            (986_000_036, true), (987_008_868, true),
+        ]
             as [(UInt64, Bool)])
     func twoDisksMayRot(_ seed: UInt64, whileLayoutsChange: Bool) throws {
         var options = SimulationRun.Options()
@@ -98,8 +102,7 @@ import Testing
         var options = SimulationRun.Options()
         options.hasTwoBadDisks = true
         options.changesLayouts = whileLayoutsChange
-        let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: changes))
-        expectOK(try SimulationRun(plan: plan, options: options).run())
+        try expectOK(seed: seed, options, with: changes)
     }
 
     /// A coordinator lost its record, was restored without the write that it was carrying, and still counted itself.

@@ -21,7 +21,9 @@ extension NodeMachine {
         guard service == .serving || (service == .refilling && isAcquainted) else { return }
         var left = Self.step
         for partition in transition.leftovers.sorted() where transition.takeovers[partition]?.awaitsVersion != true {
+            let before = left
             guard remove(from: partition, atMost: &left, &effects) else { return }
+            if left < before { effects.append(.note(.partitionEmptied(partition))) }
             transition.leftovers.remove(partition)
             guard var takeover = transition.takeovers[partition] else { continue }
             takeover.isCleared = true

@@ -121,7 +121,7 @@ extension Takeover {
         out.writeInteger(UInt8(move.slot))
         out.writeInteger(move.to.rawValue)
         out.writeInteger(attempt)
-        out.writeInteger(UInt8((isCleared ? 1 : 0) | (isAdopted ? 2 : 0) | (awaitsVersion ? 4 : 0)))
+        out.writeInteger(UInt8((isCleared ? 1 : 0) | (isAdopted ? 2 : 0)))
         for scan in scans {
             out.writeInteger(scan.group.n)
             out.writeInteger(scan.source.rawValue)
@@ -151,7 +151,6 @@ extension Takeover {
         isCleared = flags & 1 != 0
         isAdopted = flags & 2 != 0
         isDone = isAdopted
-        awaitsVersion = flags & 4 != 0
         scans = []
         while bytes.readableBytes > 0 {
             guard let scan = Scan(decoding: &bytes, of: partition) else { return nil }

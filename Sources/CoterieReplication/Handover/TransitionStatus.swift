@@ -85,7 +85,7 @@ extension NodeMachine {
         }
         if service != .serving { return "this node does not serve: \(service)" }
         if isReadOnly || !transition.changes.isEmpty { return Self.readOnlyReason }
-        if takeover.awaitsVersion { return "it has lost a part, and needs a new layout" }
+        if takeover.awaitsVersion { return "it has to begin anew, under the next layout" }
         if !takeover.isCleared { return "what was here of it before is being removed" }
         for scan in takeover.scans where !scan.isComplete {
             if let obstacle = obstacle(scan.source, at: now) { return "\(name(of: scan.source)): \(obstacle)" }

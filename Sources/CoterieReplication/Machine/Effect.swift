@@ -56,6 +56,8 @@ public enum Note: Equatable, Sendable {
     case layoutLearnt(Epoch)
     /// A slot's content is durable here.
     case slotTakenOver(SlotMove, keys: Int, bytes: Int)
+    /// The last key is removed that was left here of a partition.
+    case partitionEmptied(PartitionIndex)
     /// A newer layout cannot be acted on here, for this reason: the node stays where it is.
     case layoutRefused(Epoch, reason: String)
     /// What became of a proposal of this node, in words.

@@ -95,7 +95,7 @@ extension ProbeCounts {
         case .clockIsWrong: reach(.wrongClock)
         case .dismissed: reach(.memberLeft)
         case .serving, .refillProgress, .layoutLearnt, .layoutRefused, .malformedGossip, .hintsDropped, .hintRefused,
-            .proposalEnded, .joinOffered, .clockIsRight:
+            .proposalEnded, .joinOffered, .clockIsRight, .partitionEmptied:
             break
         }
     }

@@ -88,6 +88,10 @@ final class SimulatedNode {
     @exclusivity(unchecked) var isGivenUp = false
     /// Whether it has ever served.
     @exclusivity(unchecked) var hasServed = false
+    /// Of its layout, as of the last effect that was performed: the machine may be ahead of that.
+    @exclusivity(unchecked) var epoch = Epoch(0)
+    /// Under which version this disk last had everything of a slot that was to become its member's.
+    @exclusivity(unchecked) var takenOver: [PartitionIndex: Epoch] = [:]
     /// It was told to stop, and how long it stays away then.
     @exclusivity(unchecked) var isStopping = false
     @exclusivity(unchecked) var downAfterStop: TimeSpan?

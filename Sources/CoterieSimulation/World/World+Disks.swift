@@ -85,6 +85,7 @@ extension World {
     /// Another disk in the place of the old one, empty.
     func replaceDisk(of node: SimulatedNode) {
         node.disk = newDisk()
+        node.takenOver = [:]
         node.isIncomplete = true
         statistics.disksLost += 1
         digest.mix(UInt64(bitPattern: now) ^ UInt64(node.index) << 56 ^ 0x6c)

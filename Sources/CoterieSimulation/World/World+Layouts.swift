@@ -106,6 +106,15 @@ extension World {
         note("layout", node.index, "\(layout), moves \(layout.moves), dropped \(layout.dropped)")
     }
 
+    /// What a node has taken over under a version may be all that is left of the slot under the next. Other owners mostly make up for its
+    /// loss, and clients would seldom see it: so the removal itself is the violation.
+    func hasEmptied(_ partition: PartitionIndex, _ node: SimulatedNode) {
+        guard let taken = node.takenOver[partition], node.epoch <= taken else { return }
+        let text =
+            "\(node.member.number) has emptied \(partition) under \(node.epoch), and had taken it over under \(taken)"
+        end(with: Violation(.layouts, key: nil, records: [], text))
+    }
+
     private func difference(_ known: Layout, _ other: Layout, _ node: SimulatedNode) -> String {
         "\(node.member.number) acts on another layout of \(other.epoch) than others do: moves \(other.moves), "
             + "dropped \(other.dropped), and not moves \(known.moves), dropped \(known.dropped)"

@@ -77,6 +77,7 @@ extension World {
             node.isIncomplete = true
         }
         node.engine = engine
+        node.epoch = known.epoch
         node.machine = NodeMachine(
             NodeMachine.Birth(
                 member: node.member.number, nonce: node.nonce, layout: known, settings: plan.replication,
@@ -277,6 +278,9 @@ extension World {
             refillNews = now
             node.isIncomplete = true
         case .refillProgress: refillNews = now
+        case .slotTakenOver(let move, _, _): node.takenOver[move.partition] = node.epoch
+        case .layoutLearnt(let epoch): node.epoch = epoch
+        case .partitionEmptied(let partition): hasEmptied(partition, node)
         case .dismissed: askToStop(node.member.number, nil)
         case .writesRefused(let failure):
             if case .io = failure, !node.needsRestart {
@@ -285,7 +289,7 @@ extension World {
                 queue.push(.operatorRestart, node.index, detail: UInt64(node.life), at: now + after)
             }
         case .identityRenewed, .recordCorrupt, .digestDisagrees, .writesAccepted, .manySiblings, .causalityFault,
-            .layoutLearnt, .layoutRefused, .slotTakenOver, .memberChanged, .malformedGossip, .hintsDropped,
+            .layoutRefused, .memberChanged, .malformedGossip, .hintsDropped,
             .hintRefused, .proposalEnded, .joinOffered, .clockIsWrong, .clockIsRight, .writtenOff:
             break
         }
