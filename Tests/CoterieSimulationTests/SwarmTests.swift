@@ -86,6 +86,12 @@ import Testing
         try runWithTwoBadDisks(seed, "operations=150", whileLayoutsChange: true)
     }
 
+    /// One owner had taken a loss over with its slot, and another one's record rotted: that is for an operator, as two bad disks are.
+    @Test func aLossThatCameWithASlotIsWrittenOffToo() throws {
+        let changes = "nodes=5 partitions=2 operations=150 kinds=powerLoss,partition,fullDisk,failingReads,rot"
+        try runWithTwoBadDisks(988_012_500, changes, whileLayoutsChange: true)
+    }
+
     /// Rot took the removal of what a node had of a former slot, when it had another one of that partition: it stayed for ever.
     @Test func whatRotBringsBackOfAFormerSlotGoesAgain() throws {
         let changes = "nodes=4 replicas=3 partitions=1 operations=150 kinds=powerLoss,partition,rot"

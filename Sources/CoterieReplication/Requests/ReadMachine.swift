@@ -282,7 +282,7 @@ final class ReadMachine {
     func failure(timedOut: Bool) -> Failure {
         if timedOut { return Failure(.timeout, "request timed out: \(quorum.shortfall)") }
         if firstError == .corrupt, quorum.met == 0 {
-            return Failure(.corrupt, "\(quorum.shortfall): the record is corrupt and no other replica has the key")
+            return Failure(.corrupt, "\(quorum.shortfall): a record is corrupt, and no other replica had answered")
         }
         return Failure(.insufficientReplicas, quorum.shortfall)
     }

@@ -27,8 +27,10 @@ extension World {
         }
     }
 
+    /// A loss may have come with a slot.
     private func isLostTwice(_ key: Int) -> Bool {
-        owners(of: key).count { plan.faults.badDisks.contains($0.member.number) && stored(key, at: $0) == nil } > 1
+        let losers = owners(of: key).filter { stored(key, at: $0) == nil }.map(\.member.number)
+        return losers.count(where: plan.faults.badDisks.contains) > 1 || (losers.count > 1 && wasAtABadDisk(key))
     }
 
     /// Where the cluster has had its time and is not at rest, an operator writes off the records that cannot come back, and no others.
