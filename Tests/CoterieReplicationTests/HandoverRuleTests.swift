@@ -89,7 +89,7 @@ import Testing
     ) throws {
         let handover = try Handover(without: omitted) { $0.scanBatchBytes = 1 }
         let (cluster, successor) = (handover.cluster, handover.successor)
-        let names = (0 ..< 200).map { "n\($0)" }.filter { cluster.layout.partition(for: key($0)) == handover.partition }
+        let names = handover.names(among: 200)
             .sorted()
         for name in names { #expect(handover.write(handover.owner, "v", w: 3, name).isStored) }
         var batches = 0
@@ -162,7 +162,7 @@ import Testing
         cluster.pass(.seconds(10))
         cluster.restart(successor, from: backup)
         cluster.pass(.seconds(10))
-        #expect((1 ... 4).filter { handover.status($0).mayBeFinalised } == [])
+        #expect(handover.readyToFinalise == [])
         #expect(cluster.held(successor, "k") != nil, "it cannot tell that it has said nothing")
         cluster.decide(cluster.layout.goingOn(), at: handover.second)
         cluster.pass(.seconds(10))
@@ -181,7 +181,7 @@ import Testing
         cluster.pass(.seconds(1))
         cluster.swallow { message, from, _ in message.isOfAntiEntropy || (from == successor && message.isScan) }
         handover.finalise(at: handover.second)
-        cluster.swallow { _, _, _ in false }
+        cluster.onSend = nil
         cluster.pass(.seconds(30))
         #expect(cluster.held(handover.owner, "k") == nil)
         #expect(handover.read(handover.second, r: 3).values == ["v"])
@@ -195,7 +195,7 @@ import Testing
         cluster.swallow { message, _, _ in message.isOfAntiEntropy }
         let rotten = try handover.rotAtTheSuccessor()
         cluster.pass(.seconds(10))
-        #expect((1 ... 4).filter { handover.status($0).mayBeFinalised } == [])
+        #expect(handover.readyToFinalise == [])
         #expect(handover.status(successor).takeovers.map(\.waitsFor) == ["it has to begin anew, under the next layout"])
         cluster.decidesByHand = false
         cluster.pass(.seconds(30))
@@ -221,13 +221,13 @@ import Testing
         cluster.pass(.seconds(3))
         #expect((1 ... 4).filter { cluster.held($0, "k") != nil } == [successor])
 
-        let older = MetadataChange(name: "layout", value: layouts[versionsLost - 1].encoded())
+        let older = MetadataChange(name: MetadataName.layout, value: layouts[versionsLost - 1].encoded())
         try cluster[successor].engine.apply(Batch(metadata: [older]))
         cluster[successor].engine.isDoubtful = true
         cluster.swallow { _, from, to in from == successor || to == successor }
         cluster.restart(successor)
         cluster.pass(.seconds(3))
-        cluster.swallow { _, _, _ in false }
+        cluster.onSend = nil
         cluster.pass(.seconds(30))
         #expect(cluster.status(successor).service == .serving)
         #expect(handover.read(handover.second, r: 3).values == ["v"])
@@ -237,14 +237,14 @@ import Testing
     @Test func aSuccessorThatHasLostRecordsCannotTellWhatItHasTold() throws {
         let handover = try Handover.completeWithTheOnlyCopy()
         let (cluster, successor) = (handover.cluster, handover.successor)
-        let record = MetadataChange(name: "takeover/\(handover.partition.rawValue)", value: ByteBuffer())
+        let record = MetadataChange(name: MetadataName.takeover(handover.partition), value: ByteBuffer())
         try cluster[successor].engine.apply(Batch(metadata: [record]))
         cluster[successor].engine.isDoubtful = true
         cluster.swallow { message, _, _ in message.isOfAntiEntropy || message.isScan }
         cluster.restart(successor)
         cluster.pass(.seconds(3))
         handover.finalise(at: handover.second)
-        cluster.swallow { _, _, _ in false }
+        cluster.onSend = nil
         cluster.pass(.seconds(30))
         #expect(handover.read(handover.second, r: 3).values == ["v"])
     }
@@ -375,7 +375,7 @@ import Testing
     @Test func aScanOfASourceThatWentBackIsVoid() throws {
         let handover = try Handover { $0.scanBatchBytes = 1 }
         let (cluster, owner, successor) = (handover.cluster, handover.owner, handover.successor)
-        let names = (0 ..< 200).map { "n\($0)" }.filter { cluster.layout.partition(for: key($0)) == handover.partition }
+        let names = handover.names(among: 200)
             .sorted()
         for name in names { #expect(handover.write(owner, "v", w: 3, name).isStored) }
         let group = cluster.layout.group(for: key("k"), n: 3)
@@ -400,7 +400,7 @@ import Testing
     @Test func whatASourceReadsWhenItGoesBackIsVoid() throws {
         let handover = try Handover()
         let (cluster, owner, successor) = (handover.cluster, handover.owner, handover.successor)
-        let names = (0 ..< 200).map { "n\($0)" }.filter { cluster.layout.partition(for: key($0)) == handover.partition }
+        let names = handover.names(among: 200)
         for name in names { #expect(handover.write(owner, "v", w: 3, name).isStored) }
         let engine = cluster[owner].engine
         engine.lose(cluster.layout.group(for: key("k"), n: 3), key(names[0]).bytes)

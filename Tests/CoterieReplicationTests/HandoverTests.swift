@@ -102,7 +102,7 @@ import Testing
     @Test func eitherSideMayCrashAndTheScanGoesOnWhereItWas() throws {
         let handover = try Handover { $0.scanBatchBytes = 1 }
         let cluster = handover.cluster
-        let names = (0 ..< 400).map { "n\($0)" }.filter { cluster.layout.partition(for: key($0)) == handover.partition }
+        let names = handover.names(among: 400)
         for name in names { #expect(cluster.call(handover.owner, put(name, "v") { $0.w = .all }).isStored) }
         try #require(names.count > 10)
         var batches = 0

@@ -115,8 +115,7 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
     /// The keys of one partition, on all of its owners.
     private func partitionWithKeys(without omitted: OmittedRules = []) throws -> (Handover, [String]) {
         let handover = try Handover(without: omitted)
-        let cluster = handover.cluster
-        let names = (0 ..< 200).map { "n\($0)" }.filter { cluster.layout.partition(for: key($0)) == handover.partition }
+        let names = handover.names(among: 200)
             .sorted()
         try #require(names.count > 5)
         for name in names { #expect(handover.write(handover.owner, "v", w: 3, name).isStored) }

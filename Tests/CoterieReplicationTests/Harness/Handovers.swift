@@ -65,8 +65,7 @@ struct Handover {
     /// A write to another key of the slot finds that the successor cannot read its record. Returns that key.
     @discardableResult
     func rotAtTheSuccessor() throws -> String {
-        let name = try #require(
-            (0...).lazy.map { "n\($0)" }.first { cluster.layout.partition(for: key($0)) == partition })
+        let name = try #require(names(among: 200).first)
         #expect(write(second, "v", w: 2, name).isStored)
         cluster.pass(.milliseconds(100))
         try #require(cluster.held(successor, name) != nil)
@@ -77,11 +76,19 @@ struct Handover {
 
     /// Nobody takes the move for complete before the successor may scan again; then it has that write.
     func expectThatItWaitsAndEndsWell() {
-        #expect((1 ... 4).filter { status($0).mayBeFinalised } == [])
+        #expect(readyToFinalise == [])
         cluster.swallow { message, _, _ in message.isOfAntiEntropy }
         cluster.pass(.seconds(30))
         finalise(at: second)
         #expect(cluster.held(successor, "k")?.values == ["v"])
+    }
+
+    /// The members that take all moves for complete.
+    var readyToFinalise: [Int] { (1 ... 4).filter { status($0).mayBeFinalised } }
+
+    /// Of the keys "n0", "n1" and so on, those of the partition.
+    func names(among count: Int) -> [String] {
+        (0 ..< count).map { "n\($0)" }.filter { cluster.layout.partition(for: key($0)) == partition }
     }
 
     func status(_ number: Int) -> TransitionStatus {
