@@ -234,10 +234,15 @@ import Testing
     }
 
     /// Rule 3: rot takes the successor's record that it had everything, and the others go by what it had told.
-    @Test func aSuccessorThatHasLostRecordsCannotTellWhatItHasTold() throws {
+    @Test(arguments: [false, true]) func aSuccessorThatHasLostRecordsCannotTellWhatItHasTold(hasEarlierRecord: Bool)
+        throws
+    {
         let handover = try Handover.completeWithTheOnlyCopy()
         let (cluster, successor) = (handover.cluster, handover.successor)
-        let record = MetadataChange(name: MetadataName.takeover(handover.partition), value: ByteBuffer())
+        var earlier = try #require(cluster[successor].machine.transition.takeovers[handover.partition])
+        earlier.isAdopted = false
+        let left = hasEarlierRecord ? earlier.encoded(at: cluster.layout.epoch) : ByteBuffer()
+        let record = MetadataChange(name: MetadataName.takeover(handover.partition), value: left)
         try cluster[successor].engine.apply(Batch(metadata: [record]))
         cluster[successor].engine.isDoubtful = true
         cluster.swallow { message, _, _ in message.isOfAntiEntropy || message.isScan }
