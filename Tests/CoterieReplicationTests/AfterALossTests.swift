@@ -134,9 +134,7 @@ import Testing
     /// Seed 890015661: the others lack its event for ever, and later deletes of that identity wait for it.
     @Test func theOnlyCopyIsWrittenOffAndDeletesGoOn() throws {
         let cluster = try TestCluster(settings: .fastRounds())
-        let group = cluster.layout.group(for: key("k"), n: 3)
-        let other = try #require(
-            (0 ..< 10_000).lazy.map { "o\($0)" }.first { cluster.layout.group(for: key($0), n: 3) == group })
+        let other = try #require(cluster.neighbours(of: "k", "o").first)
         _ = try cluster.loseWriteThatOneNodeHas("b")
         cluster[1].engine.corrupt = []
         cluster.swallow { message, _, _ in if case .offer = message { true } else { false } }

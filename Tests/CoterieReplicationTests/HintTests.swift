@@ -204,9 +204,7 @@ import Testing
         #expect(cluster.call(fallbacks[0], put("k", "kept")).isStored)
         let refused = cluster.call(fallbacks[0], put("k", "kept too"))
         #expect(refused.isStored, "the same key is no further hint: \(refused)")
-        let group = cluster.layout.group(for: key("k"), n: 3)
-        let other = try #require(
-            (0 ..< 10_000).lazy.map { "o\($0)" }.first { cluster.layout.group(for: key($0), n: 3) == group })
+        let other = try #require(cluster.neighbours(of: "k", "o").first)
         let second = cluster.call(fallbacks[0], put(other, "no room"))
         #expect(second.failure?.code == .overloaded)
         #expect(second.failure?.outcome == .notApplied)

@@ -82,9 +82,7 @@ import Testing
 
     @Test func aRecordThatAllSourcesHaveLostKeepsNoOtherAway() throws {
         let cluster = try cluster(room: 0) { $0.scanBatchBytes = 1_024 }
-        let partition = cluster.layout.partition(for: key("k"))
-        let names = (0 ..< 1_000).map { "z\($0)" }.filter { cluster.layout.partition(for: key($0)) == partition }
-            .prefix(12)
+        let names = cluster.neighbours(of: "k", "z").prefix(12)
         outrunTheThird(cluster) {
             for name in ["k"] + names { _ = cluster.call(1, put(name, String(repeating: "n", count: 200))) }
         }

@@ -13,9 +13,7 @@ import Testing
         without omitted: OmittedRules
     ) throws {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
-        let group = cluster.layout.group(for: key("a"), n: 3)
-        let other = try #require(
-            (0 ..< 500).map { "b\($0)" }.first { cluster.layout.group(for: key($0), n: 3) == group })
+        let other = try #require(cluster.neighbours(of: "a", "b").first)
         cluster.swallow { message, _, to in message.isStore && to == 3 }
         #expect(cluster.call(1, put("a", "missed")).isStored)
         cluster.onSend = nil

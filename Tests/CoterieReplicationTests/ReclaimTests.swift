@@ -502,9 +502,7 @@ import Testing
     /// (Seed 778004649 with changing layouts.)
     @Test func whoHasLostARecordMeetsNoFloorFromItsClock() throws {
         let cluster = try TestCluster(settings: .fastRounds())
-        let partition = cluster.layout.partition(for: key("k"))
-        let names = (0 ..< 1_000).map { "o\($0)" }
-        let other = try #require(names.first { cluster.layout.partition(for: key($0)) == partition })
+        let other = try #require(cluster.neighbours(of: "k", "o").first)
         for name in ["k", other] { _ = cluster.call(1, put(name, "v") { $0.w = .all }) }
         let deleted = cluster.call(1, delete("k"))
         cluster.pass(.seconds(30))

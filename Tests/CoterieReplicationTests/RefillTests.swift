@@ -236,9 +236,7 @@ import Testing
     /// A marker goes while a batch is read from disk: there is more behind the batch all the same.
     @Test func aKeyThatGoesInMidScanDoesNotEndIt() throws {
         let cluster = try TestCluster(nodes: 2, replicas: 2)
-        let partition = cluster.layout.partition(for: key("k"))
-        let names = (0 ..< 10_000).map { "k\($0)" }.filter { cluster.layout.partition(for: key($0)) == partition }
-            .prefix(300).sorted()
+        let names = cluster.neighbours(of: "k", "k", among: 10_000).prefix(300).sorted()
         for name in names { _ = cluster.call(1, put(name, "v") { $0.w = .all }) }
         cluster[1].engine.readsAreSlow = true
         cluster.restart(2, wiped: true)

@@ -95,6 +95,12 @@ extension TestCluster {
         return numbers.map { Int($0.rawValue) }.first { !owned.contains($0) }!
     }
 
+    /// Of the keys that are the prefix and a number below `count`, those in the partition of `name`.
+    func neighbours(of name: String, _ prefix: String, among count: Int = 500) -> [String] {
+        let partition = layout.partition(for: key(name))
+        return (0 ..< count).map { "\(prefix)\($0)" }.filter { layout.partition(for: key($0)) == partition }
+    }
+
     /// What a node says of itself now.
     func status(_ number: Int) -> MachineStatus { self[number].machine.status(at: now.monotonic) }
 
