@@ -233,6 +233,61 @@ import Testing
         #expect(handover.read(handover.second, r: 3).values == ["v"])
     }
 
+    /// The same where the majority that answers is behind: only owner and successor knew of the move, and it is complete.
+    @Test(arguments: [false, true]) func aMajorityThatIsBehindMakesItRemoveNothing(hearsOwner: Bool) throws {
+        let handover = try Handover()
+        let (cluster, owner, successor) = (handover.cluster, handover.owner, handover.successor)
+        cluster.swallow { message, _, _ in message.isStore || message.isOfAntiEntropy }
+        cluster.decide(cluster.layout.goingOn(), at: handover.second)
+        cluster.pass(.seconds(1))
+        #expect(handover.write(owner, "v", w: 1).isStored)
+        let older = MetadataChange(name: "layout", value: cluster.layout.encoded())
+        let apart = [owner, successor]
+        cluster.swallow { message, from, to in message.isOfAntiEntropy || apart.contains(from) != apart.contains(to) }
+        try handover.decide(at: owner)
+        cluster.pass(.seconds(3))
+        try #require(handover.status(owner).mayBeFinalised)
+
+        try cluster[successor].engine.apply(Batch(metadata: [older]))
+        cluster[successor].engine.isDoubtful = true
+        cluster.swallow { _, from, to in from == owner || to == owner }
+        cluster.restart(successor)
+        cluster.pass(.seconds(3))
+        if hearsOwner {
+            cluster.swallow { message, _, _ in message.isOfAntiEntropy || message.isScan }
+            cluster.pass(.seconds(3))
+        }
+        #expect((cluster[successor].machine.layout == cluster.layout) == hearsOwner)
+        handover.finalise(at: owner)
+        cluster.pass(.seconds(3))
+        cluster.swallow { _, _, _ in false }
+        cluster.pass(.seconds(30))
+        #expect(handover.read(handover.second, r: 3).values == ["v"])
+    }
+
+    /// The loss may lie lives back: the node cannot tell whether it has heard that owner since.
+    @Test(arguments: [false, true]) func onlyWhoHasLostRecordsWaitsForAnOwnerThatIsAway(hasLost: Bool) throws {
+        let handover = try Handover()
+        let (cluster, owner) = (handover.cluster, handover.owner)
+        #expect(handover.write(owner, "v", w: 3).isStored)
+        cluster[owner].engine.isDoubtful = hasLost
+        cluster.restart(owner)
+        cluster.pass(.seconds(10))
+        cluster[owner].engine.isDoubtful = false
+        cluster.kill(handover.third)
+        cluster.restart(owner)
+        try handover.begin()
+        cluster.pass(.seconds(3))
+        handover.finalise(at: handover.second)
+        cluster.pass(.seconds(3))
+        #expect(handover.status(owner).leftovers == (hasLost ? 1 : 0))
+        let waiting = cluster.status(owner).waiting.filter { $0.what.hasPrefix("removing") }
+        #expect(waiting.map(\.member) == (hasLost ? [MemberNumber(UInt32(handover.third))] : []))
+        cluster.restart(handover.third)
+        cluster.pass(.seconds(3))
+        #expect(handover.status(owner).leftovers == 0)
+    }
+
     /// Rule 3: rot takes the successor's record that it had everything, and the others go by what it had told.
     @Test(arguments: [false, true]) func aSuccessorThatHasLostRecordsCannotTellWhatItHasTold(hasEarlierRecord: Bool)
         throws

@@ -130,6 +130,7 @@ extension NodeMachine {
     /// counts only there.
     func hears(_ epoch: Epoch, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         if epoch == layout.epoch {
+            if transition.heard.insert(member).inserted { isHeardFirst(member) }
             guard !transition.behind.isEmpty, transition.isHere(member) else { return }
             tellOfVersion(to: member, &effects)
             lookAtFences(now, &effects)

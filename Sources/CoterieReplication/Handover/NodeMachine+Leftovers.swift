@@ -3,7 +3,9 @@
 // epoch: what it holds might be older than what the others have forgotten (design, section 4, rule 8).
 //
 // What must hold: **nothing is removed by a layout that may be older than one which this store has had.** Rot may have taken the newest.
-// So a store that has lost records first hears a majority, who tell it theirs.
+// Whatever a later version has brought of a partition, one of its present owners has learnt such a version before. So a store that
+// was ever opened with lost records first hears them all under a version that it knows. One that was expelled since has learnt
+// nothing, but then all others have: so after the loss it hears a majority, too.
 
 import CoteriePrimitives
 import CoterieRing
@@ -20,7 +22,7 @@ extension NodeMachine {
         }
         guard service == .serving || (service == .refilling && isAcquainted) else { return }
         var left = Self.step
-        for partition in transition.leftovers.sorted() where transition.takeovers[partition]?.awaitsVersion != true {
+        for partition in transition.leftovers.sorted() where mayBeEmptied(partition) {
             let before = left
             guard remove(from: partition, atMost: &left, &effects) else { return }
             if left < before { effects.append(.note(.partitionEmptied(partition))) }
@@ -32,6 +34,28 @@ extension NodeMachine {
         }
         recordTransition(&effects)
         if transition.leftovers.isEmpty { reportRound(&effects) }
+    }
+
+    func mayBeEmptied(_ partition: PartitionIndex) -> Bool {
+        transition.takeovers[partition]?.awaitsVersion != true && unheardOwners(of: partition).isEmpty
+    }
+
+    /// Those that may know of a version which this node has had, and lost.
+    func unheardOwners(of partition: PartitionIndex) -> [MemberNumber] {
+        guard wasEverDoubtful else { return [] }
+        return layout.slots(of: partition).filter {
+            $0 != me && !transition.heard.contains($0) && layout.member($0)?.standing != .lost
+        }
+    }
+
+    private var wasEverDoubtful: Bool { engine.metadata(MetadataName.doubted) != nil }
+
+    /// An earlier life may have had this version too, and have told the member that it had everything.
+    func isHeardFirst(_ member: MemberNumber) {
+        guard wasEverDoubtful else { return }
+        for partition in transition.leftovers where layout.slots(of: partition).contains(member) {
+            transition.takeovers[partition]?.awaitsVersion = true
+        }
     }
 
     /// The groups of a partition that this node does not own, whatever the bucket types are.

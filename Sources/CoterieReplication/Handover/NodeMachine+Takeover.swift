@@ -42,7 +42,7 @@ extension NodeMachine {
             || transition.behind.contains { isConnected($0) }
         guard hasWork else { return }
         isHandoverSet = true
-        let pause = transition.leftovers.isEmpty ? settings.retryInterval : Self.pause
+        let pause = transition.leftovers.contains(where: mayBeEmptied) ? Self.pause : settings.retryInterval
         effects.append(.setTimer(.handover, at: now.monotonic + pause))
     }
 

@@ -87,6 +87,7 @@ extension NodeMachine {
         leaveAndEnter(lasting: Set(transition.takeovers.keys), before: [], now)
         // Rot at the log's end looks like a torn tail: the record of what was told may be gone, and nothing says so.
         for partition in transition.leftovers { transition.takeovers[partition]?.awaitsVersion = true }
+        for owner in transition.leftovers.flatMap(unheardOwners) { transition.isBehind(owner) }
         recordTransition(&effects)
         scheduleHandover(now, &effects)
     }

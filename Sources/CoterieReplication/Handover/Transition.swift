@@ -22,6 +22,8 @@ struct Transition {
     private(set) var learnt: Set<MemberNumber> = []
     /// Members that are not known to act under this version now.
     private(set) var behind: Set<MemberNumber> = []
+    /// Members that have spoken, since this node's start, under the version that it had then: they knew of no later one.
+    var heard: Set<MemberNumber> = []
     /// Slots that this node got with this version, and whose former owner may not have learnt it yet.
     var fences: [PartitionIndex: DroppedSlot] = [:]
     /// Acknowledgements of such slots, behind their barriers.

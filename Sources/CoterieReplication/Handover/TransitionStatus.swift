@@ -109,6 +109,10 @@ extension NodeMachine {
             let why = obstacle(member, at: now) ?? "it has yet to learn the layout of \(layout.epoch)"
             waiting.append(Waiting(what: "the layout after \(layout.epoch)", why: why, span: span, member: member))
         }
+        for member in Set(transition.leftovers.flatMap(unheardOwners)).sorted() {
+            let why = obstacle(member, at: now) ?? "it has yet to speak under the layout of \(layout.epoch)"
+            waiting.append(Waiting(what: "removing what is left of former slots", why: why, span: span, member: member))
+        }
         return waiting
     }
 }

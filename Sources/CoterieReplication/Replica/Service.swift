@@ -40,6 +40,8 @@ enum MetadataName {
     static let nonce = "nonce"
     /// "serving" or "refilling".
     static let service = "service"
+    /// There once the store was opened with lost records: its layout may have gone back then.
+    static let doubted = "doubted"
     /// The nonce of the store's first start: which store it is.
     static let store = "store"
     /// The first store under which that member was met.
@@ -85,6 +87,7 @@ extension NodeMachine {
         }
         if storeIsDoubtful {
             metadata.append(MetadataChange(name: MetadataName.service, value: ByteBuffer(string: "refilling")))
+            metadata.append(MetadataChange(name: MetadataName.doubted, value: ByteBuffer(integer: nonce)))
             let votes = Votes(version: layout.epoch, isWhole: false)
             metadata.append(MetadataChange(name: MetadataName.votes, value: votes.encoded()))
         }

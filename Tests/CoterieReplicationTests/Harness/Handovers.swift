@@ -38,9 +38,9 @@ struct Handover {
     }
 
     /// The same, and nothing has followed from it yet.
-    func decide() throws {
+    func decide(at number: Int? = nil) throws {
         let move = SlotMove(partition: partition, slot: 0, to: MemberNumber(UInt32(successor)))
-        cluster.decide(try cluster.layout.beginning([move], members: cluster.layout.members), at: second)
+        cluster.decide(try cluster.layout.beginning([move], members: cluster.layout.members), at: number ?? second)
     }
 
     /// The version in which the successor owns the slot; whoever proposes it must have seen that it may.
@@ -87,9 +87,7 @@ struct Handover {
     var readyToFinalise: [Int] { (1 ... 4).filter { status($0).mayBeFinalised } }
 
     /// Of the keys "n0", "n1" and so on, those of the partition.
-    func names(among count: Int) -> [String] {
-        (0 ..< count).map { "n\($0)" }.filter { cluster.layout.partition(for: key($0)) == partition }
-    }
+    func names(among count: Int) -> [String] { cluster.neighbours(of: "k", "n", among: count) }
 
     func status(_ number: Int) -> TransitionStatus {
         cluster[number].machine.transitionStatus(at: cluster.now.monotonic)
