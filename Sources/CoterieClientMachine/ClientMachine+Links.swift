@@ -159,6 +159,7 @@ extension ClientMachine {
             return giveUpLostWrites(of: id.node, because: failure.description, into: &effects)
         }
         pause(id.node, at: now, into: &effects)
+        if waiting.contains(where: { calls[$0]?.phase == .waiting }) { shortenPauses(at: now, into: &effects) }
         if !wasUp, !nodes[id.node].isUp, !nodes[id.node].isConnecting {
             giveUpLostWrites(of: id.node, because: failure.description, into: &effects)
         }
@@ -174,7 +175,22 @@ extension ClientMachine {
         guard failures > 0 else { return connectLanes(of: index, at: now, into: &effects) }
         guard nodes[index].pausedUntil == nil else { return }
         let doubled = settings.reconnectDelay * Int64(1 << min(failures - 1, 20))
-        let whole = max(min(doubled, settings.maxReconnectDelay).nanoseconds, 2)
+        pause(index, atMost: min(doubled, settings.maxReconnectDelay), at: now, into: &effects)
+    }
+
+    /// A call waits for any node. Pauses may be longer than its patience: it would be told that none can be reached, though none was tried.
+    mutating func shortenPauses(at now: Instant, into effects: inout [ClientEffect]) {
+        let most = max(TimeSpan(nanoseconds: settings.reachPatience.nanoseconds / 4), settings.reconnectDelay)
+        for index in nodes.indices {
+            guard let until = nodes[index].pausedUntil, until > now + most else { continue }
+            pause(index, atMost: most, at: now, into: &effects)
+        }
+    }
+
+    private mutating func pause(
+        _ index: Int, atMost most: TimeSpan, at now: Instant, into effects: inout [ClientEffect]
+    ) {
+        let whole = max(most.nanoseconds, 2)
         let half = whole / 2
         let drawn = TimeSpan(nanoseconds: half + Int64(generator.below(Int(whole - half) + 1)))
         nodes[index].pausedUntil = now + drawn

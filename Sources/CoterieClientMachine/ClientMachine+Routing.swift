@@ -33,6 +33,7 @@ extension ClientMachine {
             look(by: call.deadline, into: &effects)
         case .nowhere:
             guard let call = calls[sequence] else { return }
+            shortenPauses(at: now, into: &effects)
             if now >= call.started + settings.reachPatience, cannotReach {
                 return end(sequence, .unreachable, unreachableText, into: &effects)
             }

@@ -28,7 +28,8 @@ public struct ClientSettings: Hashable, Sendable {
     public var defaultTimeout = TimeSpan.seconds(10)
     /// How much longer the client waits than it tells the node, so that the node's own account of a timeout arrives.
     public var answerGrace = TimeSpan.milliseconds(200)
-    /// How long a call waits for any node to be reachable before it fails.
+    /// How long a call waits for any node to be reachable before it fails. Meanwhile no pause between two attempts to connect is longer
+    /// than a quarter of this, or than `reconnectDelay`.
     public var reachPatience = TimeSpan.seconds(2)
 
     /// How long a connection and its hello may take.

@@ -36,6 +36,23 @@ import Testing
         #expect(rig.wait(2_502) == ["connect 1"], "never more than maxReconnectDelay")
     }
 
+    @Test func aCallThatWaitsForAnyNodeCutsLongPausesShort() {
+        var rig = Rig()
+        _ = rig.start()
+        for _ in 0 ..< 10 {
+            _ = rig.refuse(1)
+            _ = rig.wait(5_000)
+        }
+        _ = rig.refuse(1)
+        #expect(rig.put() == [])
+        for _ in 0 ..< 100 { _ = rig.get() }
+        #expect(rig.wait(249) == [], "many calls make no more attempts than one")
+        #expect(rig.wait(252) == ["connect 1"])
+        #expect(rig.refuse(1) == [])
+        #expect(rig.wait(501) == ["connect 1"])
+        #expect(rig.up(1).contains("put #1 → 1"))
+    }
+
     @Test func aConnectionThatWasOfUseIsMadeAnewAtOnce() {
         var rig = Rig.connected()
         _ = rig.get()
