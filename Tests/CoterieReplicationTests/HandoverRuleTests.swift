@@ -221,9 +221,7 @@ import Testing
         cluster.pass(.seconds(3))
         #expect((1 ... 4).filter { cluster.held($0, "k") != nil } == [successor])
 
-        let older = MetadataChange(name: MetadataName.layout, value: layouts[versionsLost - 1].encoded())
-        try cluster[successor].engine.apply(Batch(metadata: [older]))
-        cluster[successor].engine.isDoubtful = true
+        try handover.setBackAtTheSuccessor(MetadataName.layout, to: layouts[versionsLost - 1].encoded())
         cluster.swallow { _, from, to in from == successor || to == successor }
         cluster.restart(successor)
         cluster.pass(.seconds(3))
@@ -241,15 +239,14 @@ import Testing
         cluster.decide(cluster.layout.goingOn(), at: handover.second)
         cluster.pass(.seconds(1))
         #expect(handover.write(owner, "v", w: 1).isStored)
-        let older = MetadataChange(name: "layout", value: cluster.layout.encoded())
+        let older = cluster.layout.encoded()
         let apart = [owner, successor]
         cluster.swallow { message, from, to in message.isOfAntiEntropy || apart.contains(from) != apart.contains(to) }
         try handover.decide(at: owner)
         cluster.pass(.seconds(3))
         try #require(handover.status(owner).mayBeFinalised)
 
-        try cluster[successor].engine.apply(Batch(metadata: [older]))
-        cluster[successor].engine.isDoubtful = true
+        try handover.setBackAtTheSuccessor(MetadataName.layout, to: older)
         cluster.swallow { _, from, to in from == owner || to == owner }
         cluster.restart(successor)
         cluster.pass(.seconds(3))
@@ -260,7 +257,7 @@ import Testing
         #expect((cluster[successor].machine.layout == cluster.layout) == hearsOwner)
         handover.finalise(at: owner)
         cluster.pass(.seconds(3))
-        cluster.swallow { _, _, _ in false }
+        cluster.onSend = nil
         cluster.pass(.seconds(30))
         #expect(handover.read(handover.second, r: 3).values == ["v"])
     }
@@ -297,9 +294,7 @@ import Testing
         var earlier = try #require(cluster[successor].machine.transition.takeovers[handover.partition])
         earlier.isAdopted = false
         let left = hasEarlierRecord ? earlier.encoded(at: cluster.layout.epoch) : ByteBuffer()
-        let record = MetadataChange(name: MetadataName.takeover(handover.partition), value: left)
-        try cluster[successor].engine.apply(Batch(metadata: [record]))
-        cluster[successor].engine.isDoubtful = true
+        try handover.setBackAtTheSuccessor(MetadataName.takeover(handover.partition), to: left)
         cluster.swallow { message, _, _ in message.isOfAntiEntropy || message.isScan }
         cluster.restart(successor)
         cluster.pass(.seconds(3))

@@ -4,6 +4,7 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
+import CoterieStorage
 import CoterieWire
 import NIOCore
 import Testing
@@ -72,6 +73,12 @@ struct Handover {
         cluster[successor].engine.corrupt = [key(name).bytes]
         #expect(write(second, "w", w: 2, name).isStored)
         return name
+    }
+
+    /// Rot takes the successor's newest records of that name; its next start finds that something is lost.
+    func setBackAtTheSuccessor(_ name: String, to value: ByteBuffer) throws {
+        try cluster[successor].engine.apply(Batch(metadata: [MetadataChange(name: name, value: value)]))
+        cluster[successor].engine.isDoubtful = true
     }
 
     /// Nobody takes the move for complete before the successor may scan again; then it has that write.
