@@ -38,8 +38,10 @@ SHELL := /bin/bash
 
 SWIFT ?= swift
 # One more folder than .build, if given: SCRATCH=/elsewhere
-BUILD := $(if $(SCRATCH),--scratch-path $(SCRATCH))
 PRODUCTS := $(or $(SCRATCH),.build)
+# SwiftPM makes one build in a folder at a time: with a folder of its own the debug build can be made beside the release build.
+DEBUG_SCRATCH ?= $(PRODUCTS)
+BUILD := --scratch-path $(DEBUG_SCRATCH)
 OS := $(shell uname -s)
 # Linux: a binary that needs no Swift runtime and starts in milliseconds.
 STATIC := $(if $(filter Linux,$(OS)),--static-swift-stdlib)
@@ -144,13 +146,13 @@ demo: release
 release: deps
 	@$(merge-jemalloc)
 	@$(call forget-other-builds,$(PRODUCTS),$$(cksum < $(PROFILE)))
-	$(SWIFT) build $(BUILD) $(OPTIMISED) $(profile-guided) $(link-small) $$($(link-jemalloc))
+	$(SWIFT) build --scratch-path $(PRODUCTS) $(OPTIMISED) $(profile-guided) $(link-small) $$($(link-jemalloc))
 
 build: deps
 	$(SWIFT) build $(BUILD) $(CHECKED)
 
 # The crash test of the store kills a process of its own: this one.
-test: export COTERIE_CRASH_WRITER = $(abspath $(PRODUCTS))/debug/coterie storage crash-writer
+test: export COTERIE_CRASH_WRITER = $(abspath $(DEBUG_SCRATCH))/debug/coterie storage crash-writer
 test: export COTERIE_CRASH_ROUNDS ?= 100
 # The swarm runs in the optimised binary, which `make demo` needs too: in the time of two hundred seeds of the debug build
 # it does thousands.
