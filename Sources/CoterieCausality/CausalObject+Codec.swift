@@ -78,7 +78,7 @@ extension CausalObject {
     }
 
     /// Takes bytes that are one object and nothing else. Payloads are slices that share the buffer's memory.
-    public init(decoding buffer: ByteBuffer) throws(ObjectCodecError) {
+    public init(decoding buffer: borrowing ByteBuffer) throws(ObjectCodecError) {
         self = try buffer.parse { (cursor) throws(EncodingFault) in
             try Self.object(from: &cursor, of: buffer)
         }

@@ -86,7 +86,9 @@ public final class LoopClient: @unchecked Sendable {
 
     /// Makes a request. `receiver` is retained until it has been told.
     @discardableResult
-    public func submit(_ request: ClientRequest, tag: UInt64, to receiver: any CompletionReceiver) -> CallToken {
+    public func submit(_ request: consuming ClientRequest, tag: UInt64, to receiver: any CompletionReceiver)
+        -> CallToken
+    {
         eventLoop.assertInEventLoop()
         generations += 1
         if !request.operation.isWrite { batchedReads += 1 }
@@ -138,7 +140,7 @@ public final class LoopClient: @unchecked Sendable {
 
     /// Feeds the machine. What its effects lead to meanwhile (a receiver that submits more) is handled behind them, so
     /// that no effect is overtaken by one of a later input.
-    func handle(_ input: ClientInput) {
+    func handle(_ input: consuming ClientInput) {
         guard !isBusy else {
             inbox.append(input)
             return
@@ -153,7 +155,10 @@ public final class LoopClient: @unchecked Sendable {
     }
 
     private func step(_ input: ClientInput) {
-        if case .call(let id, _) = input { waiters[Int(id.rawValue)].request = machine.nextRequestID }
+        switch input {
+        case .call(let id, _): waiters[Int(id.rawValue)].request = machine.nextRequestID
+        default: break
+        }
         machine.handle(input, at: network.now, into: &effects)
         if machine.round != toldRound {
             toldRound = machine.round

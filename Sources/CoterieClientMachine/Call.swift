@@ -7,9 +7,7 @@ import CoterieWire
 struct Call: Equatable, Sendable {
     let sequence: UInt64
     let id: CallID
-    /// In a box of its own: calls are moved about, requests are not.
-    private let boxed: BoxedRequest
-    let key: ObjectKey
+    let request: ClientRequest
     let isWrite: Bool
     /// A write that may be made again through any node, whatever became of it: an update with an operation's id counts
     /// once, wherever it is performed.
@@ -40,8 +38,7 @@ struct Call: Equatable, Sendable {
     ) {
         self.sequence = sequence
         self.id = id
-        boxed = .request(request)
-        key = request.key
+        self.request = request
         isWrite = request.operation.isWrite
         isRepeatable = if case .update(_, context: _, id: _?) = request.operation { true } else { false }
         self.bytes = bytes
@@ -64,12 +61,6 @@ struct Call: Equatable, Sendable {
 
     /// Whether the id names the present attempt.
     func isNamed(by id: RequestID) -> Bool { id.sequence & Self.maxRefusals == refusals }
-
-    var request: ClientRequest {
-        switch boxed {
-        case .request(let request): request
-        }
-    }
 
     /// Whether nothing of it can have changed or will change anything.
     var isSurelyNotApplied: Bool {
@@ -121,9 +112,4 @@ extension Call {
         }
         return deadline
     }
-}
-
-/// A request on the heap.
-private indirect enum BoxedRequest: Equatable, Sendable {
-    case request(ClientRequest)
 }

@@ -58,7 +58,7 @@ public enum ClientInput: Equatable, Sendable {
     /// Once, before everything else.
     case start
     /// Somebody wants an answer. Exactly one `complete` follows, with the same id.
-    indirect case call(CallID, ClientRequest)
+    case call(CallID, ClientRequest)
     /// Nobody waits any longer for the request that took this `nextRequestID`. Its `complete` comes at once.
     case cancel(RequestID)
     /// The connection stands and this is what the node said of itself.
@@ -99,7 +99,7 @@ public enum ClientEffect: Equatable, Sendable {
     case disconnect(LinkID)
     case send(LinkID, Message)
     /// A call's only outcome.
-    indirect case complete(CallID, Completion)
+    case complete(CallID, Completion)
     case setTimer(ClientTimer, at: Instant)
     case cancelTimer(ClientTimer)
     /// A newer layout is acted on from now on.
@@ -129,8 +129,7 @@ public enum Completion: Equatable, Sendable {
     /// The failure, whoever states it; nil where the call succeeded.
     public var failure: Failure? {
         switch self {
-        case .answered(let reply, _):
-            if case .failed(let failure) = reply.result { failure } else { nil }
+        case .answered(let reply, _): reply.result.failure
         case .unanswered(let unanswered): unanswered.failure
         }
     }

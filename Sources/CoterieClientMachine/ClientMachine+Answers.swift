@@ -5,6 +5,7 @@ import CoterieRing
 import CoterieWire
 
 extension ClientMachine {
+    @inline(never)  // As `take`.
     mutating func receive(
         _ message: Message, over id: LinkID, at now: Instant, into effects: inout [ClientEffect]
     ) {
@@ -48,7 +49,7 @@ extension ClientMachine {
         guard response.id.origin == origin,
             calls.update(sequence, { $0.isNamed(by: response.id) && $0.awaits(id) }) == true
         else { return }
-        if case .failed(let failure) = reply.result, let call = calls[sequence] {
+        if let failure = reply.result.failure, let call = calls[sequence] {
             if failure.code == .shuttingDown { nodes[id.node].isStopping = true }
             if askAgain(call, after: failure, reply.receipt, over: id, at: now, into: &effects) { return }
         }

@@ -8,6 +8,7 @@ import NIOCore
 
 extension ClientMachine {
     /// Accepts a call, or ends it at once where nothing may be added.
+    @inline(never)  // In one function with all else, the compiler stops inlining what this calls.
     mutating func take(_ id: CallID, _ request: ClientRequest, at now: Instant, into effects: inout [ClientEffect]) {
         let bytes = request.operation.valueBytes
         guard stage == .running || stage == .ready else {
@@ -63,7 +64,7 @@ extension ClientMachine {
     ) {
         guard let call = leave(sequence) else { return }
         var reply = reply
-        if call.inDoubt, case .failed(var failure) = reply.result, failure.outcome == .notApplied {
+        if call.inDoubt, var failure = reply.result.failure, failure.outcome == .notApplied {
             failure.outcome = .unknown
             failure.message += " (and the answer to the first attempt was lost)"
             reply.result = .failed(failure)

@@ -92,7 +92,7 @@ extension ClientMachine {
     mutating func destination(of call: borrowing Call) -> Destination {
         var best = Candidate()
         turn &+= 1
-        if settings.routing == .owners, let owners = routes?.owners(of: call.key) {
+        if settings.routing == .owners, let owners = routes?.owners(of: call.request.key) {
             // Among equals the reads take turns.
             let shift = call.isWrite ? 0 : turn % owners.count
             for i in 0 ..< owners.count {

@@ -25,11 +25,11 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
     }
 
     /// A key of a bucket that is given by its `bucketPrefix`. O(length).
-    public init(in bucket: ByteBuffer, key: ByteBuffer) {
+    public init(in bucket: borrowing ByteBuffer, key: borrowing ByteBuffer) {
         self = key.withUnsafeReadableBytes { ObjectKey(in: bucket, key: $0) }
     }
 
-    package init(in bucket: ByteBuffer, key: UnsafeRawBufferPointer) {
+    package init(in bucket: borrowing ByteBuffer, key: UnsafeRawBufferPointer) {
         bytes = ByteBuffer(atMost: bucket.readableBytes + Self.size(key)) {
             $0.raw(bucket)
             Self.write(key, into: &$0)

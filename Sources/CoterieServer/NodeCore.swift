@@ -13,6 +13,7 @@ import CoterieRing
 import CoterieStorage
 import CoterieTransport
 import CoterieWire
+import DequeModule
 import Logging
 import NIOCore
 import Synchronization
@@ -35,7 +36,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var effects = Effects()
     /// Messages that wait, at most until the tick's end, so that the machine learns of several before it handles the first. Every other
     /// input comes behind them.
-    private var arrived: [Input] = []
+    private var arrived = UniqueDeque<Input>()
     /// What effects have led to at once: the machine takes it when it is done with what it handles.
     private var following: [Input] = []
     private var isHandling = false
@@ -302,12 +303,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     private func handleArrived() {
-        var inputs = exchange(&arrived, with: [])
-        for place in inputs.indices { machine.expect(inputs[place]) }
+        for place in 0 ..< arrived.count { machine.expect(arrived[place]) }
         machine.prefetch()
-        for place in inputs.indices { enter(inputs[place]) }
-        inputs.removeAll(keepingCapacity: true)
-        arrived = inputs
+        while let input = arrived.popFirst() { enter(input) }
     }
 
     private func feed(_ input: Input) {
@@ -344,7 +342,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             if let spans, case .response(let response) = message { spans.answered(response, to: client) }
             _ = network.send(message, to: client)
         case .reply(let token, let reply):
-            if let asker = waiting.remove(token.rawValue) { outbox.add(.reply(reply, to: asker.done)) }
+            if let done = waiting.remove(token.rawValue)?.done { outbox.add(.reply(reply, to: done)) }
         case .listed(let token, let status):
             if let done = listing.remove(token.rawValue) { outbox.add(.listed(status, to: done)) }
         case .disk(let work):

@@ -26,7 +26,7 @@ enum Answer: Parcel {
 /// Delivers in order, and in turns with the event loop's other work. Confined to the loop.
 final class Outbox<Item: Parcel>: @unchecked Sendable {
     private let eventLoop: any EventLoop
-    private var items: Deque<Item> = []
+    private var items = UniqueDeque<Item>()
     private var isSet = false
 
     init(on eventLoop: any EventLoop) { self.eventLoop = eventLoop }
@@ -41,7 +41,7 @@ final class Outbox<Item: Parcel>: @unchecked Sendable {
 
     /// Delivers them now, unless others wait for their turn.
     func deliver(_ batch: [Item]) {
-        items.append(contentsOf: batch)
+        for item in batch { items.append(item) }
         guard !isSet else { return }
         isSet = true
         handOver()

@@ -4,14 +4,43 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
 
-/// The answer to one client request.
+/// The answer to one client request. One reference, as a `ClientRequest` is.
 public struct ClientReply: Hashable, Sendable {
-    public var result: ClientResult
-    public var receipt: Receipt
+    @usableFromInline final class Parts: Sendable {
+        @usableFromInline let result: ClientResult
+        @usableFromInline let receipt: Receipt
 
-    public init(result: ClientResult, receipt: Receipt) {
-        self.result = result
-        self.receipt = receipt
+        init(_ result: ClientResult, _ receipt: Receipt) {
+            self.result = result
+            self.receipt = receipt
+        }
+    }
+
+    @usableFromInline let parts: Parts
+
+    public init(result: ClientResult, receipt: Receipt) { parts = Parts(result, receipt) }
+
+    @inlinable public var result: ClientResult {
+        get { parts.result }
+        set { self = Self(result: newValue, receipt: receipt) }
+    }
+    @inlinable public var receipt: Receipt {
+        get { parts.receipt }
+        set { self = Self(result: result, receipt: newValue) }
+    }
+
+    public static func == (a: Self, b: Self) -> Bool { (a.result, a.receipt) == (b.result, b.receipt) }
+
+    public func hash(into hasher: inout Hasher) {
+        hasher.combine(result)
+        hasher.combine(receipt)
+    }
+}
+
+extension ClientReply: CustomReflectable {
+    /// It is printed as a struct of its parts would be.
+    public var customMirror: Mirror {
+        Mirror(self, children: ["result": result, "receipt": receipt], displayStyle: .struct)
     }
 }
 
@@ -24,6 +53,14 @@ public enum ClientResult: Hashable, Sendable {
     /// sibling. The object is there where `returnBody` asked for it; then the context is the object's.
     case stored(context: VersionVector, object: CausalObject?)
     case failed(Failure)
+
+    /// Nil where it succeeded.
+    @inlinable public var failure: Failure? {
+        switch self {
+        case .object, .stored: nil
+        case .failed(let failure): failure
+        }
+    }
 }
 
 /// Why a request was not answered.
@@ -188,7 +225,7 @@ public struct AskedQuorum: Hashable, Sendable {
     }
 
     /// How many answers meet all of them.
-    public var most: Int { max(quorum, primary, durable, nodeConfirms) }
+    @inlinable public var most: Int { max(quorum, primary, durable, nodeConfirms) }
 }
 
 /// One replica's part in an answer.

@@ -7,21 +7,70 @@ import CoterieTypes
 import NIOCore
 
 /// One client request for one key.
+///
+/// A value that is one reference, since it is handed on a dozen times. To change a part of it allocates.
 public struct ClientRequest: Hashable, Sendable {
-    public var key: ObjectKey
-    public var operation: Operation
-    public var options: RequestOptions
-    /// What the client's tracer says of the request, for that of the node; empty where nobody traces.
-    public var trace: [NamedValue] = []
+    /// Constant, so that whoever looks at a part need not count its references.
+    @usableFromInline final class Parts: Sendable {
+        @usableFromInline let key: ObjectKey
+        @usableFromInline let operation: Operation
+        @usableFromInline let options: RequestOptions
+        @usableFromInline let trace: [NamedValue]
 
-    public init(key: ObjectKey, operation: Operation, options: RequestOptions = RequestOptions()) {
-        self.key = key
-        self.operation = operation
-        self.options = options
+        init(_ key: ObjectKey, _ operation: Operation, _ options: RequestOptions, _ trace: [NamedValue]) {
+            self.key = key
+            self.operation = operation
+            self.options = options
+            self.trace = trace
+        }
+    }
+
+    @usableFromInline let parts: Parts
+
+    public init(
+        key: ObjectKey, operation: Operation, options: RequestOptions = RequestOptions(), trace: [NamedValue] = []
+    ) {
+        parts = Parts(key, operation, options, trace)
+    }
+
+    @inlinable public var key: ObjectKey {
+        get { parts.key }
+        set { self = Self(key: newValue, operation: operation, options: options, trace: trace) }
+    }
+    @inlinable public var operation: Operation {
+        get { parts.operation }
+        set { self = Self(key: key, operation: newValue, options: options, trace: trace) }
+    }
+    @inlinable public var options: RequestOptions {
+        get { parts.options }
+        set { self = Self(key: key, operation: operation, options: newValue, trace: trace) }
+    }
+    /// What the client's tracer says of the request, for that of the node; empty where nobody traces.
+    @inlinable public var trace: [NamedValue] {
+        get { parts.trace }
+        set { self = Self(key: key, operation: operation, options: options, trace: newValue) }
+    }
+
+    public static func == (a: Self, b: Self) -> Bool {
+        (a.key, a.operation, a.options, a.trace) == (b.key, b.operation, b.options, b.trace)
+    }
+
+    public func hash(into hasher: inout Hasher) {
+        hasher.combine(key)
+        hasher.combine(operation)
     }
 }
 
-/// What to do with the key. Boxed: a request is handed on more often than its operation is looked at.
+extension ClientRequest: CustomReflectable {
+    /// It is printed as a struct of its parts would be.
+    public var customMirror: Mirror {
+        Mirror(
+            self, children: ["key": key, "operation": operation, "options": options, "trace": trace],
+            displayStyle: .struct)
+    }
+}
+
+/// What to do with the key. Boxed: most are much smaller than a put.
 public indirect enum Operation: Hashable, Sendable {
     case get
     /// Stores a value, replacing the siblings that `context` covers (none without one).
@@ -36,9 +85,11 @@ public indirect enum Operation: Hashable, Sendable {
     case update(ByteBuffer, context: VersionVector?, id: OperationID?)
 
     /// Whether it changes anything.
-    public var isWrite: Bool {
-        if case .get = self { return false }
-        return true
+    @inlinable public var isWrite: Bool {
+        switch self {
+        case .get: false
+        case .put, .delete, .update: true
+        }
     }
 }
 

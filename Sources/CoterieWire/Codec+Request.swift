@@ -82,8 +82,7 @@ extension Request {
         guard let operation else { throw .missingField(7) }
         self.init(
             id: id, epoch: epoch, timeLeft: timeLeft, forwarded: forwarded,
-            request: ClientRequest(key: key, operation: operation, options: options))
-        request.trace = trace
+            request: ClientRequest(key: key, operation: operation, options: options, trace: trace))
     }
 }
 

@@ -25,7 +25,8 @@ import Testing
         for step in 0 ..< 400 {
             let chosen = keys.filter { _ in draws.chance(1, in: 3) }
             let isWrite = draws.chance(1, in: 2)
-            let reach: Reach = chosen.count == 1 ? .key(chosen[0], isWrite: isWrite) : .keys(chosen, isWrite: isWrite)
+            let marks = chosen.map { KeyMark($0) }
+            let reach: Reach = marks.count == 1 ? .key(marks[0], isWrite: isWrite) : .keys(marks, isWrite: isWrite)
             let isFree = !commands.contains { other in
                 !other.isReleased && (other.isWrite || isWrite) && other.keys.contains(where: chosen.contains)
             }

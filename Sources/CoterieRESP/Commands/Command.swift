@@ -86,7 +86,7 @@ final class Command: Sendable {
     }
 
     func reach(of arguments: inout Arguments) -> Reach {
-        func names(_ places: StrideTo<Int>) -> [ObjectKey] { places.map { RESPClient.key(arguments[$0]) } }
+        func names(_ places: StrideTo<Int>) -> [KeyMark] { places.map { KeyMark(RESPClient.key(arguments[$0])) } }
         switch keys {
         case .none: return .nothing
         case .everything: return .everything

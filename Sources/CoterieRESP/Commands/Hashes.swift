@@ -40,12 +40,12 @@ extension RESPClient {
     func hmset(_ arguments: Arguments) throws(RESPError) -> Step { Self.okay(try hset(arguments)) }
 
     /// The same, answered with OK.
-    private static func okay(_ step: Step) -> Step {
-        switch step {
+    private static func okay(_ step: consuming Step) -> Step {
+        switch consume step {
         case .answer: .answer(.ok)
         case .ask(let request, let then): .ask(request) { (reply) throws(RESPError) in okay(try then(reply)) }
         case .write(let request, let then): .write(request) { (reply) throws(RESPError) in okay(try then(reply)) }
-        case .askAll, .end, .list: step
+        case let other: other
         }
     }
 

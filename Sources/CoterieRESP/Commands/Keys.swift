@@ -16,7 +16,7 @@ extension RESPClient {
             return .askAll(there.map { self.writing($0, .remove, seen: $1.context) }) { (replies) throws(RESPError) in
                 // What somebody else has removed first is not counted here.
                 var removed = 0
-                for reply in replies where try self.written(reply).last != nil { removed += 1 }
+                for reply in replies where try Self.written(reply).last != nil { removed += 1 }
                 return .answer(.count(removed))
             }
         }
@@ -74,7 +74,7 @@ extension RESPClient {
     private func change(_ name: ByteBuffer, _ operation: RedisOperation, _ found: Found) -> Step {
         .write(writing(name, operation, seen: found.context)) { (reply) throws(RESPError) in
             if Self.isUnmet(reply) { return .answer(.count(0)) }
-            _ = try self.written(reply)
+            _ = try Self.written(reply)
             return .answer(.count(1))
         }
     }

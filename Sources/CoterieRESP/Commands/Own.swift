@@ -92,7 +92,7 @@ extension RESPClient {
     /// Where a key lives, and what its live events say.
     func explain(_ arguments: Arguments) throws(RESPError) -> Step {
         .ask(reading(arguments[1])) { (reply) throws(RESPError) in
-            let object = try self.object(reply)
+            let object = try Self.object(reply)
             let found = try self.found(reply)
             let layout = self.node.layout
             let n = layout.bucketType(named: Self.place)?.n ?? 0

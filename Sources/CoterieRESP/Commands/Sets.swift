@@ -37,7 +37,7 @@ extension RESPClient {
         let rest = parts.dropFirst(most)
         let request = writing(name, operation(now, isFirst), returnsObject: true)
         let then: @Sendable (ClientReply) throws(RESPError) -> Step = { (reply) throws(RESPError) in
-            let written = try self.written(reply)
+            let written = try Self.written(reply)
             let added = written.last.map { RedisUnion.added(by: $0, count: now.count, in: written.object) } ?? 0
             if rest.isEmpty { return .answer(.count(newBefore + added)) }
             return try self.add(rest, to: name, newBefore: newBefore + added, isFirst: false, operation)
@@ -124,7 +124,7 @@ extension RESPClient {
             let operation = RedisOperation.take(ElementList(picked), from: .set)
             return .write(self.writing(arguments[1], operation, seen: found.context)) { (reply) throws(RESPError) in
                 // Nothing was taken: others were quicker.
-                try self.written(reply).last == nil ? try self.spop(arguments) : .answer(.bulk(picked))
+                try Self.written(reply).last == nil ? try self.spop(arguments) : .answer(.bulk(picked))
             }
         }
     }
@@ -140,7 +140,7 @@ extension RESPClient {
             if source == target { return .answer(.count(1)) }
             let addition = self.writing(target, .addMembers(ElementList(member)), seen: found[1].context)
             return .ask(addition) { (reply) throws(RESPError) in
-                _ = try self.written(reply)
+                _ = try Self.written(reply)
                 let removal = RedisOperation.take(ElementList(member), from: .set)
                 return self.write(source, removal, seen: found[0].context) { .count($0.last == nil ? 0 : 1) }
             }

@@ -57,7 +57,7 @@ extension RESPClient {
         let request = writing(name, operation, seen: found.context)
         let then: @Sendable (ClientReply) throws(RESPError) -> Step = { (reply) throws(RESPError) in
             // Somebody else was quicker, and the rule does not hold any more.
-            let isNothing = try self.written(reply).last == nil && rest.isEmpty && scores.startIndex == 0
+            let isNothing = try Self.written(reply).last == nil && rest.isEmpty && scores.startIndex == 0
             return isNothing ? .answer(.count(0)) : self.assign(rest, rule, name, found, count)
         }
         return rest.isEmpty ? .write(request, then: then) : .ask(request, then: then)

@@ -8,11 +8,15 @@ import NIOCore
 
 extension RESPClient {
     func get(_ arguments: Arguments) throws(RESPError) -> Step {
-        .ask(reading(arguments.key ?? Self.key(arguments[1]))) { (reply) throws(RESPError) in
-            // The usual case without looking for more.
-            if let value = RedisUnion.plainString(of: try self.object(reply)) { return .answer(.bulk(value)) }
-            return .answer(.bulkOrNull(try Self.string(try self.found(reply).content)))
+        .ask(reading(arguments.key ?? Self.key(arguments[1])), then: answerString)
+    }
+
+    static func string(in reply: ClientReply, of node: any RESPNode) throws(RESPError) -> RESPValue {
+        // The usual case without looking for more.
+        if case .object(let object) = reply.result, let value = RedisUnion.plainString(of: object) {
+            return .bulk(value)
         }
+        return .bulkOrNull(try string(try Found(object(reply), at: node.now).content))
     }
 
     /// Nil where nothing is there.
@@ -29,7 +33,7 @@ extension RESPClient {
         guard arguments.count > 3 else {
             let request = writing(arguments.key ?? Self.key(arguments[1]), .assign(value))
             return .write(request) { (reply) throws(RESPError) in
-                _ = try self.written(reply)
+                _ = try Self.written(reply)
                 return .answer(.ok)
             }
         }
@@ -59,7 +63,7 @@ extension RESPClient {
             let operation = RedisOperation.assign(value, options.lifetime, options.condition)
             return .write(self.writing(name, operation, seen: found.context)) { (reply) throws(RESPError) in
                 if Self.isUnmet(reply) { return .answer(try answer(false, nil)) }
-                _ = try self.written(reply)
+                _ = try Self.written(reply)
                 return .answer(try answer(true, nil))
             }
         }
@@ -123,7 +127,7 @@ extension RESPClient {
             writing(arguments[$0], .assign(arguments[$0 + 1]))
         }
         return .askAll(writes) { (replies) throws(RESPError) in
-            for reply in replies { _ = try self.written(reply) }
+            for reply in replies { _ = try Self.written(reply) }
             return .answer(.ok)
         }
     }

@@ -10,16 +10,16 @@ import NIOCore
 enum Reach: Sendable {
     /// The connection alone.
     case nothing
-    case key(ObjectKey, isWrite: Bool)
-    case keys([ObjectKey], isWrite: Bool)
+    case key(KeyMark, isWrite: Bool)
+    case keys([KeyMark], isWrite: Bool)
     case everything
 }
 
 /// Tells a key from nearly all others. Of two that it takes for one the later command waits for the earlier one: no harm.
-private struct KeyMark: Hashable {
+struct KeyMark: Hashable {
     private let value: UInt64
 
-    init(_ key: ObjectKey) {
+    init(_ key: borrowing ObjectKey) {
         value = key.bytes.withUnsafeReadableBytes { raw in
             guard raw.count >= 8 else { return UInt64(crc32(raw)) }
             var sum = UInt64(raw.count)
@@ -37,11 +37,11 @@ private struct KeyMark: Hashable {
 }
 
 /// The commands of one connection that are not answered yet, and the answers that wait for earlier ones.
-struct AnswerQueue {
+struct AnswerQueue: ~Copyable {
     /// Names a command's place.
     typealias Ticket = UInt64
 
-    private struct Place {
+    struct Place {
         let version: RESPVersion
         var answer: RESPValue?
 
@@ -50,7 +50,7 @@ struct AnswerQueue {
     }
 
     /// One key of a command that is under way.
-    private struct Hold {
+    struct Hold {
         let key: KeyMark
         let isWrite: Bool
         let ticket: Ticket
@@ -58,10 +58,10 @@ struct AnswerQueue {
         var isReleased = false
     }
 
-    private var places: Deque<Place> = []
+    private var places = UniqueDeque<Place>()
     private var first: Ticket = 0
     /// Those that others may have to wait for, in the order of their tickets.
-    private var holds: Deque<Hold> = []
+    private var holds = UniqueDeque<Hold>()
     private var touchingEverything: Ticket?
     /// Not answered yet.
     private(set) var open = 0
@@ -81,18 +81,21 @@ struct AnswerQueue {
         switch reach {
         case .nothing: return true
         case .everything: return open == 0
-        case .key(let key, let isWrite):
-            if holds.isEmpty { return touchingEverything == nil }
-            let mark = KeyMark(key)
-            return hasRoom && !holds.contains { ($0.isWrite || isWrite) && !$0.isReleased && $0.key == mark }
+        case .key(let key, let isWrite): return admits(isWrite: isWrite) { $0 == key }
         case .keys(let keys, let isWrite):
-            if holds.isEmpty { return touchingEverything == nil }
-            let marks = Set(keys.lazy.map { KeyMark($0) })
-            return hasRoom && !holds.contains { ($0.isWrite || isWrite) && !$0.isReleased && marks.contains($0.key) }
+            let marks = holds.isEmpty ? [] : Set(keys)
+            return admits(isWrite: isWrite, marks.contains)
         }
     }
 
-    private var hasRoom: Bool { touchingEverything == nil && holds.count < Self.mostHolds }
+    private func admits(isWrite: Bool, _ touches: (KeyMark) -> Bool) -> Bool {
+        guard touchingEverything == nil, holds.count < Self.mostHolds else { return false }
+        for place in 0 ..< holds.count {
+            let hold = holds[place]
+            if hold.isWrite || isWrite, !hold.isReleased, touches(hold.key) { return false }
+        }
+        return true
+    }
 
     mutating func begin(_ reach: Reach, _ version: RESPVersion) -> Ticket {
         let ticket = first + UInt64(places.count)
@@ -101,26 +104,26 @@ struct AnswerQueue {
         switch reach {
         case .nothing: break
         case .everything: touchingEverything = ticket
-        case .key(let key, let isWrite): holds.append(Hold(key: KeyMark(key), isWrite: isWrite, ticket: ticket))
+        case .key(let key, let isWrite): holds.append(Hold(key: key, isWrite: isWrite, ticket: ticket))
         case .keys(let keys, let isWrite):
-            for key in keys { holds.append(Hold(key: KeyMark(key), isWrite: isWrite, ticket: ticket)) }
+            for key in keys { holds.append(Hold(key: key, isWrite: isWrite, ticket: ticket)) }
         }
         return ticket
     }
 
     /// Nobody has to wait for the command any more, though it is not answered yet. O(log holds).
     mutating func release(_ ticket: Ticket) {
-        var place = holds.indices.partitionPoint { holds[$0].ticket < ticket }
+        var place = (0 ..< holds.count).partitionPoint { holds[$0].ticket < ticket }
         while place < holds.count, holds[place].ticket == ticket {
             holds[place].isReleased = true
             place += 1
         }
         // Mostly it was the oldest, which is answered, or the newest, which the node has written itself.
-        while !holds.isEmpty, holds[0].isReleased { holds.removeFirst() }
-        while !holds.isEmpty, holds[holds.count - 1].isReleased { holds.removeLast() }
+        while !holds.isEmpty, holds[0].isReleased { _ = holds.removeFirst() }
+        while !holds.isEmpty, holds[holds.count - 1].isReleased { _ = holds.removeLast() }
     }
 
-    mutating func answer(_ ticket: Ticket, _ value: RESPValue) {
+    mutating func answer(_ ticket: Ticket, _ value: consuming RESPValue) {
         precondition(ticket >= first && ticket < first + UInt64(places.count), "\(ticket) was answered before")
         precondition(!places[Int(ticket - first)].isAnswered, "\(ticket) was answered before")
         places[Int(ticket - first)].answer = value
@@ -132,8 +135,9 @@ struct AnswerQueue {
     /// The next answer whose turn it is.
     mutating func next() -> (RESPValue, RESPVersion)? {
         guard isReady else { return nil }
-        let place = places.removeFirst()
+        var place = places.removeFirst()
         first += 1
-        return place.answer.map { ($0, place.version) }
+        guard let answer = place.answer.take() else { return nil }
+        return (answer, place.version)
     }
 }

@@ -13,10 +13,11 @@ struct Arguments: Sendable {
     init(_ words: [ByteBuffer]) { self.words = words }
 
     /// Makes the key once, for the command's turn and for its request.
-    mutating func makeKey() -> ObjectKey {
+    mutating func makeKey() -> KeyMark {
         let key = RESPClient.key(words[1])
-        self.key = key
-        return key
+        let mark = KeyMark(key)
+        self.key = consume key
+        return mark
     }
 
     var count: Int { words.count }

@@ -24,6 +24,8 @@ final class RESPClient: @unchecked Sendable {
     var options = RequestOptions()
     /// What the last command that asked for a key was worth.
     var lastReceipt: Receipt?
+    /// What a GET makes of its reply: made once, not for each.
+    let answerString: @Sendable (ClientReply) throws(RESPError) -> Step
 
     init(
         node: any RESPNode, door: DoorFigures, id: Int, address: String = "",
@@ -34,6 +36,7 @@ final class RESPClient: @unchecked Sendable {
         self.id = id
         self.address = address
         self.draw = draw
+        answerString = { (reply) throws(RESPError) in .answer(try Self.string(in: reply, of: node)) }
     }
 
     /// As it was when it came.
@@ -82,7 +85,7 @@ final class RESPClient: @unchecked Sendable {
         }
     }
 
-    func found(_ reply: ClientReply) throws(RESPError) -> Found { try Found(object(reply), at: node.now) }
+    func found(_ reply: ClientReply) throws(RESPError) -> Found { try Found(Self.object(reply), at: node.now) }
 
     static func state(of object: CausalObject) throws(RESPError) -> RedisState {
         do throws(TypeFault) {
@@ -92,7 +95,7 @@ final class RESPClient: @unchecked Sendable {
         }
     }
 
-    func object(_ reply: ClientReply) throws(RESPError) -> CausalObject {
+    static func object(_ reply: ClientReply) throws(RESPError) -> CausalObject {
         switch reply.result {
         case .object(let object): return object
         case .failed(let failure): throw RESPError(failure)
@@ -145,7 +148,7 @@ final class RESPClient: @unchecked Sendable {
             options: options)
     }
 
-    func written(_ reply: ClientReply) throws(RESPError) -> Written {
+    static func written(_ reply: ClientReply) throws(RESPError) -> Written {
         switch reply.result {
         case .stored(_, let object): return Written(object: object ?? CausalObject(), last: reply.receipt.written)
         case .failed(let failure): throw RESPError(failure)
@@ -158,7 +161,7 @@ final class RESPClient: @unchecked Sendable {
         _ then: @escaping @Sendable (Written) throws(RESPError) -> RESPValue
     ) -> Step {
         .write(writing(name, operation, seen: seen, returnsObject: returnsObject)) { (reply) throws(RESPError) in
-            .answer(try then(try self.written(reply)))
+            .answer(try then(try Self.written(reply)))
         }
     }
 }
@@ -191,7 +194,7 @@ extension RESPClient {
                 {
                     return self.replace(name, until: deadline, decide)
                 }
-                _ = try self.written(reply)
+                _ = try Self.written(reply)
                 return .answer(answer)
             }
         }

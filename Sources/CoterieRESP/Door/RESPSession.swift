@@ -168,8 +168,8 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
                 readAhead()
                 roster.announce()
             }
-            switch ahead.popFirst() {
-            case nil: return
+            guard let turn = ahead.popFirst() else { return }
+            switch consume turn {
             case .refusal(let error): answer(.error(error))
             case .end(let error):
                 answer(.error(error))
@@ -212,11 +212,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         while !isEnding, ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
             do throws(ProtocolFault) {
                 guard let words = try reader.next() else { break }
-                let turn = Turn(words)
-                if case .command(_, _, .key(let key, let isWrite)) = turn {
-                    roster.expect(ExpectedKey(key: key, isWrite: isWrite))
-                }
-                ahead.append(turn)
+                ahead.append(Turn(words, roster))
             } catch {
                 ahead.append(.end(.bad("\(error)")))
                 break
@@ -315,7 +311,11 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         var (count, bytes) = (0, 0)
         while let (value, version) = answers.next() {
             let before = outbound.readableBytes
-            outbound.write(value.isLonger(than: longestAnswer) ? Self.tooLong : value, version)
+            if value.isLonger(than: longestAnswer) {
+                outbound.write(Self.tooLong, version)
+            } else {
+                outbound.write(value, version)
+            }
             count += 1
             bytes += outbound.readableBytes - before
             if outbound.readableBytes >= Self.pieceBytes { flush() }

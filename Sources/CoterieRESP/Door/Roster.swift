@@ -19,7 +19,7 @@ final class Roster: @unchecked Sendable {
         if due.count == 1 { eventLoop.execute { self.serve() } }
     }
 
-    func expect(_ key: ExpectedKey) { expected.append(key) }
+    func expect(_ key: consuming ExpectedKey) { expected.append(key) }
 
     /// Tells the node all that is expected.
     func announce() {

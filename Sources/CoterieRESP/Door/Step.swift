@@ -4,7 +4,8 @@ import CoteriePrimitives
 import CoterieWire
 import NIOCore
 
-enum Step {
+/// Not copyable: it is moved from the command to the connection.
+enum Step: ~Copyable {
     case answer(RESPValue)
     case ask(ClientRequest, then: @Sendable (ClientReply) throws(RESPError) -> Step)
     /// The last that the command asks for: where the node has made the write itself, the next command need not wait for its

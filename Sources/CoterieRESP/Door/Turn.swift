@@ -3,15 +3,17 @@
 import NIOCore
 
 /// One command of a pipeline, read and waiting for its turn.
-enum Turn {
+enum Turn: ~Copyable {
     case command(Command, Arguments, Reach)
     /// It is answered with this.
     case refusal(RESPError)
     /// And nothing behind it is looked at.
     case end(RESPError)
 
-    /// - Parameter words: one at least.
-    init(_ words: consuming [ByteBuffer]) {
+    /// - Parameters:
+    ///   - words: one at least.
+    ///   - roster: is told the key of a command that has one.
+    init(_ words: consuming [ByteBuffer], _ roster: borrowing Roster) {
         let (count, named) = (words.count, Command.named(words[0]))
         var arguments = Arguments(words)
         guard let command = named else {
@@ -27,6 +29,7 @@ enum Turn {
                 .bad("too many keys for '\(command.name.lowercased())' command: at most \(Self.mostKeys) words"))
         } else {
             let reach = command.reach(of: &arguments)
+            if let key = arguments.key { roster.expect(ExpectedKey(key: key, isWrite: command.isWrite)) }
             self = .command(command, arguments, reach)
         }
     }

@@ -79,9 +79,11 @@ extension ByteBuffer {
             writeLine("-", String(error.description.map { $0.isNewline ? " " : $0 }))
         case .integer(let number): writeHead(":", number)
         case .bulk(let bytes):
-            writeHead("$", Int64(bytes.readableBytes))
-            writeImmutableBuffer(bytes)
-            writeStaticString("\r\n")
+            write(atMost: bytes.readableBytes + 25) {
+                $0.head("$", Int64(bytes.readableBytes))
+                $0.raw(bytes)
+                $0.endLine()
+            }
         case .null: writeStaticString(version == .two ? "$-1\r\n" : "_\r\n")
         case .nullArray: writeStaticString(version == .two ? "*-1\r\n" : "_\r\n")
         case .array(let parts): write(parts, "*", parts.count, version)
@@ -114,34 +116,26 @@ extension ByteBuffer {
         writeStaticString("\r\n")
     }
 
-    /// A sign, a number and the end of the line: at most 23 bytes.
     private mutating func writeHead(_ sign: Unicode.Scalar, _ number: Int64) {
-        writeWithUnsafeMutableBytes(minimumWritableBytes: 24) { bytes in
-            bytes[0] = UInt8(ascii: sign)
-            var end = 1
-            if number < 0 {
-                bytes[1] = UInt8(ascii: "-")
-                end = 2
-            }
-            var rest = number.magnitude
-            var digits = 1
-            var limit: UInt64 = 10
-            while digits < 20, rest >= limit {
-                digits += 1
-                let (next, isBeyond) = limit.multipliedReportingOverflow(by: 10)
-                if isBeyond { break }
-                limit = next
-            }
-            for place in (end ..< end + digits).reversed() {
-                bytes[place] = UInt8(ascii: "0") + UInt8(rest % 10)
-                rest /= 10
-            }
-            end += digits
-            bytes[end] = 13
-            bytes[end + 1] = 10
-            return end + 2
-        }
+        write(atMost: 23) { $0.head(sign, number) }
     }
+}
+
+extension ByteWriter {
+    /// A sign, a number and the end of the line: at most 23 bytes.
+    fileprivate mutating func head(_ sign: Unicode.Scalar, _ number: Int64) {
+        byte(UInt8(ascii: sign))
+        if number < 0 { byte(UInt8(ascii: "-")) }
+        digits(number.magnitude)
+        endLine()
+    }
+
+    private mutating func digits(_ number: UInt64) {
+        if number >= 10 { digits(number / 10) }
+        byte(UInt8(ascii: "0") + UInt8(number % 10))
+    }
+
+    fileprivate mutating func endLine() { integer(UInt16(0x0d0a)) }
 }
 
 extension Double {

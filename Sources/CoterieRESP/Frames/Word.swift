@@ -7,7 +7,7 @@ import NIOCore
 struct Word: Hashable, Sendable, ExpressibleByStringLiteral {
     private let packed: UInt128
 
-    init(_ bytes: ByteBuffer) {
+    init(_ bytes: borrowing ByteBuffer) {
         packed = bytes.withUnsafeReadableBytes { $0.count <= 16 ? Self.pack($0) : .max }
     }
 
@@ -17,6 +17,9 @@ struct Word: Hashable, Sendable, ExpressibleByStringLiteral {
         precondition(text.utf8CodeUnitCount <= 16, "\(text) is longer than a word")
         packed = Self.pack(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
     }
+
+    /// As that of an `OwnNumber`: each command is looked up, in a table that no client adds to.
+    func _rawHashValue(seed: Int) -> Int { fibonacciHash(UInt64(truncatingIfNeeded: packed), seed: seed) }
 
     private static func pack(_ bytes: UnsafeRawBufferPointer) -> UInt128 {
         var packed: UInt128 = 0

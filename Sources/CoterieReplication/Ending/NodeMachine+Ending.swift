@@ -20,7 +20,7 @@ extension NodeMachine {
 
     /// An object is stored, or was read by the scrub.
     func noteEnd(of object: CausalObject, _ rule: TypeRule, _ group: Group, _ key: ObjectKey) {
-        guard case .typed(let type) = rule, let end = type.end(of: object),
+        guard let end = rule.end(of: object),
             let place = layout.preferenceList(for: group).primaries.firstIndex(of: me)
         else { return }
         endings.note(

@@ -47,19 +47,14 @@ extension NodeMachine {
     /// Remembers a write that was minted here, where the objects do not tell by themselves what it did: one that stays
     /// beside values or brings several together, and an update that only took away.
     func remember(
-        _ event: Store.Event, of coordination: Coordination, over local: CausalObject, written: CausalObject, _ now: Now
+        _ event: Store.Event, of key: ObjectKey, _ rule: TypeRule, over local: CausalObject, written: CausalObject,
+        _ now: Now
     ) {
         guard mergeMemory.isOn, !local.siblings.isEmpty else { return }
-        let isTelling =
-            if case .typed = coordination.plan.rule {
-                !written.holds(event.dot)
-            } else {
-                max(written.siblings.count, local.siblings.count) > 1
-            }
+        let isTelling = rule.isTyped ? !written.holds(event.dot) : max(written.siblings.count, local.siblings.count) > 1
         guard isTelling else { return }
         mergeMemory.remember(
-            RememberedMerge(
-                of: coordination.request.key, at: now.monotonic, event: event.dot, own: local, written: written))
+            RememberedMerge(of: key, at: now.monotonic, event: event.dot, own: local, written: written))
     }
 
     /// What is remembered of the merges of a key here, the newest first. O(all that is remembered).

@@ -29,8 +29,7 @@ struct Folding {
         _ object: CausalObject, _ rule: TypeRule, _ minter: ReplicaID, _ group: Group, _ key: ObjectKey,
         _ settings: ReplicationSettings
     ) {
-        guard case .typed(let type) = rule, candidates.count < Self.limit,
-            type.isWorthFolding(object, by: minter, entries: settings.foldedEntries)
+        guard candidates.count < Self.limit, rule.isWorthFolding(object, by: minter, entries: settings.foldedEntries)
         else { return }
         let candidate = Candidate(group: group, key: key)
         if known.insert(candidate).inserted { candidates.append(candidate) }
@@ -40,9 +39,7 @@ struct Folding {
     mutating func noteArrival(
         _ object: CausalObject, _ rule: TypeRule, _ minter: ReplicaID, _ group: Group, _ key: ObjectKey
     ) {
-        guard case .typed(let type) = rule, candidates.count < Self.limit, type.isHandedBack(object, to: minter) else {
-            return
-        }
+        guard candidates.count < Self.limit, rule.isHandedBack(object, to: minter) else { return }
         putBack(Candidate(group: group, key: key))
     }
 

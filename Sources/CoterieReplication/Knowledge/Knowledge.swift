@@ -58,7 +58,8 @@ public final class Knowledge {
 
     func hasHandled(_ dot: Dot, in group: Group) -> Bool {
         guard let place = lagging.index(forKey: group) else { return false }
-        return lagging.values[place].clock.contains(dot)
+        // As if to change it: a dictionary lends a value for that alone, and else copies it.
+        return { (known: inout GroupKnowledge) in known.clock.contains(dot) }(&lagging.values[place])
     }
 
     func update<T>(_ group: Group, _ change: (inout GroupKnowledge) -> T) -> T {
@@ -85,18 +86,17 @@ public final class Knowledge {
     /// The same of one event and of those that an object names. The order is that of
     /// `namedDots`, behind the event.
     func unhandled(_ event: Dot?, namedBy object: CausalObject, in group: Group) -> [Dot] {
-        let clock = clock(of: group)
         var named: [Dot] = []
         for place in object.siblings.indices {
             let dot = object.siblings[place].dot
-            if dot != event, !clock.contains(dot) { named.append(dot) }
+            if dot != event, !hasHandled(dot, in: group) { named.append(dot) }
         }
         for place in 0 ..< object.context.count {
             let last = object.context.dot(at: place)
-            if last != event, !clock.contains(last), !object.holds(last) { named.append(last) }
+            if last != event, !hasHandled(last, in: group), !object.holds(last) { named.append(last) }
         }
         if named.count > 1 { named.sort() }
-        if let event, !clock.contains(event) {
+        if let event, !hasHandled(event, in: group) {
             if named.isEmpty { return [event] }
             named.insert(event, at: 0)
         }

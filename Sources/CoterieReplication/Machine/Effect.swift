@@ -16,7 +16,7 @@ public enum Effect: Equatable, Sendable {
     /// To a client of the native protocol.
     case answer(Message, to: ConnectionToken)
     /// To a door of this process.
-    indirect case reply(ReplyToken, ClientReply)
+    case reply(ReplyToken, ClientReply)
     indirect case listed(ReplyToken, ListedPage.Status)
     /// Work that may block; comes back as `Input.disk`.
     case disk(DiskWork)

@@ -24,7 +24,7 @@ public enum Input: Equatable, Sendable {
     /// The first input, once: the store is open.
     case start
     /// A door of this process asks.
-    indirect case client(ReplyToken, ClientRequest)
+    case client(ReplyToken, ClientRequest)
     /// A door of this process sets the overrides of a bucket's or type's properties.
     indirect case setProperties(ReplyToken, PropertiesChange)
     /// A door of this process asks for the own replica of a key as it is: no quorum, no other replica.

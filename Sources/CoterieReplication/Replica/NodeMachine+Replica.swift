@@ -305,9 +305,10 @@ extension NodeMachine {
         _ incoming: CausalObject, into own: CausalObject?, _ store: Store, also dots: [Dot], _ member: MemberNumber,
         _ now: Now, _ effects: inout Effects
     ) {
-        let forgotten = incoming.siblings.indices.lazy.map { incoming.siblings[$0].dot }.first { dot in
-            !(own?.holdsOrCovers(dot) ?? false) && knowledge.hasHandled(dot, in: store.group)
-        }
+        let forgotten = incoming.siblings.indices.first { place in
+            let dot = incoming.siblings[place].dot
+            return !(own?.holdsOrCovers(dot) ?? false) && knowledge.hasHandled(dot, in: store.group)
+        }.map { incoming.siblings[$0].dot }
         // Where records are known to be lost the event may have been written off at all owners, when no index named it any
         // more. No refill would bring it: it is taken, and the owners compare the key, which their clocks would not make them do.
         let isFoundAgain = forgotten != nil && knowledge.hasLosses(in: store.group)

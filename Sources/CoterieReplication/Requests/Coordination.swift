@@ -14,15 +14,15 @@ enum ReplyTarget: Equatable {
     case none
 }
 
-/// Where the request goes, worked out once at its arrival.
+/// Where the request goes, worked out once at its arrival. Variables, since Swift would copy the whole to look at a constant.
 struct RequestPlan {
-    let group: Group
-    let owners: [MemberNumber]
+    var group: Group
+    var owners: [MemberNumber]
     /// The slot that has a successor beside its owner, where there is one.
-    let underWay: SlotInHandover?
-    let rule: TypeRule
-    let options: ResolvedOptions
-    let epoch: Epoch
+    var underWay: SlotInHandover?
+    var rule: TypeRule
+    var options: ResolvedOptions
+    var epoch: Epoch
 }
 
 /// A request under way. A class: it is one thing from its arrival to its end, a kilobyte that goes through a dozen

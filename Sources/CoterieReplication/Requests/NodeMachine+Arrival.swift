@@ -204,7 +204,7 @@ extension NodeMachine {
         coordination.isAnswered = true
         if coordination.isInDoubt { result = result.inDoubt }
         let operation = coordination.request.operation
-        if case .failed(let failure) = result {
+        if let failure = result.failure {
             counters.failures[failure.code, default: 0] += 1
             if failure.outcome == .unknown { counters.unknown += 1 }
             if failure.code == .timeout {

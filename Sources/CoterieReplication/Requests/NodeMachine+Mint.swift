@@ -25,47 +25,44 @@ extension NodeMachine {
     func mint(
         _ coordination: Coordination, over local: CausalObject, asFallback: Bool, _ now: Now, _ effects: inout Effects
     ) throws(Failure) -> MintedWrite {
-        let group = coordination.plan.group
-        let context = coordination.request.operation.context ?? VersionVector()
+        let (request, group, rule) = (coordination.request, coordination.plan.group, coordination.plan.rule)
+        let context = request.operation.context ?? VersionVector()
         let first = try freshDot(over: local, observing: context, in: group, asFallback: asFallback, &effects)
         let write: Written
-        switch coordination.request.operation {
+        switch request.operation {
         case .get: preconditionFailure("a get mints nothing")
         case .put(let content, _, _):
-            write = put(content, observing: context, over: local, under: first, coordination.plan.rule, now)
+            write = put(content, observing: context, over: local, under: first, rule, now)
         case .delete:
-            try coordination.plan.rule.check(context, over: local)
-            write = delete(observing: context, over: local, under: first, coordination.plan.rule)
+            try rule.check(context, over: local)
+            write = delete(observing: context, over: local, under: first, rule)
         case .update(let operation, let context, let id):
-            if !asFallback {
-                let key = coordination.request.key
-                folding.note(local, coordination.plan.rule, minter.identity, group, key, settings)
-            }
+            if !asFallback { folding.note(local, rule, minter.identity, group, request.key, settings) }
             let observed = coordination.actsOn ?? context
             let occasion = Occasion(
                 minter: first.replica,
                 observed: asFallback ? observed : observed.map { notGone($0, over: local, in: group) },
                 now: now.wall, id: settings.omitted.contains(.recognising) ? nil : id,
                 hasReadMajority: coordination.hasReadMajority)
-            switch try update(operation, over: local, under: first, occasion, coordination.plan.rule) {
+            switch try update(operation, over: local, under: first, occasion, rule) {
             case .success(let made):
                 try checkAge(of: id)
                 write = made
             case .other(let other): return other
             }
         }
-        try checkSize(of: write.object, over: local, coordination, &effects)
+        try checkSize(of: write.object, over: local, rule, request.key, &effects)
         counters.discardedSiblings += write.discarded
         let count = write.run.count
         let minted = asFallback ? fallbackMinter.mint(count, in: group) : minter.mint(count, in: group)
         if !asFallback {
             ownWrites += 1
-            noteEnd(of: write.object, coordination.plan.rule, group, coordination.request.key)
+            noteEnd(of: write.object, rule, group, request.key)
         }
         precondition(minted == write.run, "\(minted) was minted where \(write.run) was written")
         let event = Store.Event(dot: first, previous: local.context[first.replica], count: count)
-        remember(event, of: coordination, over: local, written: write.object, now)
-        return .event(write.object, event, alone: write.event.flatMap { engine.isLarge(write.object) ? $0 : nil })
+        remember(event, of: request.key, rule, over: local, written: write.object, now)
+        return .event(write.object, event, alone: write.event)
     }
 
     /// The dot that is minted next, under another identity where this one's was seen already: state was lost (INV 2), or somebody
@@ -96,7 +93,7 @@ extension NodeMachine {
         let object: CausalObject
         let run: DotRun
         var discarded = 0
-        /// All that was done, where an update did it and nothing was settled besides.
+        /// All that was done, where an update did it to a large object and nothing was settled besides.
         var event: CausalEvent?
     }
 
@@ -160,7 +157,7 @@ extension NodeMachine {
             return .success(
                 Written(
                     object: object, run: event.run, discarded: discarded,
-                    event: object.siblings.count == count ? event : nil))
+                    event: object.siblings.count == count && engine.isLarge(object) ? event : nil))
         } catch {
             switch error {
             case .behind(let observed): return .other(.behind(observed))
@@ -183,7 +180,7 @@ extension NodeMachine {
     }
 
     private func checkSize(
-        of object: CausalObject, over local: CausalObject, _ coordination: Coordination, _ effects: inout Effects
+        of object: CausalObject, over local: CausalObject, _ rule: TypeRule, _ key: ObjectKey, _ effects: inout Effects
     ) throws(Failure) {
         let count = object.siblings.count
         let bytes = object.encodedSize
@@ -193,7 +190,7 @@ extension NodeMachine {
                 "the key's \(count) live values would have \(bytes) bytes; at most \(limits.maxObjectBytes) are "
                     + "allowed: read it and write with the context of the answer, or take something away")
         }
-        if case .typed = coordination.plan.rule { return }
+        if rule.isTyped { return }
         if count > limits.maxSiblings, count > local.siblings.count {
             throw Failure(
                 .tooManySiblings,
@@ -202,7 +199,7 @@ extension NodeMachine {
         }
         if count > limits.warnSiblings {
             counters.siblingWarnings += 1
-            effects.append(.note(.manySiblings(coordination.request.key, count: count)))
+            effects.append(.note(.manySiblings(key, count: count)))
         }
     }
 

@@ -132,11 +132,12 @@ extension NodeMachine {
         let haste = Haste(plan, at: me, sparesNone: spansZones || !areAllQuick)
         let urgent = Message.store(store)
         func send(to member: MemberNumber, patiently: Bool) {
-            let message = patiently ? .store(store.patient(leavesAtOnce: isUpdate)) : urgent
-            effects.append(patiently && !isUpdate ? .sendPatiently(message, to: member) : .send(message, to: member))
+            guard patiently else { return effects.append(.send(urgent, to: member)) }
+            let message = Message.store(store.patient(leavesAtOnce: isUpdate))
+            effects.append(isUpdate ? .send(message, to: member) : .sendPatiently(message, to: member))
         }
-        for (place, owner) in plan.owners.enumerated() where owner != me {
-            let isSpared = haste.spares(place)
+        for place in plan.owners.indices where plan.owners[place] != me {
+            let (owner, isSpared) = (plan.owners[place], haste.spares(place))
             if areAllQuick || isReachable(owner) { send(to: owner, patiently: isSpared) }
             if !areAllQuick, !isWell(owner), owner != target {
                 standIn(for: owner, machine, coordination, slot, &effects)

@@ -9,6 +9,8 @@ import CoterieWire
 import NIOCore
 
 /// The rule of one type. The two types that hold contents as they are have cases of their own: they are the hot path.
+///
+/// What each request asks is a `switch`, which looks at the type in place; `if case` would count a reference to it.
 enum TypeRule: Sendable {
     /// All siblings stay.
     case siblings
@@ -51,7 +53,42 @@ enum TypeRule: Sendable {
 
     /// How many live values readers are not shown.
     func hidden(in object: CausalObject) -> Int {
-        if case .lastWriterWins = self { LastWriterWins.hidden(in: object) } else { 0 }
+        switch self {
+        case .siblings, .typed: 0
+        case .lastWriterWins: LastWriterWins.hidden(in: object)
+        }
+    }
+
+    /// Whether keys take operations, and not values.
+    var isTyped: Bool {
+        switch self {
+        case .siblings, .lastWriterWins: false
+        case .typed: true
+        }
+    }
+
+    /// See `ReplicatedType.end(of:)`.
+    func end(of object: CausalObject) -> WallTime? {
+        switch self {
+        case .siblings, .lastWriterWins: nil
+        case .typed(let type): type.end(of: object)
+        }
+    }
+
+    /// See `ReplicatedType.isWorthFolding`.
+    func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
+        switch self {
+        case .siblings, .lastWriterWins: false
+        case .typed(let type): type.isWorthFolding(object, by: minter, entries: entries)
+        }
+    }
+
+    /// See `ReplicatedType.isHandedBack`.
+    func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool {
+        switch self {
+        case .siblings, .lastWriterWins: false
+        case .typed(let type): type.isHandedBack(object, to: minter)
+        }
     }
 
     /// Whether a client finds anything there at a time.

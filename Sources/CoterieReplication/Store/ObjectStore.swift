@@ -73,9 +73,11 @@ final class ObjectStore {
     }
 
     private func apply(_ change: consuming Change) throws(StorageFailure) {
-        single.changes.append(change)
-        defer { single.changes.removeLast() }
-        try apply(single)
+        var batch = exchange(&single, with: Batch())
+        batch.changes.append(change)
+        try apply(batch)
+        batch.changes.removeLast()
+        single = consume batch
     }
 
     /// Writes what has changed; false where the whole should be written instead.
@@ -166,8 +168,9 @@ extension ObjectStore: StorageEngine {
     func apply(_ batch: Batch) throws(StorageFailure) {
         var removals: [Change] = []
         for place in batch.changes.indices {
-            let (group, key) = (batch.changes[place].group, batch.changes[place].key)
-            guard let patches = PatchKey.group(of: group) else { continue }
+            let group = batch.changes[place].group
+            guard let patches = PatchKey.group(of: group), engine.count(in: patches) > 0 else { continue }
+            let key = batch.changes[place].key
             for number in patchNumbers(group, key) {
                 removals.append(Change(group: patches, key: PatchKey.key(key, number), action: .remove))
             }

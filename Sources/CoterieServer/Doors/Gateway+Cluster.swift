@@ -51,7 +51,6 @@ extension Gateway {
         let reply = await withCheckedContinuation { done in
             core.eventLoop.execute { ask { done.resume(returning: $0) } }
         }
-        if case .failed(let failure) = reply.result { return failure }
-        return nil
+        return reply.result.failure
     }
 }

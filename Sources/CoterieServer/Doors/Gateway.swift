@@ -80,8 +80,7 @@ struct Gateway: NodeGateway {
         let reply = await withCheckedContinuation { done in
             core.eventLoop.execute { core.setProperties(change) { done.resume(returning: $0) } }
         }
-        if case .failed(let failure) = reply.result { return failure }
-        return nil
+        return reply.result.failure
     }
 
     private func unknown(_ type: ByteBuffer) -> Failure {

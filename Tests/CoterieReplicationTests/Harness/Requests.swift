@@ -65,10 +65,7 @@ extension ClientReply {
         }
     }
 
-    var failure: Failure? {
-        if case .failed(let failure) = result { return failure }
-        return nil
-    }
+    var failure: Failure? { result.failure }
 
     var isStored: Bool {
         if case .stored = result { return true }
