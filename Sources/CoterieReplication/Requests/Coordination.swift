@@ -14,18 +14,18 @@ enum ReplyTarget: Equatable {
     case none
 }
 
-/// Where the request goes, worked out once at its arrival. Variables, since Swift would copy the whole to look at a constant.
+/// Where the request goes, worked out once at its arrival.
 struct RequestPlan {
-    var group: Group
-    var owners: [MemberNumber]
+    let group: Group
+    let owners: [MemberNumber]
     /// The slot that has a successor beside its owner, where there is one.
-    var underWay: SlotInHandover?
-    var rule: TypeRule
-    var options: ResolvedOptions
-    var epoch: Epoch
+    let underWay: SlotInHandover?
+    let rule: TypeRule
+    let options: ResolvedOptions
+    let epoch: Epoch
 }
 
-/// A request under way. A class: it is one thing from its arrival to its end, a kilobyte that goes through a dozen
+/// A request under way. A class: it is one thing from its arrival to its end, which goes through a dozen
 /// functions with each answer, and whoever holds it changes it for all. It stays under 1,008 bytes: for larger pieces
 /// glibc's allocator tidies up all that is free, each time.
 final class Coordination {
