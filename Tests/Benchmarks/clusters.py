@@ -43,8 +43,8 @@ def cluster(coterie, directory, nodes, settings=()):
     up = [coterie, "local", "up", "--data", directory, "--nodes", str(nodes), "--base-port", "0", "--detach"]
     told = subprocess.run(up + ["--durability", "fsync", *settings], check=True, capture_output=True, text=True).stdout
     try:
-        # Redis' clients come 1000 ports below the peers.
-        ports = [int(port) - 1_000 for port in re.findall(r"peer \S+:(\d+)", told)]
+        # Redis' clients come 1000 ports below the peers. Nodes are told of as they come up, and their ports ascend.
+        ports = sorted(int(port) - 1_000 for port in re.findall(r"peer \S+:(\d+)", told))
         pids = [int(open(f"{directory}/n{i + 1}/pid", encoding="utf-8").read().split()[0]) for i in range(nodes)]
         yield Target(ALL_NODES, pids, ports, directory)
     finally:
