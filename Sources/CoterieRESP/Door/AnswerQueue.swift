@@ -41,6 +41,7 @@ struct AnswerQueue: ~Copyable {
     /// Names a command's place.
     typealias Ticket = UInt64
 
+    // This and `Hold` are not private: Swift 6.3 then crashes in the debug build ("Global is external").
     struct Place {
         let version: RESPVersion
         var answer: RESPValue?
