@@ -61,8 +61,10 @@ struct Observation: Sendable {
         let kind = Kind(request.operation)
         let tracer = tracer ?? InstrumentationSystem.tracer
         let span = tracer.startSpan("coterie \(kind.rawValue)", ofKind: .client)
-        var request = request
-        tracer.inject(span.context, into: &request.trace, using: TraceWriter())
+        var (request, trace) = (request, request.trace)
+        tracer.inject(span.context, into: &trace, using: TraceWriter())
+        // To change a request allocates, and mostly nobody traces.
+        if trace != request.trace { request.trace = trace }
         if span.isRecording {
             span.attributes["db.system.name"] = "coterie"
             span.attributes["db.operation.name"] = kind.rawValue
