@@ -2,7 +2,8 @@
 """A cluster of three beside a plain redis-server, and all that is asked of its speed: `make bench`.
 
 Every load runs for all targets in turn, several times; what is told are medians, the spread between the slowest and the fastest
-round, and the processor time that an operation takes in each process. Nothing but Python's standard library is needed.
+round, and the processor time that an operation takes in each process. Two targets are compared round by round. Nothing but
+Python's standard library is needed.
 """
 
 import argparse
@@ -17,7 +18,7 @@ from statistics import median
 
 from clusters import ONE_NODE, cluster, machine, redis_server, resident_bytes
 from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
-from marks import marks, show
+from marks import marks, ratios, show
 
 WORKLOADS = {"SET": "put", "GET": "get"}
 
@@ -124,8 +125,7 @@ def summary(results):
     rates = [result["perSecond"] for result in results]
     return {
         "perSecond": round(median(rates)),
-        "slowest": round(min(rates)),
-        "fastest": round(max(rates)),
+        "rounds": list(map(round, rates)),
         "p99Milliseconds": median(result["p99"] for result in results),
         "processorMicroseconds": [round(median(one), 1) for one in zip(*(result["processor"] for result in results))],
         "clientMicroseconds": round(median(result["client"] for result in results), 1) if "client" in results[0] else None,
@@ -146,7 +146,8 @@ def at_half(loads, redis, nodes, options):
         flags = [WORKLOADS[load["command"]], *loaded(*shape, "--rate", rate)]
         p99s = [(nodes.run(*flags, "--node", "n1")["p99"], redis.run(*flags)["p99"]) for _ in range(options.rounds)]
         row = {"command": load["command"], "pipeline": load["pipeline"], "perSecond": rate}
-        rows.append(row | dict(zip(["p99Milliseconds", "ofRedis"], map(median, zip(*p99s)))))
+        ours, theirs = zip(*p99s)
+        rows.append(row | {"p99Milliseconds": median(ours), "rounds": ours, "ofRedis": median(theirs)})
     return rows
 
 
@@ -155,7 +156,7 @@ def at_half(loads, redis, nodes, options):
 
 def by_itself(options, scratch):
     tell("five nodes start")
-    report = {"launchSeconds": median(launch_seconds(options, f"{scratch}/five-{i}") for i in range(options.rounds))}
+    report = {"launchSeconds": [launch_seconds(options, f"{scratch}/five-{i}") for i in range(options.rounds)]}
     tell("a fourth node joins")
     report["joinSeconds"] = join_seconds(options, f"{scratch}/join")
     tell("one replica and three")
@@ -164,11 +165,9 @@ def by_itself(options, scratch):
         tell(f"{options.keys:,} keys")
         rows, memory = many_keys(options, f"{scratch}/keys")
 
-        def ratio(many, few):
-            return rows[many, options.keys]["perSecond"] / rows[few, KEYS]["perSecond"]
-
         report["manyKeys"] = {"keys": options.keys, "bytesPerMillion": memory, "rows": list(rows.values())}
-        report["manyKeys"] |= {"put": ratio("put", "put"), "get": ratio("get", "get"), "getAtOnce": ratio("get at once", "get")}
+        report["manyKeys"] |= {what: ratios(rows[what, options.keys]["rounds"], rows[what, KEYS]["rounds"]) for what in ("put", "get")}
+        report["manyKeys"]["getAtOnce"] = rows["get at once", options.keys]["perSecond"] / rows["get", KEYS]["perSecond"]
     return report
 
 
@@ -197,14 +196,14 @@ def join_seconds(options, directory):
 
 
 def cost_of_three_replicas(options, directory):
-    """Processor time of all nodes for a write with n=3, by that with n=1."""
+    """Processor time of all nodes for a write with n=3, by that with n=1: of each round."""
     with cluster(options.coterie, directory, nodes=3) as target:
         bench = Bench(options, target)
 
         def cost(n):
             return sum(bench.run("put", "--type", f"lww_n{n}")["processor"])
 
-        return median(cost(3) / cost(1) for _ in range(options.rounds))
+        return [cost(3) / cost(1) for _ in range(options.rounds)]
 
 
 if __name__ == "__main__":

@@ -84,6 +84,11 @@ class Bench:
         }
 
 
+def median_row(rows):
+    """That of the median round, with the rates of all."""
+    return sorted(rows, key=lambda one: one["perSecond"])[len(rows) // 2] | {"rounds": [one["perSecond"] for one in rows]}
+
+
 def many_keys(options, directory):
     """The same load on two clusters in turn: rows by workload and number of keys; and bytes of memory for a million.
 
@@ -98,8 +103,7 @@ def many_keys(options, directory):
 
         def in_turn(what):
             rounds = [[row(size, what, "--no-preload", "") for size in sizes] for _ in range(options.rounds)]
-            medians = [sorted(rows, key=lambda one: one["perSecond"])[len(rows) // 2] for rows in zip(*rounds)]
-            return {(what, keys): one for (_, keys), one in zip(sizes, medians)}
+            return {(what, keys): median_row(rows) for (_, keys), rows in zip(sizes, zip(*rounds))}
 
         row(sizes[0], "get")
         before = max(map(resident_bytes, small.pids))

@@ -1,5 +1,9 @@
 """What is asked of Coterie's speed, beside what `compare.py` has measured; and its tables."""
 
+import operator
+from functools import partial
+from statistics import median
+
 from clusters import ALL_NODES, ONE_NODE, REDIS
 from loads import LOADS
 
@@ -8,24 +12,24 @@ def marks(report):
     """One for each figure of which something is asked."""
     found = []
 
-    def at_least(measure, measured, unit, least, aim=None):
-        found.append({"measure": measure, "measured": measured, "unit": unit, "asked": least, "aim": aim, "isMet": measured >= least})
+    def mark(holds, measure, measured, unit, asked, aim=None):
+        """`measured`: a figure, or one for each round."""
+        rounds = measured if isinstance(measured, (list, tuple)) else [measured]
+        verdict = {"isMet": holds(median(rounds), asked), "roundsThatMeetIt": sum(holds(one, asked) for one in rounds)}
+        found.append({"measure": measure, "measured": median(rounds), "rounds": rounds, "unit": unit, "asked": asked, "aim": aim} | verdict)
 
-    def at_most(measure, measured, unit, most, aim):
-        at_least(measure, measured, unit, most, aim)
-        found[-1]["isMet"] = measured <= most
-
-    rates = {(load["command"], load["pipeline"], load["target"]): load["perSecond"] for load in report["loads"]}
+    at_least, at_most = partial(mark, operator.ge), partial(mark, operator.le)
+    rates = {(load["command"], load["pipeline"], load["target"]): load["rounds"] for load in report["loads"]}
     for command, pipeline, least, aim in LOADS:
-        ratio = rates[command, pipeline, ONE_NODE] / rates[command, pipeline, REDIS]
-        at_least(f"{name(command, pipeline)}, against Redis", ratio, "×", least, aim)
+        against = ratios(rates[command, pipeline, ONE_NODE], rates[command, pipeline, REDIS])
+        at_least(f"{name(command, pipeline)}, against Redis", against, "×", least, aim)
     for row in report.get("atHalf", []):
         load = f"{name(row['command'], row['pipeline'])}, {row['perSecond']:,}/s (Redis: {row['ofRedis']:.1f} ms)"
-        at_most(f"p99 at half of {load}", row["p99Milliseconds"], "ms", 3, 1)
-    for (command, pipeline, target), rate in rates.items():
+        at_most(f"p99 at half of {load}", row["rounds"], "ms", 3, 1)
+    for (command, pipeline, target), native in rates.items():
         if target == "door native":
-            best = max(rates[command, pipeline, one] for one in (ONE_NODE, ALL_NODES))
-            at_least(f"native client, against the faster {name(command, pipeline)}", rate / best, "×", 1)
+            best = max((rates[command, pipeline, one] for one in (ONE_NODE, ALL_NODES)), key=median)
+            at_least(f"native client, against the faster {name(command, pipeline)}", ratios(native, best), "×", 1)
     at_most("memory of an idle node", report["idleBytes"] / 1e6, "MB", 40, 20)
     if "launchSeconds" in report:
         at_most("five nodes, from the launch until they serve", report["launchSeconds"], "s", 1, 0.3)
@@ -39,6 +43,11 @@ def marks(report):
     return found
 
 
+def ratios(ours, theirs):
+    """Round by round: a machine's speed changes within a minute, and the medians of two targets may be of different rounds."""
+    return [one / other for one, other in zip(ours, theirs)]
+
+
 def name(command, pipeline):
     return command if pipeline == 1 else f"{command}, pipeline of {pipeline}"
 
@@ -46,19 +55,28 @@ def name(command, pipeline):
 def show(report):
     rows = [["load", "target", "requests/s", "spread", "p99 ms", "CPU µs per request", "of the client"]]
     for load in report["loads"]:
-        spread = (load["fastest"] - load["slowest"]) / load["perSecond"] / 2
+        spread = (max(load["rounds"]) - min(load["rounds"])) / load["perSecond"] / 2
         rows.append(
             [name(load["command"], load["pipeline"]), load["target"], f"{load['perSecond']:,}", f"± {spread:.0%}"]
             + [f"{load['p99Milliseconds']:.2f}", " + ".join(f"{one:.1f}" for one in load["processorMicroseconds"])]
             + [str(load["clientMicroseconds"] or "")]
         )
     table(rows, left=2)
-    rows = [["what is asked", "measured", "at least", "aim", ""]]
+    rows = [["what is asked", "measured", "rounds", "asked", "aim", "", "rounds that meet it"]]
     for mark in report["marks"]:
-        unit = mark["unit"]
-        figures = [f"{mark['measured']:.{2 if mark['measured'] < 10 else 1}f} {unit}", f"{mark['asked']} {unit}"]
-        rows.append([mark["measure"], *figures, f"{mark['aim']} {unit}" if mark["aim"] else "", "met" if mark["isMet"] else "MISSED"])
+        unit, rounds = mark["unit"], mark["rounds"]
+        spread, meeting = f"{figure(min(rounds))} to {figure(max(rounds))}", f"{mark['roundsThatMeetIt']} of {len(rounds)}"
+        if len(rounds) == 1:
+            spread = meeting = ""
+        rows.append(
+            [mark["measure"], f"{figure(mark['measured'])} {unit}", spread, f"{mark['asked']} {unit}"]
+            + [f"{mark['aim']} {unit}" if mark["aim"] else "", "met" if mark["isMet"] else "MISSED", meeting]
+        )
     table(rows, left=1)
+
+
+def figure(value):
+    return f"{value:.{2 if value < 10 else 1}f}"
 
 
 def table(rows, left):
