@@ -68,6 +68,29 @@ import Testing
         #expect(handover.status(handover.successor).mayBeFollowed)
     }
 
+    /// What the fence does not cover (Rebalancing.md): its word is lost with its store, and those who refill it cannot tell it.
+    @Test func aFormerOwnerThatIsRefilledUnderTheOlderLayoutLosesNoWrite() throws {
+        let handover = try Handover(nodes: 12)  // So many that it needs nothing of its successor.
+        let (cluster, owner, successor) = (handover.cluster, handover.owner, handover.successor)
+        func part(_ side: Int...) { cluster.swallow { _, from, to in side.contains(from) != side.contains(to) } }
+        try handover.begin()
+        cluster.pass(.seconds(3))
+        part(owner, successor)
+        handover.finalise(at: successor)
+        part(successor)
+        cluster.restart(owner, wiped: true)
+        cluster.pass(.seconds(3))
+        part(handover.second, successor)
+        cluster.pass(.seconds(3))
+        #expect(handover.write(successor, "v", w: 2).isStored)
+        let stale = handover.read(handover.third, r: 2)
+        #expect(stale.result.failure == nil)
+        withKnownIssue("a quorum of the older layout misses the write") { #expect(stale.values == ["v"]) }
+        cluster.onSend = nil
+        cluster.pass(.seconds(10))
+        for number in 1 ... 12 { #expect(handover.read(number, r: 2).values == ["v"]) }
+    }
+
     /// The former owner may stay away for days, and each write would leave one.
     @Test func acknowledgementsDoNotPileUpBehindAFence() throws {
         let handover = try Handover()

@@ -9,7 +9,7 @@
 //    accepted before; of that, the layout of the highest ballot is proposed, not the own one. Any two majorities share a
 //    voter. So once a layout is decided, every higher ballot proposes the same.
 // 3. A voter's memory is never less than what it has said: promises and acceptances are durable before they are told, and
-//    a version's memory is given up only when the version itself is durable. Where they rot, the voter knows it (`PendingVote`).
+//    a version's memory is given up only when the version itself is durable. Where they rot, the voter knows it (`awaitTwice`).
 //
 // A voter whose store was lost does not know what it has said. It may vote again in this version when a majority of the
 // *other* voters has promised a ballot b of its own. That majority shares a voter with the rest of any majority that it

@@ -98,8 +98,9 @@ extension NodeMachine {
         case .send(let message, let member): effects.append(.send(message, to: member))
         case .vote(let record, let answer, let member):
             do throws(StorageFailure) {
-                try recordOnce(MetadataChange(name: MetadataName.votes, value: record))
-                barriers.await(.vote(PendingVote(record: record, answer: answer, member: member)), .durable)
+                let change = MetadataChange(name: MetadataName.votes, value: record)
+                try recordOnce(change)
+                awaitTwice(change, then: .vote(answer, to: member))
             } catch {
                 effects.append(.note(.writesRefused(error)))  // No answer: it is asked again.
             }
@@ -126,27 +127,10 @@ extension NodeMachine {
         if engine.metadata(change.name) != change.value { try engine.apply(Batch(metadata: [change])) }
     }
 
-    /// A barrier behind a vote is complete: after the second the vote is told.
-    func isDurable(_ vote: PendingVote, _ now: Now, _ effects: inout Effects) {
-        guard vote.isFollowed else { return writeBehind(vote, &effects) }
-        guard vote.member == me else { return effects.append(.send(vote.answer, to: vote.member)) }
-        tellChain(now, &effects) { $0.receive(vote.answer, from: me, at: $1, &$2) }
-    }
-
-    /// Writes the votes once more, as they are by now. Once for each record, however often it is asked for.
-    private func writeBehind(_ vote: PendingVote, _ effects: inout Effects) {
-        guard let newest = engine.metadata(MetadataName.votes) else { return }
-        do throws(StorageFailure) {
-            if followedVotes != vote.record {
-                try engine.apply(Batch(metadata: [MetadataChange(name: MetadataName.votes, value: newest)]))
-                followedVotes = vote.record
-            }
-            var vote = vote
-            vote.isFollowed = true
-            barriers.await(.vote(vote), .durable)
-        } catch {
-            effects.append(.note(.writesRefused(error)))  // No answer: it is asked again.
-        }
+    /// The vote cannot be forgotten unnoticed any more.
+    func tellVote(_ answer: Message, to member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        guard member == me else { return effects.append(.send(answer, to: member)) }
+        tellChain(now, &effects) { $0.receive(answer, from: me, at: $1, &$2) }
     }
 
     // MARK: Proposals

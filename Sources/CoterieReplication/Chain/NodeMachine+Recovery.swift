@@ -95,12 +95,13 @@ extension NodeMachine {
         guard max(layout.epoch, learning) == recovery.question.epoch else {
             return giveUpRecovery(Failure(.notInSync, "this node has just heard of a newer layout"), now, &effects)
         }
-        learn(LayoutReply(layout: recovery.next.encoded()), from: me, now, &effects)
+        let next = recovery.next.encoded()
+        learn(LayoutReply(layout: next), from: me, now, &effects)
         guard learning == recovery.next.epoch else {
             return giveUpRecovery(Failure(.readOnly, "the layout could not be stored"), now, &effects)
         }
         self.recovery = nil
-        barriers.await(.change(recovery.token), .durable)
+        awaitTwice(MetadataChange(name: MetadataName.layout, value: next), then: .change(recovery.token))
     }
 
     /// Nothing has changed, and the operator hears why.

@@ -22,7 +22,9 @@ enum AwaitingBarrier {
     /// What an operator has asked for.
     case change(ReplyToken)
     /// An answer to a proposer of the next layout, which may be this node.
-    indirect case vote(PendingVote)
+    indirect case vote(Message, to: MemberNumber)
+    /// A record that has to be written a second time before anything follows from it.
+    indirect case writtenOnce(MetadataChange, then: AwaitingBarrier)
     /// Events were handled that nobody waits for; they are told to the other owners once they are durable.
     case told
     /// Hints were removed, so many since the start.
@@ -236,7 +238,8 @@ extension NodeMachine {
             for member in peers.keys where isConnected(member) { advertiseAll(to: member, &effects) }
             askForSlots(now, &effects)
             scheduleHandover(now, &effects)
-        case .vote(let vote): isDurable(vote, now, &effects)
+        case .vote(let answer, let member): tellVote(answer, to: member, now, &effects)
+        case .writtenOnce(let record, let waiting): writeAgain(record, then: waiting, now, &effects)
         case .told: break
         case .round(let round): reached(round, now, &effects)
         case .hintsGone(let removals): hints.areGone(upTo: removals)
@@ -281,7 +284,7 @@ extension NodeMachine {
         }
     }
 
-    private func failed(
+    func failed(
         _ waiting: AwaitingBarrier, _ failure: StorageFailure, _ now: Now, _ effects: inout Effects
     ) {
         switch waiting {
@@ -299,7 +302,7 @@ extension NodeMachine {
         case .started, .serving: markFailed = true  // Tried again.
         case .round: rounds.pending = nil  // Tried again at the next tick of anti-entropy.
         case .adopted(let group, let clock): unrecordedAdoptions.append((group, clock))
-        case .fenced(_, let waiting): failed(waiting, failure, now, &effects)
+        case .fenced(_, let waiting), .writtenOnce(_, let waiting): failed(waiting, failure, now, &effects)
         case .layout: learning = layout.epoch  // It is told again.
         case .takenOver(let partition, _, _):
             // Tried again.

@@ -138,8 +138,8 @@ public final class NodeMachine {
     /// Decides which layout is next.
     var chain: LayoutChain
     var chainTimer: Instant?
-    /// The last record of votes behind which something was written once it was durable (`PendingVote`).
-    var followedVotes: ByteBuffer?
+    /// By name, the last record behind which something was written once it was durable (`awaitTwice`).
+    var writtenTwice: [String: ByteBuffer] = [:]
     /// The operator whose proposal is under way.
     var proposer: ReplyToken?
     var recovery: Recovery?

@@ -52,7 +52,8 @@ extension NodeMachine {
         return read
     }
 
-    /// A version came that was decided: recorded, and adopted when that is durable.
+    /// A version came that was decided: recorded, and adopted when that cannot be forgotten unnoticed. Fences fall at the first word
+    /// under it.
     func learn(_ reply: LayoutReply, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         guard let newer = read(reply.layout) else { return }
         if member == me { decidedHere = newer.epoch }
@@ -67,7 +68,7 @@ extension NodeMachine {
             let change = MetadataChange(name: MetadataName.layout, value: newer.encoded())
             try engine.apply(Batch(metadata: [change]))
             learning = newer.epoch
-            barriers.await(.layout(newer), .durable)
+            awaitTwice(change, then: .layout(newer))
         } catch {
             effects.append(.note(.writesRefused(error)))
         }

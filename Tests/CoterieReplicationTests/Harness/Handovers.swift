@@ -9,7 +9,7 @@ import CoterieWire
 import NIOCore
 import Testing
 
-/// The key "k" of a cluster of four with three owners, whose first slot goes to the fourth member.
+/// The key "k" with three owners, whose first slot goes to another member: of several to the one that shares least with its owner.
 struct Handover {
     let cluster: TestCluster
     let partition: PartitionIndex
@@ -19,17 +19,23 @@ struct Handover {
     let third: Int
     let successor: Int
 
-    init(without omitted: OmittedRules = [], _ change: (inout ReplicationSettings) -> Void = { _ in }) throws {
+    init(nodes: Int = 4, without omitted: OmittedRules = [], _ change: (inout ReplicationSettings) -> Void = { _ in })
+        throws
+    {
         var settings = ReplicationSettings()
         settings.scrubInterval = .zero
         settings.omitted = omitted
         change(&settings)
-        cluster = try TestCluster(nodes: 4, settings: settings)
+        cluster = try TestCluster(nodes: nodes, settings: settings)
         cluster.decidesByHand = true
         partition = cluster.layout.partition(for: key("k"))
         let owners = cluster.layout.slots(of: partition).map { Int($0.rawValue) }
         (owner, second, third) = (owners[0], owners[1], owners[2])
-        successor = cluster.stranger(to: "k")
+        let layout = cluster.layout
+        let partners = layout.partitions.map { layout.slots(of: $0).map { Int($0.rawValue) } }
+            .filter { $0.contains(owners[0]) }.joined()
+        func shared(_ number: Int) -> Int { partners.count { $0 == number } }
+        successor = (1 ... nodes).filter { !owners.contains($0) }.min { shared($0) < shared($1) }!
     }
 
     /// The version in which the slot is under way, as the second owner hears it first.
@@ -91,7 +97,7 @@ struct Handover {
     }
 
     /// The members that take all moves for complete.
-    var readyToFinalise: [Int] { (1 ... 4).filter { status($0).mayBeFinalised } }
+    var readyToFinalise: [Int] { (1 ... cluster.numbers.count).filter { status($0).mayBeFinalised } }
 
     /// Of the keys "n0", "n1" and so on, those of the partition.
     func names(among count: Int) -> [String] { cluster.neighbours(of: "k", "n", among: count) }

@@ -1,5 +1,5 @@
-// Rot of a log's last write cannot be told from a write that was never finished. So a vote that is told is never the last write:
-// three machines on the log engine, and at each vote that leaves every byte of what the voter has written lately goes bad in turn.
+// Rot of a log's last write cannot be told from a write that was never finished. So a vote or a layout that others rely on is never
+// the last write: three machines on the log engine, and when one tells of it every byte of what it has written goes bad in turn.
 
 import CoteriePrimitives
 import CoterieReplication
@@ -10,8 +10,9 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@Suite struct RottenVoteTests {
+@Suite struct RottenTailTests {
     private struct Voter {
+        let member: MemberNumber
         let disk: SimulatedDisk
         let engine: LogEngine
         let machine: NodeMachine
@@ -38,7 +39,8 @@ import Testing
                 let engine = try LogEngine.open(disk: disk, settings: .init())
                 let birth = NodeMachine.Birth(
                     member: member, nonce: UInt64(member.rawValue), layout: layout, settings: settings)
-                voters[member] = Voter(disk: disk, engine: engine, machine: NodeMachine(birth, engine: engine))
+                voters[member] = Voter(
+                    member: member, disk: disk, engine: engine, machine: NodeMachine(birth, engine: engine))
                 feed(.start, to: member)
             }
             for member in members.map(\.number) {
@@ -51,6 +53,15 @@ import Testing
         }
 
         func feed(_ input: Input, to member: MemberNumber) { inputs.append((input, member)) }
+
+        /// Returns what is proposed, once all serve.
+        func proposeAnotherLayout() throws -> Layout {
+            try settle()
+            let next = try layout.changing(
+                bucketTypes: layout.bucketTypes + [BucketType(name: "wishes", n: 3, kind: .set)])
+            feed(.propose(ReplyToken(rawValue: 1), next), to: MemberNumber(1))
+            return next
+        }
 
         /// Until nothing is on its way. `sends` sees each message at the moment at which it leaves.
         func settle(sends: (Voter, Message) throws -> Void = { _, _ in }) throws {
@@ -75,9 +86,9 @@ import Testing
         }
     }
 
-    /// The places at which one flipped bit and a loss of power leave a store that has forgotten its votes, and does not know it.
-    private func placesOfSilentLoss(_ voter: Voter) throws -> [Int] {
-        let votes = try #require(voter.engine.metadata("votes"))
+    /// The places at which one flipped bit and a loss of power leave a store that has forgotten that record, and does not know it.
+    private func placesOfSilentLoss(of name: String, _ voter: Voter) throws -> [Int] {
+        let record = try #require(voter.engine.metadata(name))
         let files = try voter.disk.list()
         try #require(files.count == 1)
         let durable = try #require(voter.disk.content(of: files[0])).prefix(voter.disk.fsyncedLength(of: files[0]))
@@ -87,7 +98,7 @@ import Testing
             disk.rot(files[0], at: place)
             do {
                 let engine = try LogEngine.open(disk: disk, settings: .init())
-                return !engine.openingReport.hasUnknownLosses && engine.metadata("votes") != votes
+                return !engine.openingReport.hasUnknownLosses && engine.metadata(name) != record
             } catch StorageOpenError.corruptMetadata {
                 return false
             }
@@ -97,18 +108,29 @@ import Testing
     @Test(arguments: [Durability.fsync, .os])
     func aVoterRemembersWhatItHasToldOrKnowsThatItHasForgotten(durability: Durability) throws {
         let cluster = try Cluster(durability: durability)
-        try cluster.settle()
-        let next = try cluster.layout.changing(
-            bucketTypes: cluster.layout.bucketTypes + [BucketType(name: "wishes", n: 3, kind: .set)])
-        cluster.feed(.propose(ReplyToken(rawValue: 1), next), to: MemberNumber(1))
+        let next = try cluster.proposeAnotherLayout()
         var told: [MessageKind] = []
         try cluster.settle { voter, message in
             guard [.promised, .accepted].contains(message.kind), !told.contains(message.kind) else { return }
             told.append(message.kind)
-            let places = try placesOfSilentLoss(voter)
+            let places = try placesOfSilentLoss(of: "votes", voter)
             #expect(places.isEmpty, "\(message.kind)")
         }
         #expect(told == [.promised, .accepted])
         #expect(cluster.voters.values.allSatisfy { $0.machine.layout.epoch == next.epoch })
+    }
+
+    /// A new owner's fence falls at the former one's first word under the version: that one must not serve under the older one again.
+    @Test(arguments: [Durability.fsync, .os])
+    func aMemberRemembersTheLayoutUnderWhichItHasSpokenOrKnowsThatItHasForgotten(durability: Durability) throws {
+        let cluster = try Cluster(durability: durability)
+        let next = try cluster.proposeAnotherLayout()
+        var spoken: Set<MemberNumber> = []
+        try cluster.settle { voter, message in
+            guard voter.machine.layout.epoch == next.epoch, spoken.insert(voter.member).inserted else { return }
+            let places = try placesOfSilentLoss(of: "layout", voter)
+            #expect(places.isEmpty, "\(message.kind) of \(voter.member)")
+        }
+        #expect(spoken.count == 3)
     }
 }
