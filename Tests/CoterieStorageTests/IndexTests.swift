@@ -24,6 +24,19 @@ import Testing
         return bytes
     }
 
+    /// It decides when a checkpoint is due: by an array's capacity, which is the allocator's choice, one seed would have two runs.
+    @Test func itsSizeDependsOnWhatItHoldsAlone() {
+        func bytes(_ partitions: [UInt16]) -> Int {
+            var index = KeyIndex()
+            for partition in partitions {
+                let group = Group(partition: PartitionIndex(partition), n: 3)
+                _ = [UInt8(1)].withUnsafeBytes { index.set(group, $0, location(1)) }
+            }
+            return index.bytes
+        }
+        #expect(bytes(Array(0 ..< 100)) == bytes((0 ..< 100).reversed()))
+    }
+
     @Test(arguments: [(UInt64(1), 300, 40), (2, 5_000, 40), (3, 400, 16_000), (4, 40, 4_000)])
     func randomChangesGiveTheSameAsASortedDictionary(seed: UInt64, domain: Int, longest: Int) {
         var generator = SeededGenerator(seed: seed)

@@ -15,9 +15,9 @@ struct KeyIndex: Sendable {
 
     init() {}
 
-    /// What all indexes take in memory. O(groups).
+    /// What all indexes take in memory, without what the allocator adds: decisions depend on it. O(groups).
     var bytes: Int {
-        indexes.reduce(0) { $0 + $1.keys.bytes } + places.reduce(0) { $0 + $1.capacity * 4 }
+        indexes.reduce(0) { $0 + $1.keys.bytes } + places.reduce(0) { $0 + $1.count * 4 }
     }
 
     /// All groups that hold a key, in order.
