@@ -42,6 +42,8 @@ PRODUCTS := $(or $(SCRATCH),.build)
 # SwiftPM makes one build in a folder at a time: with a folder of its own the debug build can be made beside the release build.
 DEBUG_SCRATCH ?= $(PRODUCTS)
 BUILD := --scratch-path $(DEBUG_SCRATCH)
+# The compiler spends an eighth of its time in glibc's allocator: it gets jemalloc where that is installed, and makes the same code.
+COMPILE = LD_PRELOAD="$${LD_PRELOAD:-$$(ls /usr/lib/*/libjemalloc.so.2 2>/dev/null | head -1)}" $(SWIFT) build
 OS := $(shell uname -s)
 # Linux: a binary that needs no Swift runtime and starts in milliseconds.
 STATIC := $(if $(filter Linux,$(OS)),--static-swift-stdlib)
@@ -63,7 +65,7 @@ CHECKED := --explicit-target-dependency-import-check error
 WAITING := ^Coterie(Transport|HTTP|Client|CommandLine|DataCommand|FileDisk)Tests\.
 
 define both-passes
-	$(SWIFT) build $(BUILD) $(CHECKED) --build-tests
+	$(COMPILE) $(BUILD) $(CHECKED) --build-tests
 	$(SWIFT) test $(BUILD) --skip-build --skip '$(WAITING)'
 	$(SWIFT) test $(BUILD) --skip-build --filter '$(WAITING)' --no-parallel
 endef
@@ -146,10 +148,10 @@ demo: release
 release: deps
 	@$(merge-jemalloc)
 	@$(call forget-other-builds,$(PRODUCTS),$$(cksum < $(PROFILE)))
-	$(SWIFT) build --scratch-path $(PRODUCTS) $(OPTIMISED) $(profile-guided) $(link-small) $$($(link-jemalloc))
+	$(COMPILE) --scratch-path $(PRODUCTS) $(OPTIMISED) $(profile-guided) $(link-small) $$($(link-jemalloc))
 
 build: deps
-	$(SWIFT) build $(BUILD) $(CHECKED)
+	$(COMPILE) $(BUILD) $(CHECKED)
 
 # The crash test of the store kills a process of its own: this one.
 test: export COTERIE_CRASH_WRITER = $(abspath $(DEBUG_SCRATCH))/debug/coterie storage crash-writer
@@ -161,7 +163,7 @@ test: deps
 	@$(MAKE) --no-print-directory sim
 
 check: deps lint
-	$(SWIFT) build $(BUILD) $(CHECKED) --build-tests
+	$(COMPILE) $(BUILD) $(CHECKED) --build-tests
 	$(SWIFT) test $(BUILD) --skip-build --filter CoteriePurityTests
 
 lint:
@@ -207,7 +209,7 @@ profile: deps
 	$(call needs,redis-benchmark,redis-tools)
 	$(call needs,redis-server,redis-server)
 	@$(call forget-other-builds,$(COUNTING))
-	$(SWIFT) build --scratch-path $(COUNTING) $(OPTIMISED) \
+	$(COMPILE) --scratch-path $(COUNTING) $(OPTIMISED) \
 	    -Xswiftc -Xfrontend -Xswiftc -ir-profile-generate -Xswiftc -Xclang-linker -Xswiftc -fprofile-generate
 	rm -f $(COUNTING)/*.profraw
 	@cd $(COUNTING) && python3 $(abspath Tests/Benchmarks/compare.py) --coterie $(COTERIE) --quick
@@ -357,7 +359,7 @@ redis-tools: release
 # 10,000 connections that say nothing, through all doors of a node, and what they cost it; and clients that mean no good.
 CONNECTIONS ?= 10000
 connections: release
-	$(SWIFT) build $(BUILD) $(CHECKED) --build-tests
+	$(COMPILE) $(BUILD) $(CHECKED) --build-tests
 	COTERIE_BINARY=$(abspath $(COTERIE)) COTERIE_CONNECTIONS=$(CONNECTIONS) \
 	    $(SWIFT) test $(BUILD) --skip-build --filter HostileClientTests
 

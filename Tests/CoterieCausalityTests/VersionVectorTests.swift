@@ -50,8 +50,8 @@ import Testing
     /// Up to 20 replicas, so that the inline entry, the linear and the binary search are all met.
     @Test(arguments: 0 ..< 60 as Range<UInt64>) func itIsADictionaryOfMaxima(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
-        let replicas = (0 ..< 1 + random.below(20)).map {
-            replica(UInt32($0 % 4), life: UInt64($0 % 3), sub: UInt32($0))
+        let replicas = (0 ..< 1 + random.below(20)).map { (place: Int) in
+            replica(UInt32(place % 4), life: UInt64(place % 3), sub: UInt32(place))
         }
         var model: [ReplicaID: UInt64] = [:]
         var seen = VersionVector()

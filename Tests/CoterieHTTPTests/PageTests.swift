@@ -59,6 +59,7 @@ import Testing
 
     @Test func thePathsThatAnErrorNamesAreOnThePage() throws {
         let onPage = Set(try paths().flatMap(\.paths).map { String($0.split(separator: "?")[0]) })
-        #expect(Resource.known.split(separator: ", ").map(String.init).filter { !onPage.contains($0) } == [])
+        let named: [String] = Resource.known.split(separator: ", ").map(String.init)
+        #expect(named.filter { !onPage.contains($0) } == [])
     }
 }

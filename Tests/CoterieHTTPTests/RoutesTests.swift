@@ -249,7 +249,8 @@ extension FakeNode {
     @Test func theLayoutTellsWhoOwnsHowMuch() async throws {
         let node = FakeNode()
         let layout = LayoutDescription(node.layout)
-        #expect(layout.members.map(\.slots).reduce(0, +) == 64 * 3)
+        let slots = layout.members.map(\.slots).reduce(0, +)
+        #expect(slots == 64 * 3)
         #expect(layout.balance.most - layout.balance.least <= 1)
         #expect(layout.bucketTypes.contains(LayoutDescription.BucketType(name: "lww_n2", n: 2, type: "lww")))
         let answer = try await node.answer(.get, "/admin/layout")

@@ -15,7 +15,8 @@ import Testing
                 #expect((order < 0) == a.lexicographicallyPrecedes(b), "\(a) \(b)")
                 #expect((order == 0) == (a == b), "\(a) \(b)")
                 let common = a.withUnsafeBytes { a in b.withUnsafeBytes { commonPrefix(a, $0) } }
-                #expect(common == Array(zip(a, b)).prefix { $0 == $1 }.count, "\(a) \(b)")
+                let equal: [(UInt8, UInt8)] = zip(a, b).prefix { $0 == $1 }
+                #expect(common == equal.count, "\(a) \(b)")
             }
         }
     }

@@ -71,9 +71,8 @@ struct Lanes {
 
     init(_ writes: [WriteEvent], isLastWriterWins: Bool, times: [Dot: HybridTime]) {
         self.times = times
-        let known = writes.indices.compactMap { index in writes[index].dot.map { (dot: $0, index: index) } }
-            .sorted { $0.dot != $1.dot ? $0.dot < $1.dot : $0.index < $1.index }
-        for (dot, index) in known {
+        let known: [(Dot, Int)] = writes.indices.compactMap { index in writes[index].dot.map { ($0, index) } }
+        for (dot, index) in known.sorted(by: { $0 < $1 }) {
             if lanes.last?.replica != dot.replica { lanes.append(Lane(replica: dot.replica)) }
             append(writes[index], index, dot, isLastWriterWins)
         }
