@@ -128,7 +128,7 @@ extension Completion {
         switch self {
         case .unanswered(let unanswered): throw CoterieError(unanswered)
         case .answered(let reply, by: let node):
-            if case .failed(let failure) = reply.result {
+            if let failure = reply.result.failure {
                 throw CoterieError(failure, receipt: reply.receipt, node: node)
             }
             return reply

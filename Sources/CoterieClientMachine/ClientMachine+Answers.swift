@@ -5,7 +5,6 @@ import CoterieRing
 import CoterieWire
 
 extension ClientMachine {
-    @inline(never)  // As `take`.
     mutating func receive(
         _ message: Message, over id: LinkID, at now: Instant, into effects: inout [ClientEffect]
     ) {

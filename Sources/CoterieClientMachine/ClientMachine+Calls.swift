@@ -8,7 +8,6 @@ import NIOCore
 
 extension ClientMachine {
     /// Accepts a call, or ends it at once where nothing may be added.
-    @inline(never)  // Keeps `handle` small; no gain of its own is measured.
     mutating func take(_ id: CallID, _ request: ClientRequest, at now: Instant, into effects: inout [ClientEffect]) {
         let bytes = request.operation.valueBytes
         guard stage == .running || stage == .ready else {

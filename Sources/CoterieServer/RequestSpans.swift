@@ -49,7 +49,7 @@ final class RequestSpans: @unchecked Sendable {
         if span.isRecording {
             span.attributes["coterie.replicas.asked"] = reply.receipt.asked.quorum
             span.attributes["coterie.replicas.met"] = reply.receipt.met
-            if case .failed(let failure) = reply.result {
+            if let failure = reply.result.failure {
                 span.attributes["error.type"] = "\(failure.code)"
                 span.attributes["coterie.outcome"] = failure.outcome == .unknown ? "unknown" : "not_applied"
                 span.setStatus(SpanStatus(code: .error, message: failure.message))

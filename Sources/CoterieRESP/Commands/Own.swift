@@ -93,7 +93,7 @@ extension RESPClient {
     func explain(_ arguments: Arguments) throws(RESPError) -> Step {
         .ask(reading(arguments[1])) { (reply) throws(RESPError) in
             let object = try Self.object(reply)
-            let found = try self.found(reply)
+            let found = try Found(reply, at: self.node.now)
             let layout = self.node.layout
             let n = layout.bucketType(named: Self.place)?.n ?? 0
             let group = layout.group(for: Self.key(arguments[1]), n: n)

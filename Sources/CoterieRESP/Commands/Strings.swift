@@ -16,7 +16,7 @@ extension RESPClient {
         if case .object(let object) = reply.result, let value = RedisUnion.plainString(of: object) {
             return .bulk(value)
         }
-        return .bulkOrNull(try string(try Found(object(reply), at: node.now).content))
+        return .bulkOrNull(try string(try Found(reply, at: node.now).content))
     }
 
     /// Nil where nothing is there.
@@ -71,7 +71,7 @@ extension RESPClient {
 
     /// Whether the owner refused a write because of what was there, or was not.
     static func isUnmet(_ reply: ClientReply) -> Bool {
-        guard case .failed(let failure) = reply.result, failure.code == .operationRefused else { return false }
+        guard let failure = reply.result.failure, failure.code == .operationRefused else { return false }
         return failure.message == RedisUnion.Refusal.present || failure.message == RedisUnion.Refusal.absent
     }
 

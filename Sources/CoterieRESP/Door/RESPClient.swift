@@ -66,7 +66,8 @@ final class RESPClient: @unchecked Sendable {
         private let state: RedisState?
         let context: VersionVector
 
-        init(_ object: CausalObject, at now: WallTime) throws(RESPError) {
+        init(_ reply: ClientReply, at now: WallTime) throws(RESPError) {
+            let object = try RESPClient.object(reply)
             let state = try RESPClient.state(of: object)
             let isOver = state.until.map { $0 <= now } ?? false
             self.state = isOver || state.family == nil ? nil : state
@@ -85,8 +86,6 @@ final class RESPClient: @unchecked Sendable {
         }
     }
 
-    func found(_ reply: ClientReply) throws(RESPError) -> Found { try Found(Self.object(reply), at: node.now) }
-
     static func state(of object: CausalObject) throws(RESPError) -> RedisState {
         do throws(TypeFault) {
             return try RedisState(object)
@@ -104,7 +103,7 @@ final class RESPClient: @unchecked Sendable {
     }
 
     func read(_ name: ByteBuffer, _ then: @escaping @Sendable (Found) throws(RESPError) -> Step) -> Step {
-        .ask(reading(name)) { (reply) throws(RESPError) in try then(try self.found(reply)) }
+        .ask(reading(name)) { (reply) throws(RESPError) in try then(try Found(reply, at: self.node.now)) }
     }
 
     func readAll(
@@ -112,7 +111,7 @@ final class RESPClient: @unchecked Sendable {
     ) -> Step {
         .askAll(names.map { reading($0) }) { (replies) throws(RESPError) in
             var found: [Found] = []
-            for reply in replies { found.append(try self.found(reply)) }
+            for reply in replies { found.append(try Found(reply, at: self.node.now)) }
             return try then(found)
         }
     }
@@ -189,7 +188,7 @@ extension RESPClient {
             }
             let request = self.writing(name, .guarded(.unchanged, operation), seen: found.context)
             return .write(request) { (reply) throws(RESPError) in
-                if case .failed(let failure) = reply.result, failure.message == RedisUnion.Refusal.changed,
+                if let failure = reply.result.failure, failure.message == RedisUnion.Refusal.changed,
                     NIODeadline.now() < deadline
                 {
                     return self.replace(name, until: deadline, decide)

@@ -117,8 +117,8 @@ extension NodeMachine {
             }
         }
         let responders = Responders([me, member])
-        for place in question.entries.indices {
-            switch question.entries[place] {
+        for entry in question.entries {
+            switch entry {
             case .read(let read): settle(read, responders, now, &effects)
             case .request(let slot, let isAbsent):
                 readAnswered(slot, by: member, isAbsent ? .absent : .same, round: confirmed.round, now, &effects)

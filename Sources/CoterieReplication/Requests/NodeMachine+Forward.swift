@@ -79,15 +79,14 @@ extension NodeMachine {
             requests.put(coordination, at: slot)
             return
         }
-        if case .failed(let failure) = response.reply.result, failure.code == .wrongEpoch,
-            response.reply.receipt.epoch == forwarding.epoch
-        {
+        let failure = response.reply.result.failure
+        if let failure, failure.code == .wrongEpoch, response.reply.receipt.epoch == forwarding.epoch {
             // Nobody refuses what is of his own epoch: an earlier copy was meant, and this one may be applied.
             requests.put(coordination, at: slot)
             return
         }
         forwards[response.id] = nil
-        if case .failed(let failure) = response.reply.result, failure.outcome == .notApplied,
+        if let failure, failure.outcome == .notApplied,
             failure.code == .wrongEpoch, response.reply.receipt.epoch > coordination.plan.epoch
         {
             // Nothing was applied: it goes to an owner under the newer layout.
@@ -98,9 +97,7 @@ extension NodeMachine {
             }
             return
         }
-        if case .failed(let failure) = response.reply.result, failure.outcome == .notApplied,
-            failure.code.isForAnotherOwner
-        {
+        if let failure, failure.outcome == .notApplied, failure.code.isForAnotherOwner {
             let unreached = forwarding.unreached + [member]
             forward(coordination, slot, id: response.id, avoiding: unreached, now, &effects)
             return

@@ -136,9 +136,8 @@ extension NodeMachine {
             let message = Message.store(store.patient(leavesAtOnce: isUpdate))
             effects.append(isUpdate ? .send(message, to: member) : .sendPatiently(message, to: member))
         }
-        for place in plan.owners.indices where plan.owners[place] != me {
-            let (owner, isSpared) = (plan.owners[place], haste.spares(place))
-            if areAllQuick || isReachable(owner) { send(to: owner, patiently: isSpared) }
+        for (place, owner) in plan.owners.enumerated() where owner != me {
+            if areAllQuick || isReachable(owner) { send(to: owner, patiently: haste.spares(place)) }
             if !areAllQuick, !isWell(owner), owner != target {
                 standIn(for: owner, machine, coordination, slot, &effects)
             }

@@ -177,7 +177,7 @@ extension ObjectStore {
 public enum StoredObject {
     /// The bytes of the whole object, as `NodeMachine` reads it; `.pending` where some record lies on disk.
     public static func read(_ group: Group, _ key: ByteBuffer, in engine: any StorageEngine) -> ReadResult {
-        if ObjectStore.patchNumbers(group, key, in: engine).isEmpty { return engine.get(group, key) }
+        if ObjectStore.patches(of: group, in: engine) == nil { return engine.get(group, key) }
         let store = ObjectStore(engine, largeBytes: .max, knownBytes: 0)
         return store.get(group, key)
     }

@@ -143,11 +143,15 @@ final class ObjectStore {
 
     /// The numbers of an object's patches, ascending. O(1) in a group that has none.
     func patchNumbers(_ group: Group, _ key: ByteBuffer) -> [UInt32] {
-        Self.patchNumbers(group, key, in: engine)
+        Self.patches(of: group, in: engine).map { numbers(of: key, in: $0) } ?? []
     }
 
-    static func patchNumbers(_ group: Group, _ key: ByteBuffer, in engine: any StorageEngine) -> [UInt32] {
-        guard let patches = PatchKey.group(of: group), engine.count(in: patches) > 0 else { return [] }
+    /// Where a group's patches are; nil where it has none.
+    static func patches(of group: Group, in engine: any StorageEngine) -> Group? {
+        PatchKey.group(of: group).flatMap { engine.count(in: $0) > 0 ? $0 : nil }
+    }
+
+    private func numbers(of key: ByteBuffer, in patches: Group) -> [UInt32] {
         var numbers: [UInt32] = []
         // Most keys have none: one look at what would be the first tells.
         var limit = 1
@@ -168,10 +172,9 @@ extension ObjectStore: StorageEngine {
     func apply(_ batch: Batch) throws(StorageFailure) {
         var removals: [Change] = []
         for place in batch.changes.indices {
-            let group = batch.changes[place].group
-            guard let patches = PatchKey.group(of: group), engine.count(in: patches) > 0 else { continue }
+            guard let patches = Self.patches(of: batch.changes[place].group, in: engine) else { continue }
             let key = batch.changes[place].key
-            for number in patchNumbers(group, key) {
+            for number in numbers(of: key, in: patches) {
                 removals.append(Change(group: patches, key: PatchKey.key(key, number), action: .remove))
             }
         }

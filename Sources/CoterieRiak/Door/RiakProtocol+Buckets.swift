@@ -38,7 +38,7 @@ extension RiakProtocol {
     }
 
     private static func set(_ code: RequestCode, _ reply: ClientReply) throws(RiakError) -> Step {
-        if case .failed(let failure) = reply.result { throw RiakError(failure.code, failure.message) }
+        if let failure = reply.result.failure { throw RiakError(failure.code, failure.message) }
         return .answer(code)
     }
 

@@ -63,7 +63,7 @@ extension RiakProtocol {
             options: request.options)
         return .ask(question) { (reply) throws(RiakError) in
             // A key that was not there is as good as deleted.
-            if case .failed(let failure) = reply.result {
+            if let failure = reply.result.failure {
                 throw Self.error(failure, reply.receipt, isWrite: true, n: type.n)
             }
             return .answer(.delete)

@@ -149,7 +149,7 @@ extension RiakProtocol {
     }
 
     private static func failure(of reply: ClientReply, _ type: BucketType) -> RiakError {
-        guard case .failed(let failure) = reply.result else {
+        guard let failure = reply.result.failure else {
             return RiakError(.internalError, "an update was answered as a read")
         }
         return error(failure, reply.receipt, isWrite: true, n: type.n)
