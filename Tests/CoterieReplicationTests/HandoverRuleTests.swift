@@ -53,10 +53,9 @@ import Testing
     ) throws {
         let handover = try Handover(without: omitted)
         let cluster = handover.cluster
-        let behind = [handover.owner, handover.third]
         try handover.begin()
         cluster.pass(.seconds(3))
-        cluster.swallow { _, from, to in behind.contains(from) != behind.contains(to) }
+        cluster.part(handover.owner, handover.third)
         handover.finalise(at: handover.successor)
         let write = handover.write(handover.successor, "v", w: 2)
         let read = handover.read(handover.third, r: 2)
@@ -72,15 +71,14 @@ import Testing
     @Test func aFormerOwnerThatIsRefilledUnderTheOlderLayoutLosesNoWrite() throws {
         let handover = try Handover(nodes: 12)  // So many that it needs nothing of its successor.
         let (cluster, owner, successor) = (handover.cluster, handover.owner, handover.successor)
-        func part(_ side: Int...) { cluster.swallow { _, from, to in side.contains(from) != side.contains(to) } }
         try handover.begin()
         cluster.pass(.seconds(3))
-        part(owner, successor)
+        cluster.part(owner, successor)
         handover.finalise(at: successor)
-        part(successor)
+        cluster.part(successor)
         cluster.restart(owner, wiped: true)
         cluster.pass(.seconds(3))
-        part(handover.second, successor)
+        cluster.part(handover.second, successor)
         cluster.pass(.seconds(3))
         #expect(handover.write(successor, "v", w: 2).isStored)
         let stale = handover.read(handover.third, r: 2)

@@ -63,6 +63,9 @@ extension TestCluster {
     func swallow(_ condition: @escaping (Message, Int, Int) -> Bool) {
         onSend = { message, from, to in !condition(message, Int(from.rawValue), Int(to.rawValue)) }
     }
+
+    /// Nothing passes between these members and the others; connections stay.
+    func part(_ side: Int...) { swallow { _, from, to in side.contains(from) != side.contains(to) } }
 }
 
 extension Message {
