@@ -182,6 +182,7 @@ extension IntroduceReply {
         out.writePresent(2, bool: knownBefore)
         for known in known { out.writeField(3) { known.encode(into: &$0) } }
         out.writeField(4, varint: round)
+        out.writeField(5, bool: mayHaveAccepted)
     }
 
     /// `knownBefore` must be there: an empty answer must not pass for "you are new".
@@ -190,17 +191,19 @@ extension IntroduceReply {
         var knownBefore: Bool?
         var known: [KnownStore] = []
         var round: UInt64 = 0
+        var mayHaveAccepted = false
         while try reader.next() {
             switch reader.field {
             case 1: epoch = try reader.epoch()
             case 2: knownBefore = try reader.bool()
             case 3: known.append(try KnownStore(decoding: try reader.message()))
             case 4: round = try reader.varint()
+            case 5: mayHaveAccepted = try reader.bool()
             default: try reader.skip()
             }
         }
         guard let knownBefore else { throw .missingField(2) }
-        self.init(epoch: epoch, knownBefore: knownBefore, known: known, round: round)
+        self.init(epoch: epoch, knownBefore: knownBefore, known: known, round: round, mayHaveAccepted: mayHaveAccepted)
     }
 }
 

@@ -418,12 +418,17 @@ public struct IntroduceReply: Hashable, Sendable {
     public var known: [KnownStore]
     /// The answering member's durable round, or a higher one that it was told when it introduced itself; 0: none yet.
     public var round: UInt64
+    /// Whether the answering member has accepted the version behind `epoch`, or does not remember: it may be decided.
+    public var mayHaveAccepted: Bool
 
-    public init(epoch: Epoch, knownBefore: Bool, known: [KnownStore], round: UInt64 = 0) {
+    public init(
+        epoch: Epoch, knownBefore: Bool, known: [KnownStore], round: UInt64 = 0, mayHaveAccepted: Bool = false
+    ) {
         self.epoch = epoch
         self.knownBefore = knownBefore
         self.known = known
         self.round = round
+        self.mayHaveAccepted = mayHaveAccepted
     }
 }
 

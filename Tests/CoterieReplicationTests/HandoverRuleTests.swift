@@ -67,23 +67,38 @@ import Testing
         #expect(handover.status(handover.successor).mayBeFollowed)
     }
 
-    /// What the fence does not cover (Rebalancing.md): its word is lost with its store, and those who refill it cannot tell it.
-    @Test func aFormerOwnerThatIsRefilledUnderTheOlderLayoutLosesNoWrite() throws {
+    /// The former owner's word for the fence is lost with its store. Of those who refill it nobody knows that the version is decided.
+    @Test func aFormerOwnerThatIsRefilledDoesNotServeUnderTheOlderLayout() throws {
         let handover = try Handover(nodes: 12)  // So many that it needs nothing of its successor.
         let (cluster, owner, successor) = (handover.cluster, handover.owner, handover.successor)
         try handover.begin()
         cluster.pass(.seconds(3))
-        cluster.part(owner, successor)
-        handover.finalise(at: successor)
-        cluster.part(successor)
+        let next = cluster.layout.finalising()
+        cluster.decidesByHand = false
+        cluster.swallow { message, from, to in
+            (message.kind == .prepare && from != successor) || (message.kind == .layoutReply && to != owner)
+        }
+        cluster.feed(.propose(ReplyToken(rawValue: 900), next), to: MemberNumber(UInt32(successor)))
+        cluster.pass(.seconds(2))
+        try #require(
+            (1 ... 12).filter { cluster[$0].machine.layout.epoch == next.epoch } == [owner, successor].sorted())
+        // The voters would see to the end of it themselves.
+        func partWhileVotersAreSlow(_ side: Int...) {
+            cluster.swallow { message, from, to in message.kind == .prepare || side.contains(from) != side.contains(to)
+            }
+        }
+        partWhileVotersAreSlow(successor)
         cluster.restart(owner, wiped: true)
         cluster.pass(.seconds(3))
-        cluster.part(handover.second, successor)
+        let waiting = cluster[owner].machine.status(at: cluster.now.monotonic).waiting
+        #expect(waiting.contains { $0.why.hasPrefix("a newer layout may be decided") }, "\(waiting)")
+        partWhileVotersAreSlow(handover.second, successor)
         cluster.pass(.seconds(3))
         #expect(handover.write(successor, "v", w: 2).isStored)
-        let stale = handover.read(handover.third, r: 2)
-        #expect(stale.result.failure == nil)
-        withKnownIssue("a quorum of the older layout misses the write") { #expect(stale.values == ["v"]) }
+        #expect(handover.read(handover.third, r: 2).result.failure != nil, "a quorum misses an acknowledged write")
+        cluster.part(successor)
+        cluster.pass(.seconds(20))
+        #expect(cluster[owner].machine.layout.epoch == next.epoch && cluster[owner].machine.service == .serving)
         cluster.onSend = nil
         cluster.pass(.seconds(10))
         for number in 1 ... 12 { #expect(handover.read(number, r: 2).values == ["v"]) }

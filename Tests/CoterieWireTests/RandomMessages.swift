@@ -201,7 +201,9 @@ struct RandomMessages {
         case .introduce: return .introduce(Introduce(epoch: epoch(), store: generator.next()))
         case .introduceReply:
             let known = list { KnownStore($0.member(), store: $0.generator.next()) }
-            return .introduceReply(IntroduceReply(epoch: epoch(), knownBefore: flag(), known: known, round: number()))
+            return .introduceReply(
+                IntroduceReply(
+                    epoch: epoch(), knownBefore: flag(), known: known, round: number(), mayHaveAccepted: flag()))
         case .compare:
             return .compare(
                 Compare(

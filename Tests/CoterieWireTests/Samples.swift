@@ -445,6 +445,10 @@ enum Samples {
                 .introduceReply(IntroduceReply(epoch: Epoch(4), knownBefore: false, known: [], round: 17))
             ),
             (
+                "introduced-accepted",
+                .introduceReply(IntroduceReply(epoch: Epoch(4), knownBefore: true, known: [], mayHaveAccepted: true))
+            ),
+            (
                 "introduced-known",
                 .introduceReply(
                     IntroduceReply(

@@ -26,6 +26,8 @@ struct Votes: Equatable {
     var canVote: Bool { isWhole || isRestored }
     /// Whether enough others have told it what it may have said of this version, or know that what it said does not count.
     private(set) var isRestored = false
+    /// Whether the version may have been decided with its help.
+    var mayHaveAccepted: Bool { !canVote || pledge.accepted != nil }
 
     /// The version before is decided: this life of the store has said nothing of this one yet.
     /// - Parameter isFollowing: it comes right behind the one that this voter knew, and the same voters decide it: a vote that it got

@@ -226,7 +226,7 @@ extension NodeMachine {
         case .introduced(let member, let knownBefore):
             let reply = IntroduceReply(
                 epoch: layout.epoch, knownBefore: knownBefore, known: acquaintances,
-                round: max(recordedRound, rounds.introduced))
+                round: max(recordedRound, rounds.introduced), mayHaveAccepted: chain.votes?.mayHaveAccepted ?? true)
             effects.append(.send(.introduceReply(reply), to: member))
         case .serving(let giveUps):
             guard giveUps == knowledge.giveUps else { break }

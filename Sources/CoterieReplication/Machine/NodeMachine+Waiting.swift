@@ -37,6 +37,11 @@ extension NodeMachine {
                 let why = "\(acquainted.count) of the \(witnesses.count / 2 + 1) other members needed have answered"
                 return [Waiting(what: "introduction", why: why, span: span)]
             }
+            if service == .refilling, !knowsNewestLayout {
+                let unsure = otherVoters.filter { !acceptedNothing.contains($0) }.map(name).joined(separator: ", ")
+                let why = "a newer layout may be decided: \(unsure) cannot rule it out, or must answer"
+                return [Waiting(what: "introduction", why: why, span: span)]
+            }
             guard refill == nil else { return [] }
             return [Waiting(what: "service", why: again ?? "that this node serves is not durable yet", span: span)]
         }

@@ -193,6 +193,8 @@ public final class NodeMachine {
     var unrecordedAdoptions: [(group: Group, clock: PartitionClock)] = []
     /// Who has answered this life's introduction.
     var acquainted: Set<MemberNumber> = []
+    /// Those of them that have accepted no newer layout, and are sure of it.
+    var acceptedNothing: Set<MemberNumber> = []
     /// Who has introduced itself while this node could not tell whether it is new.
     var unanswered: Set<MemberNumber> = []
     /// How often something was tried again.

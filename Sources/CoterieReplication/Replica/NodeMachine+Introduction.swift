@@ -10,6 +10,11 @@
 // Where all others have answered or are asking themselves, nobody is left who could tell, and they would wait for each other for ever.
 // Such a member then answers "you have served before", which is never wrong for the data: it costs a refill.
 //
+// And: **a store that was lost serves under no older layout than it had learnt.** Others have taken its word for that (the fence of a
+// handover). That version was accepted by a majority of the voters, of which few may know that it is decided. So a majority of the other
+// voters must say that they have accepted nothing; one that has sees to the end of it, and tells the result. Where voters have lost their
+// votes none may be able to say so: then it is enough that all others have answered, for none of them holds that word any more.
+//
 // A store is named by the nonce of its first start. The same store may ask again, after a crash before it first served:
 // it has lost nothing. Another store of a known member has.
 
@@ -25,10 +30,13 @@ extension NodeMachine {
     var isAcquainted: Bool {
         // Asked with each answer: in a large cluster most of the time too few have come, and nobody need be counted.
         if layout.presentCount > 1, acquainted.count <= (layout.presentCount - 1) / 2 { return false }
-        return [witnesses, layout.voters.filter { $0 != me }].allSatisfy { asked in
-            asked.isEmpty || asked.count { acquainted.contains($0) } > asked.count / 2
-        }
+        return acquainted.hasMost(of: witnesses) && acquainted.hasMost(of: otherVoters)
     }
+
+    /// No newer layout than this node has was known to the store that it has lost, or nobody else knows one.
+    var knowsNewestLayout: Bool { acceptedNothing.hasMost(of: otherVoters) || acquainted.isSuperset(of: witnesses) }
+
+    var otherVoters: [MemberNumber] { layout.voters.filter { $0 != me } }
 
     /// Who can tell whether this member is new: all others but those that are lost for ever.
     var witnesses: [MemberNumber] {
@@ -46,17 +54,24 @@ extension NodeMachine {
 
     /// Introduces this node to a peer, where it still needs to.
     func greet(_ member: MemberNumber, _ effects: inout Effects) {
-        guard service == .introducing || service == .refilling, isConnected(member), !acquainted.contains(member),
+        guard service == .introducing || service == .refilling, isConnected(member), isAwaited(member),
             let store: UInt64 = engine.metadata(MetadataName.store)?.getInteger(at: 0)
         else { return }
         effects.append(.send(.introduce(Introduce(epoch: layout.epoch, store: store)), to: member))
+    }
+
+    /// Whether its answer is missing, or another one is needed of it.
+    private func isAwaited(_ member: MemberNumber) -> Bool {
+        guard acquainted.contains(member) else { return true }
+        return service == .refilling && !acceptedNothing.contains(member) && layout.voters.contains(member)
+            && !knowsNewestLayout
     }
 
     /// Another layout came before this node served: what was answered under the old one counts no more, so that whoever
     /// comes to serve has the newest layout of a majority.
     func reintroduce(_ effects: inout Effects) {
         guard service == .introducing || service == .refilling else { return }
-        (acquainted, unanswered) = ([], [])
+        (acquainted, acceptedNothing, unanswered) = ([], [], [])
         for member in peers.keys { greet(member, &effects) }
     }
 
@@ -97,6 +112,7 @@ extension NodeMachine {
             return
         }
         acquainted.insert(member)
+        if !reply.mayHaveAccepted { acceptedNothing.insert(member) }
         rounds.introduced = max(rounds.introduced, reply.round)
         takeIntroducedRound(&effects)
         if service == .introducing {
@@ -121,5 +137,12 @@ extension NodeMachine {
             return MetadataChange(name: name, value: ByteBuffer(integer: known.store))
         }
         if !changes.isEmpty { try engine.apply(Batch(metadata: changes)) }
+    }
+}
+
+extension Set<MemberNumber> {
+    /// Whether more than half of these are in it, or there are none.
+    fileprivate func hasMost(of members: [MemberNumber]) -> Bool {
+        members.isEmpty || members.count(where: contains) > members.count / 2
     }
 }

@@ -93,7 +93,7 @@ extension NodeMachine {
         self.refill = refill
         guard refill.isComplete, sweeps == 0 else { return }
         switch service {
-        case .refilling where isAcquainted:
+        case .refilling where isAcquainted && knowsNewestLayout:
             self.refill = nil
             serve(&effects)
         case .serving: self.refill = nil
