@@ -276,6 +276,50 @@ import Testing
         #expect(cluster.call(owners[0], get("k") { $0.r = .all }).values == ["first", "second"])
     }
 
+    /// A fallback that has taken "a" and "b" for owners that are away; rot has taken the removal of the hint that had only the first.
+    private func keeperOfTwoHints(_ cluster: TestCluster) throws -> Int {
+        let (owners, fallbacks) = places(cluster)
+        let (keeper, group) = (fallbacks[0], Group(partition: cluster.layout.partition(for: key("k")), n: 0))
+        for other in owners + [fallbacks[1]] { cluster.kill(other) }
+        cluster.pass(.seconds(11))
+        #expect(cluster.call(keeper, put("k", "a") { $0.w = .one }).isStored)
+        let older = cluster[keeper].engine.backup()
+        let name = try #require(older.keys(in: group, from: ByteBuffer(), limit: 1).first)
+        #expect(cluster.call(keeper, put("k", "b") { $0.w = .one }).isStored)
+        if case .found(let value) = older.get(group, name) {
+            try cluster[keeper].engine.apply(Batch([Change(group: group, key: name, action: .put(value))]))
+        }
+        cluster.restart(keeper)
+        cluster.pass(.seconds(11))
+        try #require(cluster[keeper].machine.hintsWaiting == 2)
+        return keeper
+    }
+
+    /// The first write makes the older hint the longer one, so that the other is found first.
+    @Test func aFallbackMintsOverAllHintsOfAKey() throws {
+        let cluster = try cluster()
+        let keeper = try keeperOfTwoHints(cluster)
+        let long = String(repeating: "c", count: 100)
+        for value in [long, "d"] { #expect(cluster.call(keeper, put("k", value) { $0.w = .one }).isStored) }
+        let owners = places(cluster).owners
+        for owner in owners { cluster.restart(owner) }
+        cluster.pass(.seconds(5))
+        #expect(cluster.call(owners[0], get("k") { $0.r = .all }).values == ["a", "b", long, "d"])
+    }
+
+    /// Each write replaces all values with one as long as the last: both hints come to one size.
+    @Test func aHintDoesNotTakeThePlaceOfAnotherOfItsKey() throws {
+        let cluster = try cluster()
+        let keeper = try keeperOfTwoHints(cluster)
+        let group = Group(partition: cluster.layout.partition(for: key("k")), n: 0)
+        for letter in ["c", "d", "e", "f"] {
+            let seen = try #require(cluster.call(keeper, get("k") { $0.r = .one }).object).context
+            let value = String(repeating: letter, count: 100)
+            #expect(cluster.call(keeper, put("k", value, context: seen) { $0.w = .one }).isStored)
+            #expect(cluster[keeper].engine.count(in: group) == cluster[keeper].machine.hintsWaiting)
+        }
+    }
+
     @Test func manyHintsGoInBoundedTicksAndAreResumedAfterALoss() throws {
         let cluster = try cluster {
             $0.background.operationsPerSecond = 100

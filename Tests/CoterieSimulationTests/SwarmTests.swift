@@ -48,10 +48,11 @@ import Testing
     /// - 927808750863: hints for a lost record held up the rounds when one owner had reclaimed a marker and the other had not.
     /// - 770003005: both members of two lost what they knew of each other, and neither answered the other's introduction.
     /// - 986000036, 987008868: a successor emptied a partition under the version in which it had said that it had everything.
+    /// - 996000700: rot brought a hint back, which grew over the newer one of its key. That stayed counted, and held the rounds up.
     @Test(
         arguments: [
             (4853, false), (5251, false), (1265, true), (927_808_750_863, false), (770_003_005, false),
-            (986_000_036, true), (987_008_868, true),
+            (986_000_036, true), (987_008_868, true), (996_000_700, true),
         ]
             as [(UInt64, Bool)])
     func twoDisksMayRot(_ seed: UInt64, whileLayoutsChange: Bool) throws {

@@ -7,7 +7,8 @@
 //
 // Object keys are prefix-free, so what stands behind one leaves the order as it is. Round and size stand in the key
 // because keys are in memory: how many hints wait for whom, how large they are, and how old, is known at once after a
-// restart, and no value is read for it. There is at most one hint for a target and an object key.
+// restart, and no value is read for it. There is one hint for a target and an object key; more only where rot has taken
+// the record that removed an older one. All of those are read, and each is delivered by itself.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -20,7 +21,7 @@ struct HintKey: Hashable {
     let key: ObjectKey
     /// The oldest round in which any of its content left a store.
     let round: UInt64
-    /// Bytes of its value.
+    /// Bytes of its value; a few more where another hint had that name.
     let bytes: UInt32
 
     /// What a hint's key has beyond its object's.

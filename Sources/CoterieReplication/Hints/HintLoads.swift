@@ -30,6 +30,8 @@ struct HintCollection {
     let key: ObjectKey
     /// The targets whose hints have not been looked at, the next one first.
     var left: ArraySlice<MemberNumber>
+    /// The last hint that was looked at of the next target.
+    var last: HintKey?
     var found = HintContent()
 }
 

@@ -29,8 +29,9 @@ extension NodeMachine {
         var collection = collection
         let partition = collection.group.partition
         while let target = collection.left.first {
-            guard let name = hint(for: target, collection.key, partition) else {
+            guard let name = hint(for: target, collection.key, partition, behind: collection.last) else {
                 collection.left.removeFirst()
+                collection.last = nil
                 continue
             }
             switch engine.get(HintKey.group(partition), name.encoded) {
@@ -47,7 +48,7 @@ extension NodeMachine {
         _ result: ReadResult, named name: HintKey, to collection: inout HintCollection, _ now: Now,
         _ effects: inout Effects
     ) {
-        collection.left.removeFirst()
+        collection.last = name
         let place = HintPlace(partition: collection.group.partition, name: name)
         if let hint = content(of: result, at: place, now, &effects) { collection.found.add(hint, name.round) }
     }
@@ -80,8 +81,9 @@ extension NodeMachine {
             if entry.isCurrent {
                 add(result, named: entry.name, to: &collection, now, &effects)
             } else {
-                collection.left = hintTargets(of: collection.group)[...]
-                collection.found = HintContent()
+                collection = HintCollection(
+                    reader: collection.reader, group: collection.group, key: collection.key,
+                    left: hintTargets(of: collection.group)[...])
             }
             collect(collection, now, &effects)
         case .deliver:

@@ -14,10 +14,13 @@ import NIOCore
 
 extension NodeMachine {
     /// The hint for a target and a key; nil where there is none. O(log hints), O(1) where the partition has none for it.
-    func hint(for target: MemberNumber, _ key: ObjectKey, _ partition: PartitionIndex) -> HintKey? {
+    /// `behind`: one of them; there may be more (HintKey.swift).
+    func hint(
+        for target: MemberNumber, _ key: ObjectKey, _ partition: PartitionIndex, behind other: HintKey? = nil
+    ) -> HintKey? {
         guard hints.has(target, in: partition) else { return nil }
-        let prefix = HintKey.prefix(target, key)
-        let next = engine.keys(in: HintKey.group(partition), from: prefix, limit: 1).first
+        let start = other?.successor ?? HintKey.prefix(target, key)
+        let next = engine.keys(in: HintKey.group(partition), from: start, limit: 1).first
         return next.flatMap(HintKey.init(encoded:)).flatMap { $0.target == target && $0.key == key ? $0 : nil }
     }
 
@@ -96,9 +99,13 @@ extension NodeMachine {
         _ partition: PartitionIndex, over old: HintKey?, _ now: Now, _ effects: inout Effects
     ) throws(Failure) {
         let value = HintValue.encode(object, keptAt: epoch)
-        let name = HintKey(target: target, key: key, round: round, bytes: value.readableBytes)
-        try checkQuota(name, over: old, &effects)
         let group = HintKey.group(partition)
+        var name = HintKey(target: target, key: key, round: round, bytes: value.readableBytes)
+        // Another hint of the key is not written over: it may hold what this one does not.
+        while name != old, engine.keys(in: group, from: name.encoded, limit: 1) == [name.encoded] {
+            name = HintKey(target: target, key: key, round: round, bytes: Int(name.bytes) + 1)
+        }
+        try checkQuota(name, over: old, &effects)
         var changes: [Change] = []
         if let old, old != name { changes.append(Change(group: group, key: old.encoded, action: .remove)) }
         changes.append(Change(group: group, key: name.encoded, action: .put(value)))
