@@ -1,6 +1,7 @@
 // The same seed is the same run, to the last byte of every message.
 
 import CoteriePrimitives
+import Synchronization
 import Testing
 
 @testable import CoterieSimulation
@@ -11,6 +12,16 @@ import Testing
         options.operations = 60
         options.traceLines = trace
         return try SimulationRun(seed: seed, options: options).run()
+    }
+
+    @Test func aReaderGetsTheLinesThatWouldBeKept() throws {
+        var options = SimulationRun.Options()
+        options.operations = 60
+        let read = Mutex<[String]>([])
+        let trace = Trace { line in read.withLock { $0.append(line) } }
+        #expect(try SimulationRun(seed: 3, options: options).run(trace: trace).trace.isEmpty)
+        let kept = try run(3, trace: .max).trace
+        #expect(!kept.isEmpty && read.withLock { $0 == kept })
     }
 
     @Test(arguments: 1 ... 12 as ClosedRange<UInt64>)

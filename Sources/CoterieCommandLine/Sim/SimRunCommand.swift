@@ -74,7 +74,8 @@ struct SimRunCommand: ParsableCommand {
         options.traceLines = linesTraced
         let started = ProcessorClock.now
         let plan = RunPlan(seed: seed, options: options).changed(by: with)
-        let report = try SimulationRun.judged(plan, options)
+        let whole = linesTraced == .max && !json ? Trace { Output.standard.line($0) } : nil
+        let report = try SimulationRun.judged(plan, options, trace: whole)
         let view = SimReport(report, changes: with, nanoseconds: ProcessorClock.now - started)
         if json {
             Output.standard.line(try JSONText.of(view.json))
@@ -88,9 +89,9 @@ struct SimRunCommand: ParsableCommand {
 
 extension SimulationRun {
     /// Runs; a plan that no cluster can have is an error of the command line.
-    static func judged(_ plan: RunPlan, _ options: Options) throws -> RunReport {
+    static func judged(_ plan: RunPlan, _ options: Options, trace: Trace? = nil) throws -> RunReport {
         do {
-            return try SimulationRun(plan: plan, options: options).run()
+            return try SimulationRun(plan: plan, options: options).run(trace: trace)
         } catch {
             throw CommandFailure(.usage, "seed \(plan.seed): no cluster can have this plan: \(error)")
         }

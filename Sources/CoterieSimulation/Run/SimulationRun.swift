@@ -54,8 +54,9 @@ public struct SimulationRun: Sendable {
     }
 
     /// Runs to the end and judges. Traps where an invariant of the code itself is broken.
-    public func run() throws(LayoutError) -> RunReport {
-        let world = try World(plan, trace: Trace(limit: options.traceLines))
+    /// - Parameter trace: in the place of the one that `options` ask for.
+    public func run(trace: Trace? = nil) throws(LayoutError) -> RunReport {
+        let world = try World(plan, trace: trace ?? Trace(limit: options.traceLines))
         while world.step() {}
         return world.report()
     }

@@ -6,7 +6,7 @@
 //          3     12  what happened (send, recv, timer, disk, up, down, ask, answer, note, fault, heal …)
 //          4      -  with what
 
-/// A trace, kept in memory.
+/// A trace, kept in memory or handed on line by line.
 public struct Trace: Sendable {
     /// How many lines are kept, the latest; 0 switches the trace off.
     public let limit: Int
@@ -14,8 +14,15 @@ public struct Trace: Sendable {
     private var next = 0
     /// How many lines there were in all.
     public private(set) var written = 0
+    private var reader: (@Sendable (String) -> Void)?
 
     public init(limit: Int = 0) { self.limit = limit }
+
+    /// Keeps nothing: `reader` gets each line at once, and so has them all where the run traps.
+    public init(reader: @escaping @Sendable (String) -> Void) {
+        limit = .max
+        self.reader = reader
+    }
 
     public static let everything = Trace(limit: .max)
 
@@ -28,7 +35,9 @@ public struct Trace: Sendable {
         let line =
             Self.right("\(time / 1_000)", 14) + " " + Self.left(process, 4) + " " + Self.left(what, 12) + " " + detail
         written += 1
-        if kept.count < limit {
+        if let reader {
+            reader(line)
+        } else if kept.count < limit {
             kept.append(line)
         } else {
             kept[next] = line
