@@ -8,7 +8,7 @@ import CoterieWire
 
 extension NodeMachine {
     /// A request for this key is about to come. O(bytes of the key).
-    public func expect(_ key: ObjectKey, isWrite: Bool) {
+    public func expect(_ key: consuming ObjectKey, isWrite: Bool) {
         guard let type = layout.typeIndex(of: key) else { return }
         let group = layout.group(for: key, n: layout.bucketTypes[type].n)
         if layout.isOwner(me, of: group) { expected.append(Access(group, key.bytes, isWrite: isWrite)) }

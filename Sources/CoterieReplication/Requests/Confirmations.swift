@@ -30,6 +30,11 @@ struct Confirmations {
             self.started = started
             self.deadline = deadline
         }
+
+        /// The same for nobody, who waits no longer than this.
+        func forRepair(within timeout: TimeSpan) -> Read {
+            Read(request, for: .none, plan, object, started: started, deadline: min(deadline, started + timeout))
+        }
     }
 
     enum Entry {
@@ -65,12 +70,11 @@ struct Confirmations {
         var isFull: Bool { entries.count >= 1_024 || keyBytes >= 64 << 10 }
 
         mutating func add(_ read: Read) {
-            let key = Confirm.Key(
-                partition: read.plan.group.partition, key: read.request.key, digest: read.object.digest)
-            keyBytes += key.key.bytes.readableBytes
+            keyBytes += read.request.key.bytes.readableBytes
             earliest = min(earliest, read.deadline)
             deadline = max(deadline, read.deadline)
-            keys.append(key)
+            let digest = read.object.digest
+            keys.append(Confirm.Key(partition: read.plan.group.partition, key: read.request.key, digest: digest))
             entries.append(.read(read))
         }
     }

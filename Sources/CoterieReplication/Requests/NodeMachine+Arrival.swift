@@ -25,7 +25,14 @@ extension NodeMachine {
         }
         var timeout = plan.options.timeout
         if let timeLeft { timeout = min(timeout, timeLeft) }
-        if !request.operation.isWrite, confirm(request, plan, for: target, timeout, now, &effects) { return }
+        if let owner = confirmer(of: request, plan, timeout, now),
+            let object = objectToConfirm(request.key, plan, now, &effects)
+        {
+            let read = Confirmations.Read(
+                request, for: target, consume plan, consume object, started: now.monotonic,
+                deadline: now.monotonic + timeout)
+            return confirm(read, by: owner, now, &effects)
+        }
         let coordination = Coordination(
             target: target, request: request, plan: consume plan, started: now.monotonic,
             deadline: now.monotonic + timeout)

@@ -13,47 +13,52 @@ import DequeModule
 import NIOCore
 
 extension NodeMachine {
-    /// Takes a read that another owner's word is enough for; false where it is to go the usual way.
-    func confirm(
-        _ request: ClientRequest, _ plan: RequestPlan, for target: ReplyTarget, _ timeout: TimeSpan, _ now: Now,
-        _ effects: inout Effects
-    ) -> Bool {
+    /// Whose word is enough for a read; nil where it is to go the usual way.
+    func confirmer(
+        of request: ClientRequest, _ plan: RequestPlan, _ timeout: TimeSpan, _ now: Now
+    ) -> MemberNumber? {
         let asked = plan.options.asked
-        guard asked.most <= 2, asked.n >= 2, request.options.floor == nil, service == .serving,
-            settings.hedgeAfter > .zero, timeout > settings.hintInterval * 2,
+        guard !request.operation.isWrite, asked.most <= 2, asked.n >= 2, request.options.floor == nil,
+            service == .serving, settings.hedgeAfter > .zero, timeout > settings.hintInterval * 2,
             now.monotonic >= confirmations.restsUntil,
-            confirmations.lingering < settings.maxLingeringReads, plan.owners.contains(me),
-            let owner = confirmer(plan.owners, now)
-        else { return false }
-        let object: CausalObject
-        switch load(plan.group, request.key, &effects) {
-        case .object(let found): object = found
-        case .absent where plan.options.notfoundOK: object = CausalObject()
-        case .absent, .corrupt: return false
+            confirmations.lingering < settings.maxLingeringReads, plan.owners.contains(me)
+        else { return nil }
+        return confirmer(plan.owners, now)
+    }
+
+    /// What this owner has of the key, where that is at hand and would be the answer.
+    func objectToConfirm(
+        _ key: ObjectKey, _ plan: RequestPlan, _ now: Now, _ effects: inout Effects
+    ) -> CausalObject? {
+        switch load(plan.group, key, &effects) {
+        case .object(let object):
+            confirmations.foundInMemory()
+            return plan.rule.hidden(in: object) == 0 ? object : nil
+        case .absent where plan.options.notfoundOK:
+            confirmations.foundInMemory()
+            return CausalObject()
+        case .absent, .corrupt: return nil
         case .pending:
             confirmations.foundOnDisk(at: now.monotonic)
-            return false
+            return nil
         }
-        confirmations.foundInMemory()
-        guard plan.rule.hidden(in: object) == 0 else { return false }
+    }
+
+    /// Has another owner confirm what was read here.
+    func confirm(_ read: Confirmations.Read, by owner: MemberNumber, _ now: Now, _ effects: inout Effects) {
         counters.gets += 1
         hedging.earn()
-        func read(for target: ReplyTarget) -> Confirmations.Read {
-            let patience = target == .none ? min(timeout, settings.repairTimeout) : timeout
-            return Confirmations.Read(
-                request, for: target, plan, object, started: now.monotonic, deadline: now.monotonic + patience)
-        }
-        if asked.most < 2 {
-            answer(read(for: target), Responders([me]), now, &effects)
-            ask(owner, read(for: .none))
+        if read.plan.options.asked.most < 2 {
+            answer(read, Responders([me]), now, &effects)
+            ask(owner, read.forRepair(within: settings.repairTimeout))
         } else {
-            ask(owner, read(for: target))
+            ask(owner, read)
         }
-        if object.isEmpty {
-            // Nobody waits for the others; if one of them has the key, all are to have it.
-            for other in plan.owners where other != me && other != owner { ask(other, read(for: .none)) }
+        guard read.object.isEmpty else { return }
+        // Nobody waits for the others; if one of them has the key, all are to have it.
+        for other in read.plan.owners where other != me && other != owner {
+            ask(other, read.forRepair(within: settings.repairTimeout))
         }
-        return true
     }
 
     /// Who is asked: who is asked in this tick anyway, or whose turn it is. Nil where some owner is not well, or all are late.

@@ -67,10 +67,13 @@ public enum RedisUnion: ReplicatedType {
 
     /// The value of a key that is one string and was assigned for ever; nil where it takes more to tell.
     public static func plainString(of object: CausalObject) -> ByteBuffer? {
-        guard object.siblings.count == 1, let only = object.siblings.first,
-            RedisEntry.kind(of: only) == RedisEntry.plainKind
-        else { return nil }
-        return only.payload.getSlice(at: only.payload.readerIndex + 10, length: only.payload.readableBytes - 10)
+        guard object.siblings.count == 1, RedisEntry.kind(of: object.siblings[0]) == RedisEntry.plainKind else {
+            return nil
+        }
+        var value = object.siblings[0].payload
+        guard value.readableBytes >= 10 else { return nil }
+        value.moveReaderIndex(forwardBy: 10)
+        return value
     }
 
     public static func isThere(_ object: CausalObject) -> Bool {
