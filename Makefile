@@ -41,7 +41,10 @@ SWIFT ?= swift
 PRODUCTS := $(or $(SCRATCH),.build)
 # SwiftPM makes one build in a folder at a time: with a folder of its own the debug build can be made beside the release build.
 DEBUG_SCRATCH ?= $(PRODUCTS)
-BUILD := --scratch-path $(DEBUG_SCRATCH)
+# ONCE=yes, where nothing will be edited or debugged: no debug information, and each module in one piece.
+BARE := $(if $(ONCE),-debug-info-format none)
+WHOLE := $(addprefix -Xswiftc ,-wmo -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo)
+BUILD := --scratch-path $(DEBUG_SCRATCH) $(BARE) $(if $(ONCE),$(WHOLE))
 # The compiler spends an eighth of its time in glibc's allocator: it gets jemalloc where that is installed, and makes the same code.
 COMPILE = LD_PRELOAD="$${LD_PRELOAD:-$$(ls /usr/lib/*/libjemalloc.so.2 2>/dev/null | head -1)}" $(SWIFT) build
 C_COMPILER = $$(command -v clang || command -v cc)
@@ -65,11 +68,14 @@ CHECKED := --explicit-target-dependency-import-check error
 # all others, these or those yet to be written, run side by side in a pass of their own, busy with nothing but computing.
 WAITING := ^Coterie(Transport|HTTP|Client|CommandLine|DataCommand|FileDisk)Tests\.
 
+# With these variables for the tests alone: in another environment SwiftPM would plan each build anew.
 define both-passes
 	$(COMPILE) $(BUILD) $(CHECKED) --build-tests
-	$(SWIFT) test $(BUILD) --skip-build --skip '$(WAITING)'
-	$(SWIFT) test $(BUILD) --skip-build --filter '$(WAITING)' --no-parallel
+	$(1) $(SWIFT) test $(BUILD) --skip-build --skip '$(WAITING)'
+	$(1) $(SWIFT) test $(BUILD) --skip-build --filter '$(WAITING)' --no-parallel
 endef
+# The crash test of the store kills a process of its own: this program, so many times.
+crashing = COTERIE_CRASH_WRITER='$(abspath $(1)) storage crash-writer' COTERIE_CRASH_ROUNDS=$(or $(COTERIE_CRASH_ROUNDS),$(2))
 
 # A node allocates and frees all the time, at which jemalloc takes less than glibc (Performance.md): it is linked in where it is
 # installed. As one object, since the static runtime hides from libc what comes from archives; libc's strdup would allocate
@@ -119,7 +125,7 @@ FIELDWISE := -Xllvm -enable-expand-all
 TRIMMED := -Xfrontend -function-sections -Xfrontend -internalize-at-link
 # The instructions of most x86 processors (AVX2, BMI), where this one has them. For a binary that runs on all: PROCESSOR=
 PROCESSOR ?= $(shell /lib64/ld-linux-x86-64.so.2 --help 2>/dev/null | sed -n 's/^ *\(x86-64-v3\) .supported.*/\1/p')
-OPTIMISED = -c release --product coterie $(UNWATCHED) $(STATIC) $(call if-taken,$(DIRECT)) $(call if-taken,$(FIELDWISE)) \
+OPTIMISED = -c release --product coterie $(BARE) $(UNWATCHED) $(STATIC) $(call if-taken,$(DIRECT)) $(call if-taken,$(FIELDWISE)) \
     $(call if-taken,$(TRIMMED)) $(if $(PROCESSOR),-Xcc -march=$(PROCESSOR))
 
 # Removes what was compiled in this folder with other options or another profile: SwiftPM would see no reason to.
@@ -158,13 +164,10 @@ release: deps
 build: deps
 	$(COMPILE) $(BUILD) $(CHECKED)
 
-# The crash test of the store kills a process of its own: this one.
-test: export COTERIE_CRASH_WRITER = $(abspath $(DEBUG_SCRATCH))/debug/coterie storage crash-writer
-test: export COTERIE_CRASH_ROUNDS ?= 100
 # The swarm runs in the optimised binary, which `make demo` needs too: in the time of two hundred seeds of the debug build
 # it does thousands.
 test: deps
-	$(both-passes)
+	$(call both-passes,$(call crashing,$(DEBUG_SCRATCH)/debug/coterie,100))
 	@$(MAKE) --no-print-directory sim
 
 check: deps lint
@@ -265,12 +268,8 @@ scenario: release
 scenario-processes: release
 	@$(COTERIE) scenario run Scenarios --on processes
 
-soak: export COTERIE_SOAK = 100
-soak: export COTERIE_SEEDS = 200
-soak: export COTERIE_CRASH_ROUNDS = 1000
-soak: export COTERIE_CRASH_WRITER = $(abspath $(COTERIE)) storage crash-writer
 soak: release
-	$(both-passes)
+	$(call both-passes,COTERIE_SOAK=100 COTERIE_SEEDS=200 $(call crashing,$(COTERIE),1000))
 	$(COTERIE) sim swarm --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --members --from $(FROM) --minutes $(MINUTES)

@@ -18,6 +18,12 @@ let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let tracing: Target.Dependency = .product(name: "Tracing", package: "swift-distributed-tracing")
 let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", package: "swift-distributed-tracing")
 
+/// Everything else stands on these, and they seldom change. Unoptimised they take half of the tests' time: the debug build optimises them
+/// too, and keeps their assertions and the watch on overlapping accesses.
+let footing: Set = ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"]
+let optimisedAndChecked = SwiftSetting.unsafeFlags(
+    ["-O", "-assert-config", "Debug", "-wmo", "-num-threads", "2", "-disable-batch-mode"], .when(configuration: .debug))
+
 /// A library target of ours. `uses` are our own modules, without the prefix.
 func module(
     _ name: String, uses: [String] = [], _ external: [Target.Dependency] = [], exclude: [String] = []
@@ -27,7 +33,7 @@ func module(
         dependencies: uses.map { .target(name: $0.hasPrefix("C_") ? String($0.dropFirst(2)) : "Coterie\($0)") }
             + external,
         exclude: exclude,
-        swiftSettings: strict)
+        swiftSettings: strict + (footing.contains(name) ? [optimisedAndChecked] : []))
 }
 
 /// The tests of a module, beside the same name under `Tests`.
