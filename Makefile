@@ -47,7 +47,6 @@ WHOLE := $(addprefix -Xswiftc ,-wmo -num-threads 2 -disable-batch-mode -no-emit-
 BUILD := --scratch-path $(DEBUG_SCRATCH) $(BARE) $(if $(ONCE),$(WHOLE))
 # The compiler spends an eighth of its time in glibc's allocator: it gets jemalloc where that is installed, and makes the same code.
 COMPILE = LD_PRELOAD="$${LD_PRELOAD:-$$(ls /usr/lib/*/libjemalloc.so.2 2>/dev/null | head -1)}" $(SWIFT) build
-C_COMPILER = $$(command -v clang || command -v cc)
 OS := $(shell uname -s)
 # Linux: a binary that needs no Swift runtime and starts in milliseconds.
 STATIC := $(if $(filter Linux,$(OS)),--static-swift-stdlib)
@@ -81,14 +80,10 @@ crashing = COTERIE_CRASH_WRITER='$(abspath $(1)) storage crash-writer' COTERIE_C
 # installed. As one object, since the static runtime hides from libc what comes from archives; libc's strdup would allocate
 # elsewhere than the program frees.
 MERGED := $(abspath $(PRODUCTS))/jemalloc.o
-# A tick allocates for hundreds of requests before it frees anything: each thread keeps so many free pieces at hand.
-JEMALLOC := tcache_nslots_small_max:2048,lg_tcache_nslots_mul:5,tcache_gc_incr_bytes:1048576
 define merge-jemalloc
 archive=$$(ls /usr/lib/*/libjemalloc_pic.a 2>/dev/null | head -1 || true); \
 	if [ -n "$$archive" ] && command -v ld >/dev/null; then \
-	    mkdir -p $(PRODUCTS); \
-	    echo 'const char *malloc_conf = "$(JEMALLOC)";' | $(C_COMPILER) -x c -fPIC -c -o $(MERGED).conf -; \
-	    ld -r $(MERGED).conf --whole-archive "$$archive" -o $(MERGED); \
+	    mkdir -p $(PRODUCTS); [ $(MERGED) -nt "$$archive" ] || ld -r --whole-archive "$$archive" -o $(MERGED); \
 	else rm -f $(MERGED); fi
 endef
 link-jemalloc = [ ! -f $(MERGED) ] || echo -Xlinker $(MERGED) -Xlinker -lm
@@ -376,7 +371,7 @@ ifeq ($(OS),Darwin)
 	@xcrun --show-sdk-path >/dev/null 2>&1 || { \
 	    echo "zlib's headers are part of the command line tools: xcode-select --install"; exit 1; }
 else
-	@if ! printf '#include <zlib.h>\n' | $(C_COMPILER) -E - >/dev/null 2>&1; then \
+	@if ! printf '#include <zlib.h>\n' | $$(command -v clang || command -v cc) -E - >/dev/null 2>&1; then \
 	    if ! command -v apt-get >/dev/null; then \
 	        echo "zlib's headers are missing: install zlib-devel (Fedora: sudo dnf install zlib-devel)"; exit 1; \
 	    elif [ "$$(id -u)" = 0 ]; then \
