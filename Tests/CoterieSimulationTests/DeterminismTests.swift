@@ -10,8 +10,7 @@ import Testing
     private func run(_ seed: UInt64, trace: Int = 0) throws -> RunReport {
         var options = SimulationRun.Options()
         options.operations = 60
-        options.traceLines = trace
-        return try SimulationRun(seed: seed, options: options).run()
+        return try SimulationRun(seed: seed, options: options).run(trace: Trace(limit: trace))
     }
 
     @Test func aReaderGetsTheLinesThatWouldBeKept() throws {
@@ -51,9 +50,7 @@ import Testing
         plan.faults.kinds = FaultKind.allCases.filter { $0 != .wipe && $0 != .rot && $0 != .failingReads }
         plan.faults.interval = .milliseconds(5)
         func faults(_ plan: RunPlan) throws -> [Substring] {
-            var options = SimulationRun.Options()
-            options.traceLines = .max
-            let trace = try SimulationRun(plan: plan, options: options).run().trace
+            let trace = try SimulationRun(plan: plan).run(trace: .everything).trace
             return trace.filter { $0.dropFirst(20).hasPrefix("fault") }.map { $0.dropFirst(20) }
         }
         let all = try faults(plan)

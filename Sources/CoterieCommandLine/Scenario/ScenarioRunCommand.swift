@@ -68,7 +68,8 @@ struct ScenarioRunCommand: AsyncParsableCommand {
 
     private func play(_ scenario: Scenario, seed: UInt64) async throws -> ScenarioResult {
         switch on {
-        case .simulator: return try SimulatorStage.play(scenario, seed: seed, traceLines: trace ? .max : 0)
+        case .simulator:
+            return try SimulatorStage.play(scenario, seed: seed, trace: trace ? .shown(asJSON: json) : Trace())
         case .processes:
             var stage = ProcessStage(basePort: basePort, keepsData: keep)
             stage.progress = Output.error.isTerminal && !json ? .error : nil

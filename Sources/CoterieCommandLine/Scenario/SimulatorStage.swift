@@ -7,14 +7,12 @@ import CoterieSimulation
 
 /// Plays scenarios on the simulator.
 enum SimulatorStage {
-    /// - Parameter traceLines: so many of the last transitions are kept, each as a line.
-    static func play(_ scenario: Scenario, seed: UInt64, traceLines: Int) throws -> ScenarioResult {
+    static func play(_ scenario: Scenario, seed: UInt64, trace: Trace) throws -> ScenarioResult {
         var options = SimulationRun.Options()
         options.checkEvery = 64
-        options.traceLines = traceLines
         var plan = try RunPlan(scenario, seed: seed)
         plan.checkEvery = options.checkEvery
-        let report = try SimulationRun(plan: plan, options: options).run()
+        let report = try SimulationRun(plan: plan, options: options).run(trace: trace)
         var result = ScenarioResult(scenario: scenario, stage: .simulator, seed: seed)
         switch report.verdict {
         case .ok: break

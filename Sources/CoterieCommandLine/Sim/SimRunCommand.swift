@@ -48,7 +48,7 @@ struct SimRunCommand: ParsableCommand {
         return flags.words.first ?? given.first(where: \.1)?.0
     }
 
-    private var linesTraced: Int { trace ? traceLines ?? .max : 0 }
+    private var askedTrace: Trace { trace ? .shown(last: traceLines, asJSON: json) : Trace() }
 
     func run() throws {
         let status = try scenario.map(play) ?? draw()
@@ -63,7 +63,7 @@ struct SimRunCommand: ParsableCommand {
                 "\(file) is not for the simulator: \(ProgramName.text) scenario run "
                     + "\(LocalDirectory.shellQuoted(file)) --on processes")
         }
-        let result = try SimulatorStage.play(scenario, seed: seed, traceLines: linesTraced)
+        let result = try SimulatorStage.play(scenario, seed: seed, trace: askedTrace)
         result.tell(on: .standard, asJSON: json)
         return result.status
     }
@@ -71,11 +71,9 @@ struct SimRunCommand: ParsableCommand {
     private func draw() throws -> ExitStatus {
         var options = flags.options
         options.checkEvery = checkEvery
-        options.traceLines = linesTraced
         let started = ProcessorClock.now
         let plan = RunPlan(seed: seed, options: options).changed(by: with)
-        let whole = linesTraced == .max && !json ? Trace { Output.standard.line($0) } : nil
-        let report = try SimulationRun.judged(plan, options, trace: whole)
+        let report = try SimulationRun.judged(plan, options, trace: askedTrace)
         let view = SimReport(report, changes: with, nanoseconds: ProcessorClock.now - started)
         if json {
             Output.standard.line(try JSONText.of(view.json))
@@ -87,9 +85,16 @@ struct SimRunCommand: ParsableCommand {
     }
 }
 
+extension Trace {
+    /// What `--trace` asks for. A whole one for people is printed as it comes: a run that traps has shown all that led there.
+    static func shown(last lines: Int? = nil, asJSON: Bool) -> Trace {
+        lines == nil && !asJSON ? Trace { Output.standard.line($0) } : Trace(limit: lines ?? .max)
+    }
+}
+
 extension SimulationRun {
     /// Runs; a plan that no cluster can have is an error of the command line.
-    static func judged(_ plan: RunPlan, _ options: Options, trace: Trace? = nil) throws -> RunReport {
+    static func judged(_ plan: RunPlan, _ options: Options, trace: Trace = Trace()) throws -> RunReport {
         do {
             return try SimulationRun(plan: plan, options: options).run(trace: trace)
         } catch {

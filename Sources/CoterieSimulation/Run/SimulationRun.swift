@@ -18,8 +18,6 @@ public struct SimulationRun: Sendable {
         public var operations: Int?
         /// Invariants of machines and engines are checked at every so many ticks; 0: only at the end.
         public var checkEvery = 0
-        /// Lines of trace to keep, the latest.
-        public var traceLines = 0
         public var canary: Canary?
         /// The layout changes all the time, whatever the seed says.
         public var changesLayouts = false
@@ -54,9 +52,9 @@ public struct SimulationRun: Sendable {
     }
 
     /// Runs to the end and judges. Traps where an invariant of the code itself is broken.
-    /// - Parameter trace: in the place of the one that `options` ask for.
-    public func run(trace: Trace? = nil) throws(LayoutError) -> RunReport {
-        let world = try World(plan, trace: trace ?? Trace(limit: options.traceLines))
+    /// - Parameter trace: where transitions are written down; nowhere by default.
+    public func run(trace: Trace = Trace()) throws(LayoutError) -> RunReport {
+        let world = try World(plan, trace: trace)
         while world.step() {}
         return world.report()
     }
