@@ -4,16 +4,17 @@ import CoterieWire
 import DequeModule
 import NIOCore
 
+/// A request that waits for its answer. Within the generic class its type would be looked up at each use.
+private struct Asked {
+    let tag: Int
+    let isRead: Bool
+    let at: NIODeadline
+}
+
 /// The last handler of a channel. Confined to its event loop.
 final class PipelinedConnection<Spoken: Dialect>: ChannelInboundHandler {
     typealias InboundIn = Spoken.Inbound
     typealias OutboundOut = Spoken.Outbound
-
-    private struct Asked {
-        let tag: Int
-        let isRead: Bool
-        let at: NIODeadline
-    }
 
     /// Its number among the client's.
     let place: Int
