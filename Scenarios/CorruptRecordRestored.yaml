@@ -4,8 +4,6 @@ story: >
   replica of its key, never an answer and never "not found". It is fetched back from the other owners; where n1 cannot
   tell what it has lost it takes a new identity and is filled anew. No client sees any of it.
 
-stages: [simulator]
-
 environment:
   disk: {blocking reads: 100%}     # every read comes from the disk, not from memory
 

@@ -64,10 +64,33 @@ struct ScenarioStageTests {
 
         """
 
-    private func play(_ text: String, on stage: String, _ scratch: Scratch) async throws -> Ran {
+    /// The log of n1 holds a value of that size, and little else.
+    private static func rot(bits: Int, inValueOf bytes: String) -> String {
+        """
+        title: Bits flip in the files of a stopped node
+        story: It finds out, and gets back what it has lost.
+        timeline:
+          - {put: book, value: text, bytes: \(bytes), as: anna, on: n1, w: all, expect: ok}
+          - {put: note, value: later, as: anna, on: n1, w: all, expect: ok}
+          - {stop: n1}
+          - {rot: n1, bits: \(bits)}
+          - {start: n1}
+          - {await: n1 serves, within: 30s}
+          - {await: all nodes are connected, within: 20s}
+          - {get: book, as: anna, on: n1, r: 2, expect: [text]}
+        expect:
+          keys:
+            book: [text]
+            note: [later]
+
+        """
+    }
+
+    private func play(_ text: String, on stage: String, _ scratch: Scratch, _ flags: String...) async throws -> Ran {
         try scratch.write(text, to: "story.yaml")
         return try await Binary.run(
-            ["scenario", "run", "story.yaml", "--on", stage], in: scratch, environment: ["TMPDIR": scratch.path])
+            ["scenario", "run", "story.yaml", "--on", stage] + flags, in: scratch, environment: ["TMPDIR": scratch.path]
+        )
     }
 
     private func leftovers(_ scratch: Scratch) throws -> [String] {
@@ -89,6 +112,16 @@ struct ScenarioStageTests {
         let ran = try await play(Self.kinds, on: stage, scratch)
         #expect(ran.status == 0, "\(ran.output)\(ran.errors)")
         #expect(ran.output.hasPrefix("ok  Everything that processes can have"))
+    }
+
+    @Test(arguments: [(4, "500KiB", "a record is corrupt"), (200, "100", "the store was lost")])
+    func aRealNodeMeetsTheRotOfItsFiles(bits: Int, bytes: String, logged: String) async throws {
+        let scratch = try Scratch()
+        let ran = try await play(Self.rot(bits: bits, inValueOf: bytes), on: "processes", scratch, "--keep")
+        #expect(ran.status == 0, "\(ran.output)\(ran.errors)")
+        let directory = LocalDirectory(scratch.path + "/" + (try #require(try leftovers(scratch).first)))
+        let log = directory.lastLines(of: "n1", 100).joined(separator: "\n")
+        #expect(log.contains(logged), "\(log)")
     }
 
     @Test(arguments: ["simulator", "processes"]) func whatWasNotExpectedIsNamedWithItsLine(_ stage: String) async throws

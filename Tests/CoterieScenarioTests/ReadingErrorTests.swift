@@ -117,7 +117,7 @@ import Testing
         ("{slow disk: n1, factor: 3}", "nobody breaks a real machine's disk"),
         ("full disk: n1", "nobody breaks a real machine's disk"),
         ("failing fsyncs: n1", "nobody breaks a real machine's disk"),
-        ("rot: n1", "nobody breaks a real machine's disk"),
+        ("failing reads: n1", "nobody breaks a real machine's disk"),
         ("{lossy link: n1, to: n2, overtaken: 5%}", "a connection's bytes are neither repeated nor overtaken"),
     ])
     func aStepThatOnlyTheSimulatorCanPlayNeedsASceneThatSaysSo(_ step: String, _ reason: String) {

@@ -17,12 +17,18 @@ struct BlackBoxVerdict: Sendable {
     /// Judges a run. Real processes are killed; nobody takes the power from them: whatever was acknowledged was handed
     /// to the operating system, and a kill loses none of it.
     ///
-    /// - Parameter lostDisks: nodes whose data was deleted, one after the other and refilled in between.
-    init(_ history: History, layout: Layout, final: FinalReading.Result, lostDisks: Int = 0, maximumSiblings: Int) {
+    /// - Parameters:
+    ///   - lostDisks: nodes whose data was deleted, one after the other and refilled in between.
+    ///   - rottenDisks: further nodes, in whose files bits were flipped.
+    init(
+        _ history: History, layout: Layout, final: FinalReading.Result, lostDisks: Int = 0, rottenDisks: Int = 0,
+        maximumSiblings: Int
+    ) {
         self.history = history
         var promise = Promise()
         promise.copies = .stored
-        promise.lostDisks = lostDisks
+        promise.lostDisks = lostDisks + rottenDisks
+        promise.silentLosses = rottenDisks
         promise.reclaimsMarkers = true
         promise.maximumSiblings = maximumSiblings
         let cluster = CoterieHistory.KnownCluster(epochs: [layout.epoch], owners: { key, _ in layout.owners(of: key) })

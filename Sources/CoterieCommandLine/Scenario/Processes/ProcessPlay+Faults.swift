@@ -33,7 +33,8 @@ extension ProcessPlay {
             await cluster.kill([member])
             try cluster.wipe(member)
             start(member, after: downFor)
-        case .start(let number): try startIfDown(try member(number))
+        case .rot(let number, let file): try rot(try member(number), file)
+        case .start(let number): try await startIfDown(try member(number))
         case .pause(let number, let during):
             let member = try member(number)
             guard let process = cluster.process(of: member), process.signal(SIGSTOP) else { return }
@@ -52,9 +53,19 @@ extension ProcessPlay {
             try await lasting(during) { try await self.network.lose(from, to, permille: plan.lost) }
         case .clientRestart(let index): try clients.restart(index)
         case .powerLoss, .blackout, .clockJump, .clockDrift, .slowDisk, .fullDisk, .failingFsyncs, .failingAppends,
-            .failingReads, .rot:
+            .failingReads:
             throw CommandFailure(
                 .usage, "\(scenario.path): \(fault) cannot be played on processes; play it on the simulator")
+        }
+    }
+
+    private func rot(_ member: Member, _ file: Int) throws {
+        var generator = state.withLock { state in
+            state.rotten.insert(member.number)
+            return SeededGenerator(seed: state.generator.next())
+        }
+        if let place = try cluster.rot(member, file: file, &generator) {
+            note("\(member.name): a bit flips in \(place)")
         }
     }
 
@@ -69,18 +80,25 @@ extension ProcessPlay {
     }
 
     private func start(_ member: Member, after span: TimeSpan?) {
-        later(span) { try $0.startIfDown(member) }
+        later(span) { try await $0.startIfDown(member) }
     }
 
-    private func startIfDown(_ member: Member) throws {
+    private func startIfDown(_ member: Member) async throws {
         guard cluster.process(of: member) == nil else { return }
-        try start(member)
+        try await start(member)
     }
 
-    /// Starts a node, and gives it the faults of its links as soon as it listens.
-    func start(_ member: Member) throws {
+    /// Starts a node, and gives it the faults of its links as soon as it listens. One whose metadata is rotten gets an empty
+    /// directory, as in the simulator.
+    func start(_ member: Member) async throws {
         _ = try cluster.start(member)
         later(.zero) { try await $0.network.apply(to: [member]) }
+        guard state.withLock({ $0.rotten.contains(member.number) }) else { return }
+        // Also where the play ends meanwhile: else it would find a node that cannot start.
+        guard await Task(operation: { await cluster.refusesItsStore(member) }).value else { return }
+        note("\(member.name): its store cannot be opened; its directory is emptied")
+        try cluster.wipe(member)
+        try await start(member)
     }
 
     func resume(_ member: Member) async throws {
@@ -111,7 +129,11 @@ extension ProcessPlay {
     func heal(_ scope: HealScope) async throws {
         if scope == .all || scope == .nodes {
             for member in cluster.members {
-                if cluster.process(of: member) == nil { try startIfDown(member) } else { try await resume(member) }
+                if cluster.process(of: member) == nil {
+                    try await startIfDown(member)
+                } else {
+                    try await resume(member)
+                }
             }
         }
         if scope == .all || scope == .network { try await network.healAll() }

@@ -22,10 +22,12 @@ final class ProcessPlay: Sendable {
     let recorder: HistoryRecorder
     let load: BlackBoxLoad
     let network: NetworkFaultBook
-    let state = Mutex(State())
+    let state: Mutex<State>
     private let begin = ContinuousClock().now
 
     struct State {
+        /// Draws which bits rot.
+        var generator: SeededGenerator
         /// By the names of their steps.
         var answers: [String: StepAnswer] = [:]
         /// What steps have written, by the names they gave it.
@@ -38,6 +40,7 @@ final class ProcessPlay: Sendable {
         var pending: [Task<Void, Never>] = []
         var unmet: [UnmetExpectation] = []
         var wiped: Set<MemberNumber> = []
+        var rotten: Set<MemberNumber> = []
         var trace: [String] = []
         /// Steps that have begun.
         var begun: [(step: Step, at: ContinuousClock.Instant)] = []
@@ -55,6 +58,7 @@ final class ProcessPlay: Sendable {
         self.layout = layout
         self.clients = clients
         self.recorder = recorder
+        state = Mutex(State(generator: SeededGenerator(seed: seed)))
         network = NetworkFaultBook(faults: ClusterFaults(cluster: cluster), seed: seed, standing: standing)
         load = BlackBoxLoad(
             source: RequestSource(plan: plan, bucketTypes: layout.bucketTypes, bucket: ScenarioKey.bucket),
@@ -142,7 +146,7 @@ final class ProcessPlay: Sendable {
         case .restart(let members):
             for member in try members.map(member) {
                 await cluster.stop([member])
-                try start(member)
+                try await start(member)
             }
         case .resume(let members): for member in try members.map(member) { try await resume(member) }
         case .heal(let scope): try await heal(scope)
@@ -269,8 +273,9 @@ final class ProcessPlay: Sendable {
         return keys
     }
 
-    /// Each in its turn: whoever is wiped is refilled before the next one is.
-    var lostDisks: Int { state.withLock { $0.wiped.isEmpty ? 0 : 1 } }
+    /// Each in its turn: whoever is wiped is refilled before the next one is. Besides those that rot.
+    var lostDisks: Int { state.withLock { $0.wiped.isSubset(of: $0.rotten) ? 0 : 1 } }
+    var rottenDisks: Int { state.withLock { $0.rotten.count } }
 
     var maximumSiblings: Int {
         let text = scenario.cluster.settings.last { $0.name == "limits.maxSiblings" }?.value

@@ -112,7 +112,7 @@ struct ProcessStage: Sendable {
         try Task.checkCancellation()
         let history = play.recorder.history
         let verdict = BlackBoxVerdict(
-            history, layout: play.layout, final: final, lostDisks: play.lostDisks,
+            history, layout: play.layout, final: final, lostDisks: play.lostDisks, rottenDisks: play.rottenDisks,
             maximumSiblings: play.maximumSiblings)
         result.violations = verdict.violations.map { $0.excerpt(of: history) }
         result.pending = verdict.pending

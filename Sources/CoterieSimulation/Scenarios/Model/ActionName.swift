@@ -65,9 +65,9 @@ public enum ActionName: String, Hashable, Sendable, CaseIterable {
     public var stages: [ScenarioStage] {
         switch self {
         case .powerLoss, .blackout, .clockJump, .clockDrift, .slowDisk, .fullDisk, .failingFsyncs, .failingAppends,
-            .failingReads, .rot:
+            .failingReads:
             [.simulator]
-        case .kill, .stop, .start, .restart, .wipe, .pause, .resume, .partition, .cut, .slowLink, .lossyLink,
+        case .kill, .stop, .start, .restart, .wipe, .rot, .pause, .resume, .partition, .cut, .slowLink, .lossyLink,
             .breakConnection, .clientRestart, .heal, .put, .get, .delete, .await:
             ScenarioStage.allCases
         }

@@ -142,11 +142,12 @@ extension Fault {
         switch self {
         case .powerLoss, .blackout: ActionName.powerLoss.whyNotProcesses
         case .clockJump, .clockDrift: ActionName.clockJump.whyNotProcesses
-        case .slowDisk, .fullDisk, .failingFsyncs, .failingAppends, .failingReads, .rot:
+        case .slowDisk, .fullDisk, .failingFsyncs, .failingAppends, .failingReads:
             ActionName.slowDisk.whyNotProcesses
         case .datagrams(_, _, let plan, _):
             plan.repeated > 0 || plan.overtaken > 0 ? "a connection's bytes are neither repeated nor overtaken" : nil
-        case .kill, .stop, .wipe, .start, .pause, .cut, .partition, .breakConnection, .slowLink, .clientRestart: nil
+        case .kill, .stop, .wipe, .rot, .start, .pause, .cut, .partition, .breakConnection, .slowLink, .clientRestart:
+            nil
         }
     }
 }
