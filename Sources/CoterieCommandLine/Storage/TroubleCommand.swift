@@ -69,7 +69,7 @@ struct TroubleCommand: AsyncParsableCommand {
         do {
             try await load.writesEveryKey()
             tell("all alive", load)
-            for member in watch.cluster.members { try await trouble(member, watch, load) }
+            for member in watch.cluster.members { try await trouble(member, watch, load, bucket) }
             try await part(watch.cluster, load)
         } catch {
             running.cancel()
@@ -85,13 +85,14 @@ struct TroubleCommand: AsyncParsableCommand {
         Output.standard.line("healed \(elapsed.tenths) after the parting ended, moving \(grouped(bytes)) bytes")
     }
 
-    private func trouble(_ member: Member, _ watch: ClusterWatch, _ load: DemoLoad) async throws {
+    private func trouble(_ member: Member, _ watch: ClusterWatch, _ load: DemoLoad, _ bucket: Bucket) async throws {
         let cluster = watch.cluster
         let span = Duration.seconds(away)
         await cluster.kill([member])
         try await Task.sleep(for: span)
         tell("\(member.name) killed", load)
         try await watch.start(member)
+        try await awaitAnswer(of: member, bucket)
         tell("\(member.name) back", load)
         guard let process = cluster.process(of: member), process.signal(SIGSTOP) else {
             throw CommandFailure(.failed, "\(member.name) does not run")
@@ -104,6 +105,18 @@ struct TroubleCommand: AsyncParsableCommand {
         await cluster.stop([member])
         try await watch.start(member)
         tell("\(member.name) restarted", load)
+    }
+
+    /// Until the client asks that node again. It pauses between attempts to connect, and a halt meanwhile would pass it by.
+    private func awaitAnswer(of member: Member, _ bucket: Bucket) async throws {
+        let deadline = ContinuousClock().now + .seconds(patience)
+        var number = 0
+        while try await bucket.get("absent-\(number)").receipt.coordinator != member.number {
+            guard ContinuousClock().now < deadline else {
+                throw CommandFailure(.unreachable, "the client has not asked \(member.name) again in \(patience) s")
+            }
+            number += 1
+        }
     }
 
     private func part(_ cluster: LocalCluster, _ load: DemoLoad) async throws {
