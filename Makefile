@@ -17,7 +17,7 @@
 # make digests    notes the digests of simulated runs, after a change of what a run does
 # make scenario   the stories of Scenarios/ on the simulator, and directed schedules (SEEDS=n seeds each)
 # make scenario-processes   the scenarios on clusters of real processes (release build)
-# make soak       what takes longer: many seeds, many kills, many keys (MINUTES=n of the swarm, 30)
+# make soak       what takes many hours: many seeds, many kills, many keys (MINUTES=n of the swarm, 30)
 # make lab        quorums measured on five real processes, under five minutes: lab-results/report.html (LAB_FLAGS="…")
 # make collections  what an addition to a large set costs, and how large counters, sets and maps are
 # make deletes    a million deletes on real processes, and what they leave on disk
@@ -249,7 +249,7 @@ digests: release
 
 random: deps
 	COTERIE_SOAK=$(SEEDS) COTERIE_SEEDS=$(SEEDS) $(SWIFT) test $(BUILD) \
-	    --filter 'CoterieStorageTests.CrashTests|CoterieReplicationTests.RandomHistoryTests|CoterieClientMachineTests.Random|CoterieLawsTests.BuiltInTests|CoterieRingTests.NextPlacementTests|FuzzTests|HostileBytesTests'
+	    --filter 'CoterieStorageTests.CrashTests|CoterieReplicationTests.(RandomHistory|LayoutChain)Tests|CoterieClientMachineTests.Random|CoterieLawsTests.BuiltInTests|CoterieRingTests.NextPlacementTests|FuzzTests|HostileBytesTests'
 
 races: deps
 	$(call needs,redis-benchmark,redis-tools)

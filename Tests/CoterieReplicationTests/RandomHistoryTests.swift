@@ -180,7 +180,7 @@ private final class RandomRun {
 }
 
 @Suite struct RandomHistoryTests {
-    @Test(arguments: 0 ..< 8) func aHealedClusterHoldsWhatItsHistoryExplains(block: Int) throws {
+    @Test(arguments: 0 ..< 8 * seedsFactor) func aHealedClusterHoldsWhatItsHistoryExplains(block: Int) throws {
         for seed in UInt64(block * 25) ..< UInt64(block * 25 + 25) {
             let run = try RandomRun(seed: seed)
             run.run(steps: 120)

@@ -3,7 +3,6 @@
 
 import CoteriePrimitives
 import CoterieWire
-import Foundation
 import Testing
 
 @testable import CoterieReplication
@@ -153,12 +152,9 @@ import Testing
 
     // MARK: Random worlds
 
-    /// COTERIE_SEEDS=n runs n times as many.
-    private static let factor = ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap(Int.init) ?? 1
-
     @Test(arguments: [3, 4, 5, 7]) func neverTwoLayoutsWithOneNumber(nodes: Int) {
         var decided = 0
-        for seed in 0 ..< 40 * Self.factor {
+        for seed in 0 ..< 40 * seedsFactor {
             let plan = ChainWorld.Plan(
                 nodes: nodes, seed: UInt64(seed), loss: 5, repeats: 10, changesVoters: seed % 2 == 1,
                 setsClocksBack: seed % 4 > 1)
@@ -171,7 +167,7 @@ import Testing
 
     /// After any storm that leaves a majority its memory, whoever proposes succeeds.
     @Test(arguments: [3, 5]) func whenTheStormIsOverProposalsEnd(nodes: Int) {
-        for seed in 0 ..< 20 * Self.factor {
+        for seed in 0 ..< 20 * seedsFactor {
             let world = Self.storm(.init(nodes: nodes, seed: UInt64(seed), loss: 5, repeats: 10), losesStores: false)
             world.calm()
             world.run(.seconds(120))
