@@ -61,24 +61,18 @@ public enum ActionName: String, Hashable, Sendable, CaseIterable {
     /// The parameters of every step.
     public static let common = ["at", "after", "name"]
 
-    /// Where it can be played: nobody takes the power from, turns the clock of, or breaks the disk under a real process.
-    public var stages: [ScenarioStage] {
-        switch self {
-        case .powerLoss, .blackout, .clockJump, .clockDrift, .slowDisk, .fullDisk, .failingFsyncs, .failingAppends,
-            .failingReads:
-            [.simulator]
-        case .kill, .stop, .start, .restart, .wipe, .rot, .pause, .resume, .partition, .cut, .slowLink, .lossyLink,
-            .breakConnection, .clientRestart, .heal, .put, .get, .delete, .await:
-            ScenarioStage.allCases
-        }
-    }
+    /// Where it can be played.
+    public var stages: [ScenarioStage] { whyNotProcesses == nil ? ScenarioStage.allCases : [.simulator] }
 
-    /// Why only some stages can play it.
-    var whyNotProcesses: String {
+    /// Why only the simulator can play it; nil where processes can too.
+    var whyNotProcesses: String? {
         switch self {
         case .powerLoss, .blackout: "nobody takes the power from a real process"
         case .clockJump, .clockDrift: "nobody turns a real machine's clock"
-        default: "nobody breaks a real machine's disk"
+        case .slowDisk, .fullDisk, .failingFsyncs, .failingAppends, .failingReads: "nobody breaks a real machine's disk"
+        case .kill, .stop, .start, .restart, .wipe, .rot, .pause, .resume, .partition, .cut, .slowLink, .lossyLink,
+            .breakConnection, .clientRestart, .heal, .put, .get, .delete, .await:
+            nil
         }
     }
 }

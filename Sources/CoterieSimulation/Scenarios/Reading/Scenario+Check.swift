@@ -1,4 +1,4 @@
-// What a scenario must keep as a whole: names that exist, values that are written once, steps that its stages can play.
+// What a scenario must keep as a whole: names that exist, values that are written once, waits that can end.
 
 import CoteriePrimitives
 import CoterieRing
@@ -11,7 +11,6 @@ extension Scenario {
         var values: Set<String> = []
         var last = TimeSpan.zero
         for step in timeline {
-            try checkStages(step)
             if case .at(let time) = step.time {
                 if time < last {
                     throw ScenarioError(
@@ -85,13 +84,6 @@ extension Scenario {
                 + "(there are: \(known.joined(separator: ", ")))", at: place)
     }
 
-    private func checkStages(_ step: Step) throws(ScenarioError) {
-        guard stages.contains(.processes), let reason = step.action.whyNotProcesses else { return }
-        throw ScenarioError(
-            "this step cannot be played on processes: \(reason); write \"stages: [simulator]\", or leave it out",
-            at: step.place)
-    }
-
     /// A value that nobody writes can never be found.
     private func checkExpectedValues(_ written: Set<String>) throws(ScenarioError) {
         var expected = expectations.keys.map(\.expected)
@@ -122,32 +114,6 @@ extension Scenario {
         guard workload == nil else { return }
         for count in [expectations.ok, expectations.refused, expectations.unknown].compactMap(\.self) {
             throw ScenarioError("expect: there is no workload whose requests could be counted", at: count.place)
-        }
-    }
-}
-
-extension StepAction {
-    /// Nil where the process stage can play it.
-    var whyNotProcesses: String? {
-        switch self {
-        case .faults(let faults):
-            return faults.compactMap(\.whyNotProcesses).first
-        case .slowLink, .restart, .resume, .heal, .request, .await: return nil
-        }
-    }
-}
-
-extension Fault {
-    fileprivate var whyNotProcesses: String? {
-        switch self {
-        case .powerLoss, .blackout: ActionName.powerLoss.whyNotProcesses
-        case .clockJump, .clockDrift: ActionName.clockJump.whyNotProcesses
-        case .slowDisk, .fullDisk, .failingFsyncs, .failingAppends, .failingReads:
-            ActionName.slowDisk.whyNotProcesses
-        case .datagrams(_, _, let plan, _):
-            plan.repeated > 0 || plan.overtaken > 0 ? "a connection's bytes are neither repeated nor overtaken" : nil
-        case .kill, .stop, .wipe, .rot, .start, .pause, .cut, .partition, .breakConnection, .slowLink, .clientRestart:
-            nil
         }
     }
 }

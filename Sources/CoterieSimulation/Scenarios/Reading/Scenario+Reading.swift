@@ -38,7 +38,7 @@ extension Scenario {
             try WorkloadPlan(reading: outline, cluster)
         }
         let members = ScenarioMembers(nodes: cluster.nodes, clients: workload?.clients ?? 1)
-        timeline = try Self.timeline(fields["timeline"], members)
+        timeline = try Self.timeline(fields["timeline"], members, on: stages)
         expectations = try Expectations(reading: fields["expect"])
         if workload == nil, timeline.isEmpty {
             throw ScenarioError(
@@ -48,10 +48,10 @@ extension Scenario {
     }
 
     private static func timeline(
-        _ outline: Outline?, _ members: ScenarioMembers
+        _ outline: Outline?, _ members: ScenarioMembers, on stages: [ScenarioStage]
     ) throws(ScenarioError) -> [Step] {
         var steps: [Step] = []
-        for item in try outline?.list("timeline") ?? [] { steps.append(try Step(reading: item, members)) }
+        for item in try outline?.list("timeline") ?? [] { steps.append(try Step(reading: item, members, on: stages)) }
         return steps
     }
 

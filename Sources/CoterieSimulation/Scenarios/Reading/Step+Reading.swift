@@ -4,13 +4,27 @@ import CoteriePrimitives
 import CoterieRing
 
 extension Step {
-    init(reading outline: Outline, _ members: ScenarioMembers) throws(ScenarioError) {
+    init(reading outline: Outline, _ members: ScenarioMembers, on stages: [ScenarioStage]) throws(ScenarioError) {
         let action = try Self.actionName(outline)
         let known = ActionName.common + [action.rawValue] + action.parameters
         let fields = try Fields(outline, "a step that begins with \"\(action.rawValue)\"", known: known)
         let reader = ActionReader(name: action, fields: fields, members: members)
         self.init(
             try reader.action(), at: outline.place, time: try Self.time(fields), name: try fields.text("name"))
+        if stages.contains(.processes), let reason = action.whyNotProcesses ?? whyNotConnections {
+            throw ScenarioError(
+                "this step cannot be played on processes: \(reason); write \"stages: [simulator]\", or leave it out",
+                at: place)
+        }
+    }
+
+    /// Of what a lossy link does, processes know only the losses.
+    private var whyNotConnections: String? {
+        guard case .faults(let faults) = action else { return nil }
+        for case .datagrams(_, _, let plan, _) in faults where plan.repeated > 0 || plan.overtaken > 0 {
+            return "a connection's bytes are neither repeated nor overtaken"
+        }
+        return nil
     }
 
     /// The one name among a step's names that says what it does.
