@@ -5,19 +5,26 @@ import CoterieTypes
 /// A type to be checked, without its static type.
 public struct LawfulType: Sendable {
     public let name: String
-    private let checking: @Sendable (Int, UInt64) throws(LawBreach) -> LawReport
+    private let type: any Lawful.Type
+    private let steps: Int
 
     /// - Parameter steps: the most that a history has; what folds needs many.
-    public init<T: Lawful>(_ type: T.Type, steps: Int = 24) {
+    public init(_ type: any Lawful.Type, steps: Int = 24) {
         name = type.name
-        checking = { (histories, seed) throws(LawBreach) in
-            try ResolverLaws.check(type, histories: histories, seed: seed, steps: steps)
-        }
+        self.type = type
+        self.steps = steps
     }
 
     /// See `ResolverLaws.check`.
     public func check(histories: Int, seed: UInt64 = 1) throws(LawBreach) -> LawReport {
-        try checking(histories, seed)
+        try type.check(histories: histories, seed: seed, steps: steps)
+    }
+}
+
+extension Lawful {
+    /// Asked at run time, so that the check is compiled once and not for each type.
+    fileprivate static func check(histories: Int, seed: UInt64, steps: Int) throws(LawBreach) -> LawReport {
+        try ResolverLaws.check(self, histories: histories, seed: seed, steps: steps)
     }
 }
 
