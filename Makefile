@@ -41,12 +41,20 @@ SWIFT ?= swift
 PRODUCTS := $(or $(SCRATCH),.build)
 # SwiftPM makes one build in a folder at a time: with a folder of its own the debug build can be made beside the release build.
 DEBUG_SCRATCH ?= $(PRODUCTS)
-# ONCE=yes, where nothing will be edited or debugged: no debug information, and each module in one piece.
+# The folder of the compiler's own programs.
+TOOLCHAIN := $(dir $(realpath $(shell command -v $(SWIFT))))
+# ONCE=yes, where nothing will be edited or debugged: no debug information, each module in one piece, and those optimised in which the
+# tests spend most of their time.
 BARE := $(if $(ONCE),-debug-info-format none)
-WHOLE := $(addprefix -Xswiftc ,-wmo -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo)
-BUILD := --scratch-path $(DEBUG_SCRATCH) $(BARE) $(if $(ONCE),$(WHOLE))
+WHOLE := $(addprefix -Xswiftc ,-wmo -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo -index-ignore-system-modules)
+export COTERIE_FRONTEND := $(wildcard $(TOOLCHAIN)swift-frontend)
+STAND_IN := -driver-use-frontend-path $(abspath Tests/Build/swift-frontend) -resource-dir $(abspath $(TOOLCHAIN)../lib/swift)
+QUICK := $(if $(COTERIE_FRONTEND),$(addprefix -Xswiftc ,$(STAND_IN)))
+BUILD := --scratch-path $(DEBUG_SCRATCH) $(BARE) $(if $(ONCE),$(WHOLE) $(QUICK))
 # The compiler spends an eighth of its time in glibc's allocator: it gets jemalloc where that is installed, and makes the same code.
-COMPILE = LD_PRELOAD="$${LD_PRELOAD:-$$(ls /usr/lib/*/libjemalloc.so.2 2>/dev/null | head -1)}" $(SWIFT) build
+# In another environment SwiftPM plans a build anew, which takes half a minute: it is not shown what differs from one make to the next.
+COMPILE = env $(addprefix -u ,MAKELEVEL MAKEFLAGS MFLAGS MAKEOVERRIDES SHLVL COTERIE_BROWSER) \
+    LD_PRELOAD="$${LD_PRELOAD:-$$(ls /usr/lib/*/libjemalloc.so.2 2>/dev/null | head -1)}" $(SWIFT) build
 OS := $(shell uname -s)
 # Linux: a binary that needs no Swift runtime and starts in milliseconds.
 STATIC := $(if $(filter Linux,$(OS)),--static-swift-stdlib)
@@ -93,8 +101,7 @@ link-jemalloc = [ ! -f $(MERGED) ] || echo -Xlinker $(MERGED) -Xlinker -lm
 # What a node runs when it starts lies side by side too (`make start-order`); names that are not there any more are passed over.
 START_ORDER := Tests/Benchmarks/start-order.txt
 define link-small
-$$(lld="$$(dirname "$$(readlink -f "$$(command -v $(SWIFT))")")/ld.lld"; \
-	if [ $(OS) = Linux ] && [ -x "$$lld" ]; then \
+$$(if [ $(OS) = Linux ] && [ -x "$(TOOLCHAIN)ld.lld" ]; then \
 	    echo "-Xswiftc -use-ld=lld -Xlinker -z -Xlinker keep-text-section-prefix -Xlinker --no-export-dynamic"; \
 	    echo "-Xlinker --symbol-ordering-file=$(abspath $(START_ORDER)) -Xlinker --no-warn-symbol-ordering"; \
 	    if grep -aqs GLIBC_ABI_DT_RELR /lib/*/libc.so.6 /lib64/libc.so.6; then \
@@ -220,7 +227,7 @@ profile: deps
 	$(call on-a-cluster,--nodes 5,storage rebalance --keys 20000)
 	$(COTERIE) sim swarm --from 100001 --seeds 500
 	$(COTERIE) sim swarm --layouts --from 100001 --seeds 100
-	PATH="$$(dirname "$$(readlink -f "$$(command -v $(SWIFT))")"):$$PATH" \
+	PATH="$(TOOLCHAIN):$$PATH" \
 	    llvm-profdata merge -sparse --failure-mode=all --no-function='^__swift_' -o $(PROFILE) $(COUNTING)/*.profraw
 
 # SwiftPM would see no reason to link anew.
@@ -248,7 +255,7 @@ digests: release
 	mv $(DIGESTS).new $(DIGESTS)
 
 random: deps
-	COTERIE_SOAK=$(SEEDS) COTERIE_SEEDS=$(SEEDS) $(SWIFT) test $(BUILD) \
+	COTERIE_SEEDS=$(SEEDS) $(SWIFT) test $(BUILD) \
 	    --filter 'CoterieStorageTests.CrashTests|CoterieReplicationTests.(RandomHistory|LayoutChain)Tests|CoterieClientMachineTests.Random|CoterieLawsTests.BuiltInTests|CoterieRingTests.NextPlacementTests|FuzzTests|HostileBytesTests'
 
 races: deps
@@ -264,7 +271,7 @@ scenario-processes: release
 	@$(COTERIE) scenario run Scenarios --on processes
 
 soak: release
-	$(call both-passes,COTERIE_SOAK=100 COTERIE_SEEDS=200 $(call crashing,$(COTERIE),1000))
+	$(call both-passes,COTERIE_SEEDS=200 $(call crashing,$(COTERIE),1000))
 	$(COTERIE) sim swarm --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --members --from $(FROM) --minutes $(MINUTES)

@@ -155,23 +155,28 @@ let package = Package(
             ]),
         .executableTarget(name: "coterie", dependencies: ["CoterieCommandLine"], swiftSettings: strict),
 
+        // How many seeds the random tests take.
+        .target(name: "CoterieSeeds", path: "Tests/CoterieSeeds", swiftSettings: strict),
         tests("Primitives", uses: ["Primitives"], [nioCore]),
         tests("Causality", uses: ["Primitives", "Causality"], [nioCore]),
         tests("Types", uses: ["Primitives", "Causality", "Types"], [nioCore]),
-        tests("Laws", uses: ["Primitives", "Causality", "Types", "Laws"], [nioCore]),
-        tests("Ring", uses: ["Primitives", "Ring"], [nioCore]),
+        tests("Laws", uses: ["Primitives", "Causality", "Types", "Laws", "Seeds"], [nioCore]),
+        tests("Ring", uses: ["Primitives", "Ring", "Seeds"], [nioCore]),
         tests("Membership", uses: ["Primitives", "Membership"], [nioCore]),
         tests(
-            "Wire", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore],
+            "Wire", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Seeds"], [nioCore],
             resources: [.copy("golden.txt")]),
-        tests("Storage", uses: ["Primitives", "Storage", "Simulation", "FileDisk"], [nioCore]),
+        tests("Storage", uses: ["Primitives", "Storage", "Simulation", "FileDisk", "Seeds"], [nioCore]),
         tests("FileDisk", uses: ["Primitives", "Storage", "FileDisk"], [nioCore]),
         tests(
             "Replication",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication"],
+            uses: [
+                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication", "Seeds",
+            ],
             [nioCore]),
         tests(
-            "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine"], [nioCore]),
+            "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Seeds"],
+            [nioCore]),
         tests(
             "Transport", uses: ["Primitives", "Causality", "Ring", "Wire", "Transport"],
             [nioCore, nioPosix, logging, embedded]),
@@ -180,7 +185,7 @@ let package = Package(
             name: "CoterieFakeNode",
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRing", "CoterieWire",
-                "CoterieTransport", "CoterieHTTP", nioCore,
+                "CoterieTransport", "CoterieHTTP", "CoterieSeeds", nioCore,
             ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
         tests(
             "Riak",
@@ -230,12 +235,12 @@ let package = Package(
             "Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
-                "ClientMachine", "History", "Simulation", "Lab",
+                "ClientMachine", "History", "Simulation", "Lab", "Seeds",
             ], [nioCore, deque], resources: [.copy("digests.txt")]),
         tests(
             "Scenario",
             uses: [
-                "Primitives", "Ring", "Wire", "Replication", "History", "Simulation", "Server", "CommandLine",
+                "Primitives", "Ring", "Wire", "Replication", "History", "Simulation", "Server", "CommandLine", "Seeds",
             ]),
         tests("Purity", uses: []),
     ]

@@ -1,8 +1,8 @@
 // Random worlds against the machine's promises. A failing seed is printed. COTERIE_SEEDS=n runs n times as many.
 
 import CoteriePrimitives
+import CoterieSeeds
 import CoterieWire
-import Foundation
 import Testing
 
 @testable import CoterieClientMachine
@@ -25,9 +25,7 @@ import Testing
         }
     }
 
-    private var seedsEach: Int {
-        8 * max(1, ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap(Int.init) ?? 1)
-    }
+    private var seedsEach: Int { 8 * seedsFactor }
 
     private func run(_ seed: UInt64) -> ToyNetwork {
         var world = ToyNetwork(seed: seed)

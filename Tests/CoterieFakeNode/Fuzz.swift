@@ -2,16 +2,15 @@
 // COTERIE_SEEDS=n goes on for n times as many.
 
 import CoteriePrimitives
+import CoterieSeeds
 import Foundation
 import NIOCore
 
 package enum Fuzz {
     /// The seeds of a test that takes `count` of them by itself.
     package static func seeds(_ count: Int) -> Range<UInt64> {
-        let environment = ProcessInfo.processInfo.environment
-        let first = environment["COTERIE_SEED"].flatMap { UInt64($0) } ?? 0
-        let factor = max(1, environment["COTERIE_SEEDS"].flatMap { Int($0) } ?? 1)
-        return first ..< first + UInt64(count * factor)
+        let first = ProcessInfo.processInfo.environment["COTERIE_SEED"].flatMap { UInt64($0) } ?? 0
+        return first ..< first + UInt64(count * seedsFactor)
     }
 }
 

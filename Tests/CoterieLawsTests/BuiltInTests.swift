@@ -1,8 +1,8 @@
 // All built-in types under the laws. COTERIE_SEEDS=n checks n times as many histories of each.
 
 import CoterieLaws
+import CoterieSeeds
 import CoterieTypes
-import Foundation
 import Testing
 
 @Suite struct BuiltInTests {
@@ -12,8 +12,7 @@ import Testing
 
     private func check<T: Lawful>(_ type: T.Type, steps: Int = 24) throws -> LawReport {
         let histories = 500
-        let factor = max(1, ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap { Int($0) } ?? 1)
-        let report = try ResolverLaws.check(type, histories: histories * factor, steps: steps)
+        let report = try ResolverLaws.check(type, histories: histories * seedsFactor, steps: steps)
         // Enough of everything was tried.
         #expect(report.events > histories && report.merges > histories, "\(report)")
         #expect(report.deltas > histories / 10 && report.restarts > histories / 20, "\(report)")

@@ -6,6 +6,7 @@ import CoterieMembership
 import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
+import CoterieSeeds
 import CoterieWire
 import NIOCore
 import Testing

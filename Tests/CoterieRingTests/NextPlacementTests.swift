@@ -3,16 +3,13 @@
 
 import CoteriePrimitives
 import CoterieRing
-import Foundation
+import CoterieSeeds
 import Testing
 
 @Suite struct NextPlacementTests {
-    /// How many more histories are looked at: the environment variable `COTERIE_SEEDS`, 1 where it is not set.
-    private let factor = max(1, ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap { Int($0) } ?? 1)
-
     @Test(arguments: 0 ..< 8)
     func everyLayoutOfAHistoryIsBalancedAndMovesNoMoreThanItMust(block: Int) throws {
-        for seed in (0 ..< 10 * factor).map({ UInt64(block + 8 * $0) }) {
+        for seed in (0 ..< 10 * seedsFactor).map({ UInt64(block + 8 * $0) }) {
             var history = try RingHistory(seed: seed)
             for _ in 0 ..< 4 {
                 let members = history.change()

@@ -1,5 +1,6 @@
 // Every scenario file that ships holds on the simulator, under several seeds.
 
+import CoterieSeeds
 import CoterieSimulation
 import Testing
 

@@ -6,9 +6,6 @@ import CoterieSimulation
 import Foundation
 import Testing
 
-/// How many more seeds the long tests take: the environment variable `COTERIE_SEEDS`, 1 where it is not set.
-let seedsFactor = max(1, ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap { Int($0) } ?? 1)
-
 enum Repository {
     static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().path

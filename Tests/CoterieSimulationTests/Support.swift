@@ -8,9 +8,6 @@ import Testing
 
 @testable import CoterieSimulation
 
-/// How much longer the long tests run: the environment variable `COTERIE_SEEDS`, 1 where it is not set.
-let seedsFactor = max(1, ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap { Int($0) } ?? 1)
-
 /// The long swarm was asked for: the environment variable `COTERIE_SWARM`.
 let swarmIsWanted = ProcessInfo.processInfo.environment["COTERIE_SWARM"] != nil
 

@@ -1,6 +1,7 @@
 // Many seeds, each a cluster of its own under faults of its own: no promise is broken, and each comes to rest.
 
 import CoteriePrimitives
+import CoterieSeeds
 import Testing
 
 @testable import CoterieSimulation

@@ -2,21 +2,18 @@
 // by batch, whole or not at all.
 
 import CoteriePrimitives
+import CoterieSeeds
 import CoterieSimulation
-import Foundation
 import NIOCore
 import Testing
 
 @testable import CoterieStorage
 
 @Suite struct CrashTests {
-    /// `COTERIE_SOAK` multiplies the seeds.
-    private let soak = UInt64(ProcessInfo.processInfo.environment["COTERIE_SOAK"] ?? "") ?? 1
-
     private func runs(_ seeds: Range<UInt64>, _ plan: CrashRun.Plan) throws -> CrashRun.Seen {
         var seen = CrashRun.Seen()
-        let base = seeds.lowerBound * soak
-        for seed in base ..< base + UInt64(seeds.count) * soak {
+        let base = seeds.lowerBound * UInt64(seedsFactor)
+        for seed in base ..< base + UInt64(seeds.count * seedsFactor) {
             var run = CrashRun(seed: seed, plan: plan)
             try run.run()
             seen.crashes += run.seen.crashes

@@ -3,8 +3,8 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
+import CoterieSeeds
 import CoterieWire
-import Foundation
 import NIOCore
 import Testing
 
@@ -43,9 +43,7 @@ struct HostileBytesTests {
     @Test(arguments: MessageKind.allCases)
     func randomBytesNeverTrap(_ kind: MessageKind) {
         var generator = SeededGenerator(seed: UInt64(kind.rawValue))
-        // COTERIE_SEEDS=n draws n times as many.
-        let factor = max(1, ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap { Int($0) } ?? 1)
-        for _ in 0 ..< 2_000 * factor {
+        for _ in 0 ..< 2_000 * seedsFactor {
             var body = ByteBuffer()
             // Tags of known fields and short lengths reach deeper than plain noise.
             for _ in 0 ..< generator.below(24) {

@@ -2,6 +2,7 @@
 // voters is connected and remembers.
 
 import CoteriePrimitives
+import CoterieSeeds
 import CoterieWire
 import Testing
 

@@ -1,4 +1,0 @@
-import Foundation
-
-/// How many times as many seeds the random tests take: the environment variable `COTERIE_SEEDS`, 1 where it is not set.
-let seedsFactor = max(1, ProcessInfo.processInfo.environment["COTERIE_SEEDS"].flatMap { Int($0) } ?? 1)
