@@ -3,13 +3,9 @@
 import CoterieHistory
 import CoteriePrimitives
 import CoterieRing
-import Foundation
 import Testing
 
 @testable import CoterieSimulation
-
-/// The long swarm was asked for: the environment variable `COTERIE_SWARM`.
-let swarmIsWanted = ProcessInfo.processInfo.environment["COTERIE_SWARM"] != nil
 
 extension RunPlan {
     /// Three nodes, one bucket type, no faults; `operations` requests of two clients.

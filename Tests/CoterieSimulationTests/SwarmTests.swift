@@ -7,13 +7,11 @@ import Testing
 @testable import CoterieSimulation
 
 @Suite struct SwarmTests {
-    /// 200 seeds; `COTERIE_SEEDS` multiplies them. Every seed must be safe. Coming to rest is not demanded where replicas
-    /// wait to be refilled: several that lost their stores at once wait for each other, and nothing but an operator's
-    /// decision ends that yet.
-    /// It takes minutes in a debug build and runs where `COTERIE_SWARM` is set.
-    @Test(.enabled(if: swarmIsWanted, "set COTERIE_SWARM to run it"), arguments: 0 ..< 20)
+    /// The swarms of `make sim` are far larger, but the release build has neither assertions nor the watch on overlapping accesses.
+    /// `COTERIE_SEEDS` multiplies the seeds.
+    @Test(arguments: 0 ..< 20)
     func noSeedBreaksAPromise(_ part: Int) throws {
-        let count = 10 * seedsFactor
+        let count = 2 * seedsFactor
         for number in 0 ..< count {
             var options = SimulationRun.Options()
             options.checkEvery = 64
