@@ -261,7 +261,7 @@ random: deps
 races: deps
 	$(call needs,redis-benchmark,redis-tools)
 	$(call needs,curl,curl)
-	@SWIFT=$(SWIFT) Tests/Races/run $(PRODUCTS)/races
+	@SWIFT=$(SWIFT) CLANG=$(TOOLCHAIN)clang Tests/Races/run $(PRODUCTS)/races
 
 scenario: release
 	$(COTERIE) scenario run Scenarios --seeds $(SEEDS)
