@@ -84,7 +84,7 @@ endef
 # The crash test of the store kills a process of its own: this program, so many times.
 crashing = COTERIE_CRASH_WRITER='$(abspath $(1)) storage crash-writer' COTERIE_CRASH_ROUNDS=$(or $(COTERIE_CRASH_ROUNDS),$(2))
 
-# A node allocates and frees all the time, at which jemalloc takes less than glibc (Performance.md): it is linked in where it is
+# A node allocates and frees all the time, at which jemalloc takes less than glibc (Optimisations.md): it is linked in where it is
 # installed. As one object, since the static runtime hides from libc what comes from archives; libc's strdup would allocate
 # elsewhere than the program frees.
 MERGED := $(abspath $(PRODUCTS))/jemalloc.o
@@ -109,7 +109,7 @@ $$(if [ $(OS) = Linux ] && [ -x "$(TOOLCHAIN)ld.lld" ]; then \
 endef
 
 # Whether two accesses to one variable overlap is watched at run time in the debug build, with which all tests run. To watch it here too takes a
-# fifteenth of a node's time (Performance.md).
+# fifteenth of a node's time (Optimisations.md).
 UNWATCHED := -Xswiftc -enforce-exclusivity=unchecked
 
 # These flags of the compiler, for SwiftPM; none where the compiler does not take them.
@@ -118,7 +118,7 @@ $$(if echo 'func f() {}' | $(SWIFT)c -O $(1) -emit-ir -o /dev/null - 2>/dev/null
 endef
 
 # Values are copied and destroyed by code of their own, not through the runtime's tables; LLVM sees a module at once, not file by
-# file (Performance.md). What is private to a module then has its object file in the name under which it is counted: without the path.
+# file (Optimisations.md). What is private to a module then has its object file in the name under which it is counted: without the path.
 DIRECT := -Xfrontend -disable-type-layout -Xfrontend -enable-single-module-llvm-emission \
     -Xllvm -static-func-full-module-prefix=false
 # The optimiser follows each field of a struct by itself, however many there are: else it copies the whole to look at one.
@@ -137,7 +137,7 @@ made="$(UNWATCHED) $(DIRECT) $(FIELDWISE) $(TRIMMED) $(PROCESSOR) $(2)"; mkdir -
 	    [ ! -e $(1)/release ] || find $(1)/release/ -name '*.o' -delete; echo "$$made" > $(1)/made-with; fi
 endef
 
-# How often each part of the program runs (`make profile`): the compiler lays what is rare out of the way (Performance.md). One that
+# How often each part of the program runs (`make profile`): the compiler lays what is rare out of the way (Optimisations.md). One that
 # cannot read this does without.
 # The time is spread over so many places that more of them count as frequent than usual: all but the last thousandth.
 PROFILE := Tests/Benchmarks/coterie.profdata
