@@ -108,8 +108,8 @@ $$(if [ $(OS) = Linux ] && [ -x "$(TOOLCHAIN)ld.lld" ]; then \
 	        echo "-Xlinker -z -Xlinker pack-relative-relocs"; fi; fi)
 endef
 
-# Whether two accesses to one variable overlap is watched at run time in the debug build, with which all tests run. To watch it here too takes a
-# fifteenth of a node's time (Optimisations.md).
+# Whether two accesses to one variable overlap is watched at run time in the debug build, with which all tests run. To watch it here too takes an
+# eighth of a node's instructions (Optimisations.md).
 UNWATCHED := -Xswiftc -enforce-exclusivity=unchecked
 
 # These flags of the compiler, for SwiftPM; none where the compiler does not take them.

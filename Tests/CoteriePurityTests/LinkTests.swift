@@ -5,7 +5,7 @@ import Testing
 
 /// Links in Markdown.
 enum MarkdownLinks {
-    /// The targets of `[text](target)` that are paths in the repository, with their lines; code blocks are left out.
+    /// The targets of `[text](target)` that are paths in the repository, and the pages of `<doc:Page>`, with their lines; code blocks are left out.
     static func relative(in text: String) -> [(target: String, line: Int)] {
         var found: [(String, Int)] = []
         var inCode = false
@@ -19,6 +19,7 @@ enum MarkdownLinks {
                     || target.hasPrefix("doc:")
                 if !isElsewhere { found.append((String(target.split(separator: "#")[0]), index + 1)) }
             }
+            for match in line.matches(of: /<doc:([^>#]+)/) { found.append(("\(match.output.1).md", index + 1)) }
         }
         return found
     }
@@ -42,8 +43,8 @@ enum MarkdownLinks {
     }
 
     @Test func linksAreFoundOutsideOfCode() {
-        let text = "See [a](x/y.md#part) and [b](https://c.d).\n```\n[no](z)\n```\n[c](#here) [d](../e)"
-        #expect(MarkdownLinks.relative(in: text).map(\.target) == ["x/y.md", "../e"])
-        #expect(MarkdownLinks.relative(in: text).map(\.line) == [1, 5])
+        let text = "See [a](x/y.md#part) and [b](https://c.d).\n```\n[no](z)\n```\n[c](#here) [d](../e) <doc:F#g>"
+        #expect(MarkdownLinks.relative(in: text).map(\.target) == ["x/y.md", "../e", "F.md"])
+        #expect(MarkdownLinks.relative(in: text).map(\.line) == [1, 5, 5])
     }
 }

@@ -35,7 +35,7 @@ import Testing
         options.operations = 150
         options.checkEvery = 64
         let report = try SimulationRun(seed: 7_000 + seed, options: options).run()
-        if report.outcome != .waitingForRefill { expectOK(report) }
+        expectOKUnlessRefillIsAwaited(report)
     }
 
     /// What swarms have found.

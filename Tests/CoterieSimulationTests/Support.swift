@@ -45,6 +45,11 @@ func expectOK(_ report: RunReport) {
     #expect(report.verdict.isOK, "\(report.description)")
 }
 
+/// The same under faults drawn at random, by which most voters may lose their stores: only an operator ends that wait, and it is safe.
+func expectOKUnlessRefillIsAwaited(_ report: RunReport) {
+    if report.outcome != .waitingForRefill { expectOK(report) }
+}
+
 /// The same of a seed whose plan is changed, as by `--with`.
 func expectOK(seed: UInt64, _ options: SimulationRun.Options, with changes: String) throws {
     let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: changes))

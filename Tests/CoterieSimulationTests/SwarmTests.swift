@@ -16,7 +16,7 @@ import Testing
             var options = SimulationRun.Options()
             options.checkEvery = 64
             let report = try SimulationRun(seed: UInt64(1_000 + part * count + number), options: options).run()
-            if report.outcome != .waitingForRefill { expectOK(report) }
+            expectOKUnlessRefillIsAwaited(report)
         }
     }
 
