@@ -106,4 +106,21 @@ import Testing
             #expect((found != nil) == (number % 7 == 0 && number < 256 * 7))
         }
     }
+
+    /// Short names are told by one number, in which those of one letter differ only by their length.
+    @Test func everyByteOfANameCountsAndItsLength() throws {
+        let names = LayoutLimits.nameLength.map { String(repeating: "a", count: $0) }
+        let types = names.map { BucketType(name: $0, n: 1, kind: .lww) }
+        let layout = try Layout(
+            first: ClusterDefinition(name: "c", partitions: 1, replicas: 1, members: makeMembers(1), bucketTypes: types)
+        )
+        for name in names {
+            #expect(layout.bucketType(named: name)?.name == name)
+            for place in 0 ..< name.count {
+                var other = ByteBuffer(string: name)
+                other.setString("b", at: place)
+                #expect(layout.bucketType(named: other) == nil, "\(String(buffer: other))")
+            }
+        }
+    }
 }
