@@ -156,7 +156,8 @@ extension ByteWriter {
         varint(dot.counter)
     }
 
-    mutating func vector(_ vector: VersionVector) {
+    /// `size(_:)` bytes.
+    public mutating func vector(_ vector: VersionVector) {
         varint(UInt64(vector.count))
         for position in 0 ..< vector.count { dot(vector.dot(at: position)) }
     }
@@ -167,7 +168,8 @@ extension ByteWriter {
 
     static func size(_ dot: Dot) -> Int { size(dot.replica) + varintSize(dot.counter) }
 
-    static func size(_ vector: VersionVector) -> Int {
+    /// How many bytes the vector takes.
+    public static func size(_ vector: VersionVector) -> Int {
         var sum = varintSize(UInt64(vector.count))
         for position in 0 ..< vector.count { sum += size(vector.dot(at: position)) }
         return sum

@@ -43,28 +43,26 @@ extension CausalObject {
     }
 
     /// Appends the object.
-    public func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, size: encodedSize) }
+    public func encode(into buffer: inout ByteBuffer) { buffer.append(encodedSize) { encode(into: &$0) } }
 
-    /// The same, for who knows `encodedSize` already. Traps where it is another number.
-    public func encode(into buffer: inout ByteBuffer, size: Int) {
-        buffer.append(size) { writer in
-            writer.byte(Self.formatVersion)
-            writer.vector(context)
-            writer.varint(UInt64(siblings.count))
-            forEachHead { entry, distance, length in
-                writer.varint(UInt64(entry))
-                writer.varint(distance)
-                writer.varint(UInt64(length))
-            }
-            for place in siblings.indices { siblings[place].payload.withUnsafeReadableBytes { writer.raw($0) } }
+    /// Writes its `encodedSize` bytes.
+    public func encode(into writer: inout ByteWriter) {
+        writer.byte(Self.formatVersion)
+        writer.vector(context)
+        writer.varint(UInt64(siblings.count))
+        forEachHead { entry, distance, length in
+            writer.varint(UInt64(entry))
+            writer.varint(distance)
+            writer.varint(UInt64(length))
         }
+        for place in siblings.indices { siblings[place].payload.withUnsafeReadableBytes { writer.raw($0) } }
     }
 
     /// The object in bytes of its own.
     public func encoded() -> ByteBuffer {
         let size = encodedSize
         var buffer = ByteBuffer(capacity: size)
-        encode(into: &buffer, size: size)
+        buffer.append(size) { encode(into: &$0) }
         return buffer
     }
 

@@ -114,7 +114,7 @@ extension ByteBuffer {
 
     /// Appends a varint field of a signed number, also where it is zero.
     @inlinable public mutating func writePresent(_ field: Int, zigzag value: Int64) {
-        writePresent(field, varint: UInt64(bitPattern: value << 1 ^ value >> 63))
+        write(atMost: 20) { $0.present(field, zigzag: value) }
     }
 
     /// Appends a bool field, also where it is false.
@@ -145,7 +145,7 @@ extension ByteWriter {
     /// A varint field of a signed number, small ones of either sign short; nothing where it is zero.
     @inlinable @inline(__always)
     public mutating func field(_ field: Int, zigzag value: Int64) {
-        self.field(field, varint: UInt64(bitPattern: value << 1 ^ value >> 63))
+        if value != 0 { present(field, zigzag: value) }
     }
 
     /// A fixed64 field; nothing where it is zero.
@@ -159,6 +159,12 @@ extension ByteWriter {
     public mutating func present(_ field: Int, varint value: UInt64) {
         varint(UInt64(truncatingIfNeeded: field) << 3)
         varint(value)
+    }
+
+    /// A varint field of a signed number, also where it is zero.
+    @inlinable @inline(__always)
+    public mutating func present(_ field: Int, zigzag value: Int64) {
+        present(field, varint: UInt64(bitPattern: value << 1 ^ value >> 63))
     }
 
     /// A fixed64 field, also where it is zero.
@@ -180,5 +186,40 @@ extension ByteWriter {
     public mutating func present(_ field: Int, bytes value: ByteBuffer) {
         prefix(field, length: value.readableBytes)
         raw(value)
+    }
+
+    /// A nested message that `body` writes, also where it is empty. Its bytes count towards the room likewise. One of 128 bytes or
+    /// more is moved, to make room for its length.
+    @inlinable @inline(__always)
+    public mutating func present(_ field: Int, message body: (inout ByteWriter) -> Void) {
+        prefix(field, length: 0)
+        let start = position
+        body(&self)
+        let length = position &- start
+        if length < 0x80 { bytes[start &- 1] = UInt8(truncatingIfNeeded: length) } else { widenLength(before: start) }
+    }
+
+    /// The same; nothing where `body` writes nothing.
+    @inlinable @inline(__always)
+    public mutating func field(_ field: Int, message body: (inout ByteWriter) -> Void) {
+        let start = position
+        var isEmpty = true
+        present(field) {
+            let before = $0.position
+            body(&$0)
+            isEmpty = $0.position == before
+        }
+        if isEmpty { position = start }
+    }
+
+    /// Makes the one byte before `start` the length of all that was written since.
+    @usableFromInline mutating func widenLength(before start: Int) {
+        let body = UnsafeRawBufferPointer(rebasing: bytes[start ..< position])
+        let more = varintSize(UInt64(body.count)) - 1
+        _ = take(more)
+        UnsafeMutableRawBufferPointer(rebasing: bytes[(start + more)...]).copyMemory(from: body)
+        let end = exchange(&position, with: start - 1)
+        varint(UInt64(body.count))
+        position = end
     }
 }

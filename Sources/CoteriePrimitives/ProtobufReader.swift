@@ -6,58 +6,90 @@ import NIOCore
 public struct ProtobufReader {
     /// Never changed, and so its memory stays where and as it is while this is held.
     @usableFromInline let bytes: ByteBuffer
-    /// Its readable bytes up to the end of the message.
-    @usableFromInline var raw: UnsafeRawBufferPointer
-    /// What of them is read.
+    /// Its readable bytes.
+    @usableFromInline let raw: UnsafeRawBufferPointer
+    /// What of them is read, and where the message ends.
     @usableFromInline var position = 0
-    /// The number of the field that `next` came to.
-    @inlinable public var field: Int { fieldNumber }
-    @usableFromInline var fieldNumber = 0
-    @usableFromInline var type = ProtobufWireType.varint
+    @usableFromInline var end: Int
+    /// Of the field that `next` came to: its number times eight, and its wire type.
+    @usableFromInline var tag = 0
     /// What stands right behind the tag: a varint's value, or the length of what is delimited by one.
     @usableFromInline var number: UInt64 = 0
 
-    public init(_ bytes: ByteBuffer) {
-        self.bytes = bytes
+    @inlinable public init(_ bytes: consuming ByteBuffer) {
         raw = bytes.withUnsafeReadableBytesWithStorageManagement { raw, _ in raw }
+        end = raw.count
+        self.bytes = bytes
     }
+
+    /// The number of the field that `next` came to.
+    @inlinable public var field: Int { tag >> 3 }
 
     /// Goes to the next field; false at the end of the message. Each field must be read or skipped before.
     @inlinable @inline(__always)
     public mutating func next() throws(ProtobufError) -> Bool {
         defer { extendLifetime(bytes) }
-        guard position < raw.count else { return false }
+        guard position < end else { return false }
         if !readShort() { try readLong() }
         return true
-    }
-
-    @usableFromInline @inline(never)
-    mutating func readLong() throws(ProtobufError) {
-        let head = try FieldHead(raw, at: position, after: field)
-        fieldNumber = head.field
-        type = head.type
-        number = head.number
-        position = head.end
     }
 
     /// Most fields have a tag of one byte and a number of one byte behind it, which takes one look. False, and nothing read, where it
     /// is otherwise.
     @inlinable @inline(__always)
     mutating func readShort() -> Bool {
-        let start = position
-        guard start &+ 2 <= raw.count else { return false }
-        let head = raw.loadUnaligned(fromByteOffset: start, as: UInt16.self).littleEndian
+        guard position &+ 2 <= end else { return false }
+        let head = Int(raw.loadUnaligned(fromByteOffset: position, as: UInt16.self).littleEndian)
         // Neither byte goes on, the type is 0 or 2, and the field has a number.
         guard head & 0x8085 == 0, head & 0x78 != 0 else { return false }
-        fieldNumber = Int(head >> 3 & 0xf)
-        type = head & 2 == 0 ? .varint : .lengthDelimited
+        tag = head & 0x7f
         number = UInt64(head >> 8)
-        position = start &+ 2
+        position &+= 2
         return true
     }
 
+    @usableFromInline @inline(never)
+    mutating func readLong() throws(ProtobufError) {
+        var place = position
+        guard let next = varint(at: &place) else { throw .truncated(field: field) }
+        guard let type = ProtobufWireType(rawValue: UInt8(next & 7)), next >> 3 > 0, next >> 3 < 1 << 29 else {
+            throw .badTag(next)
+        }
+        if type == .varint || type == .lengthDelimited {
+            guard let value = varint(at: &place) else { throw .truncated(field: Int(next >> 3)) }
+            number = value
+        }
+        tag = Int(next)
+        position = place
+    }
+
+    /// Nil where it is cut off or does not fit 64 bits.
+    @inline(__always)
+    private func varint(at place: inout Int) -> UInt64? {
+        guard place < end else { return nil }
+        var value = UInt64(raw[place])
+        place &+= 1
+        if value < 0x80 { return value }
+        value &= 0x7f
+        var shift: UInt64 = 7
+        while place < end {
+            let byte = raw[place]
+            place &+= 1
+            if shift == 63, byte > 1 { return nil }
+            value |= UInt64(byte & 0x7f) &<< shift
+            if byte < 0x80 { return value }
+            shift &+= 7
+        }
+        return nil
+    }
+
+    @inlinable @inline(__always)
+    func expect(_ type: ProtobufWireType) throws(ProtobufError) {
+        guard tag & 7 == Int(type.rawValue) else { throw .wrongWireType(field: field) }
+    }
+
     @inlinable public mutating func varint() throws(ProtobufError) -> UInt64 {
-        guard type == .varint else { throw .wrongWireType(field: field) }
+        try expect(.varint)
         return number
     }
 
@@ -83,9 +115,9 @@ public struct ProtobufReader {
         return choice
     }
 
-    public mutating func fixed64() throws(ProtobufError) -> UInt64 {
+    @inlinable public mutating func fixed64() throws(ProtobufError) -> UInt64 {
         defer { extendLifetime(bytes) }
-        guard type == .fixed64 else { throw .wrongWireType(field: field) }
+        try expect(.fixed64)
         return raw.loadUnaligned(fromByteOffset: try pass(8).lowerBound, as: UInt64.self).littleEndian
     }
 
@@ -123,16 +155,28 @@ public struct ProtobufReader {
     public mutating func message() throws(ProtobufError) -> ProtobufReader {
         let range = try passDelimited()
         var inner = self
-        inner.raw = UnsafeRawBufferPointer(start: raw.baseAddress, count: range.upperBound)
-        (inner.position, inner.fieldNumber) = (range.lowerBound, 0)
+        (inner.position, inner.end, inner.tag) = (range.lowerBound, range.upperBound, 0)
         return inner
+    }
+
+    /// The same without a second reader, whose reference would have to be counted: this one ends with the nested message while `read`
+    /// has it, and then goes on behind it.
+    @inlinable @inline(__always)
+    public mutating func message<T>(
+        _ read: (inout ProtobufReader) throws(ProtobufError) -> T
+    ) throws(ProtobufError) -> T {
+        let range = try passDelimited()
+        let outer = (position, end, tag)
+        defer { (position, end, tag) = outer }
+        (position, end, tag) = (range.lowerBound, range.upperBound, 0)
+        return try read(&self)
     }
 
     /// Passes over the field.
     public mutating func skip() throws(ProtobufError) {
         let length: UInt64 =
-            switch type {
-            case .varint: 0
+            switch ProtobufWireType(rawValue: UInt8(tag & 7)) {
+            case .varint, nil: 0
             case .fixed64: 8
             case .lengthDelimited: number
             case .fixed32: 4
@@ -140,64 +184,18 @@ public struct ProtobufReader {
         _ = try pass(length)
     }
 
-    @inline(__always)
-    private mutating func passDelimited() throws(ProtobufError) -> Range<Int> {
-        guard type == .lengthDelimited else { throw .wrongWireType(field: field) }
+    @inlinable @inline(__always)
+    mutating func passDelimited() throws(ProtobufError) -> Range<Int> {
+        try expect(.lengthDelimited)
         return try pass(number)
     }
 
     /// Goes on by so many bytes, and tells where they lie.
-    @inline(__always)
-    private mutating func pass(_ length: UInt64) throws(ProtobufError) -> Range<Int> {
-        guard length <= UInt64(raw.count - position) else { throw .truncated(field: field) }
-        defer { position += Int(length) }
-        return position ..< position + Int(length)
-    }
-}
-
-/// A tag, and the varint behind it where its type has one.
-private struct FieldHead {
-    let field: Int
-    let type: ProtobufWireType
-    let number: UInt64
-    /// Where it ends.
-    let end: Int
-
-    init(_ raw: UnsafeRawBufferPointer, at start: Int, after previous: Int) throws(ProtobufError) {
-        var position = start
-        guard let tag = Self.varint(raw, &position) else { throw .truncated(field: previous) }
-        guard let type = ProtobufWireType(rawValue: UInt8(tag & 7)), tag >> 3 > 0, tag >> 3 < 1 << 29 else {
-            throw .badTag(tag)
-        }
-        field = Int(tag >> 3)
-        self.type = type
-        if type == .varint || type == .lengthDelimited {
-            guard let number = Self.varint(raw, &position) else { throw .truncated(field: field) }
-            self.number = number
-        } else {
-            number = 0
-        }
-        end = position
-    }
-
-    /// Nil where it is cut off or does not fit 64 bits.
-    @inline(__always)
-    private static func varint(_ raw: UnsafeRawBufferPointer, _ position: inout Int) -> UInt64? {
-        guard position < raw.count else { return nil }
-        let first = raw[position]
-        position += 1
-        if first < 0x80 { return UInt64(first) }
-        var value = UInt64(first & 0x7f)
-        var shift: UInt64 = 7
-        while position < raw.count {
-            let byte = raw[position]
-            position &+= 1
-            if shift == 63, byte > 1 { return nil }
-            value |= UInt64(byte & 0x7f) &<< shift
-            if byte < 0x80 { return value }
-            shift &+= 7
-            if shift > 63 { return nil }
-        }
-        return nil
+    @inlinable @inline(__always)
+    mutating func pass(_ length: UInt64) throws(ProtobufError) -> Range<Int> {
+        let start = position
+        guard length <= UInt64(end &- start) else { throw .truncated(field: field) }
+        position &+= Int(truncatingIfNeeded: length)
+        return Range(uncheckedBounds: (start, position))
     }
 }

@@ -9,7 +9,7 @@ public struct TimeSpan: Hashable, Comparable, Sendable, CustomStringConvertible 
     @inlinable public static func microseconds(_ n: Int64) -> Self { Self(nanoseconds: n * 1_000) }
     @inlinable public static func milliseconds(_ n: Int64) -> Self { Self(nanoseconds: n * 1_000_000) }
     @inlinable public static func seconds(_ n: Int64) -> Self { Self(nanoseconds: n * 1_000_000_000) }
-    public static let zero = TimeSpan(nanoseconds: 0)
+    @inlinable public static var zero: TimeSpan { TimeSpan(nanoseconds: 0) }
 
     /// Rounded towards zero.
     @inlinable public var microseconds: Int64 { nanoseconds / 1_000 }

@@ -303,17 +303,18 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     private func decodeFrames() {
+        guard let owner else { return }
         while isOpen, !isPaused {
             let message: Message
             do {
                 guard let frame = try decoder.next() else { return }
-                message = try Message.decode(frame)
+                message = try Message.decode(consume frame)
             } catch {
                 refuse(Refusal(.malformed, "\(error)"))
                 return
             }
             traffic.framesIn += 1
-            owner?.connection(self, received: message)
+            owner.connection(self, received: message)
         }
     }
 

@@ -121,16 +121,18 @@ extension PropertiesUpdate {
 // The fields are those of `Properties` in layout.proto: there they are a bucket type's, here a bucket's overrides.
 extension BucketProperties {
     func encode(into out: inout ByteBuffer) {
-        out.writeOptional(1, r)
-        out.writeOptional(2, w)
-        out.writeOptional(3, pr)
-        out.writeOptional(4, pw)
-        out.writeOptional(5, dw)
-        out.writeOptional(6, nodeConfirms)
-        out.writeOptional(7, basicQuorum)
-        out.writeOptional(8, notfoundOK)
-        out.writeOptional(9, sloppy)
-        out.writeOptional(10, returnBody)
+        out.write(atMost: 10 * 20) {
+            $0.optional(1, r)
+            $0.optional(2, w)
+            $0.optional(3, pr)
+            $0.optional(4, pw)
+            $0.optional(5, dw)
+            $0.optional(6, nodeConfirms)
+            $0.optional(7, basicQuorum)
+            $0.optional(8, notfoundOK)
+            $0.optional(9, sloppy)
+            $0.optional(10, returnBody)
+        }
         if let timeout { out.writePresent(11, varint: UInt64(clamping: timeout.nanoseconds)) }
     }
 

@@ -12,15 +12,11 @@ extension Confirm {
             $0.field(2, varint: epoch.rawValue)
             $0.field(3, zigzag: timeLeft.nanoseconds)
             for key in keys {
-                let partition = UInt64(key.partition.rawValue)
-                let length = key.key.bytes.readableBytes
-                $0.prefix(
-                    4,
-                    length: (partition == 0 ? 0 : 1 + varintSize(partition)) + 1 + varintSize(UInt64(length)) + length
-                        + 9)
-                $0.field(1, varint: partition)
-                $0.present(2, bytes: key.key.bytes)
-                $0.present(3, fixed64: key.digest)
+                $0.present(4) {
+                    $0.field(1, varint: UInt64(key.partition.rawValue))
+                    $0.present(2, bytes: key.key.bytes)
+                    $0.present(3, fixed64: key.digest)
+                }
             }
         }
     }
@@ -32,7 +28,7 @@ extension Confirm {
             case 1: exchange = try reader.varint()
             case 2: epoch = try reader.epoch()
             case 3: timeLeft = try reader.span()
-            case 4: keys.append(try Key(decoding: reader.message()))
+            case 4: keys.append(try reader.message(Key.init(decoding:)))
             default: try reader.skip()
             }
         }
@@ -40,7 +36,7 @@ extension Confirm {
 }
 
 extension Confirm.Key {
-    fileprivate init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+    fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         var partition = PartitionIndex(0)
         var key: ObjectKey?
         var digest: UInt64?

@@ -8,17 +8,17 @@ import NIOCore
 
 extension Request {
     func encode(into out: inout ByteBuffer) {
-        out.write(atMost: 120 + request.key.bytes.readableBytes) {
+        out.write(atMost: 140 + request.key.bytes.readableBytes) {
             $0.field(1, fixed64: id.origin)
             $0.field(2, varint: id.sequence)
             $0.field(3, varint: epoch.rawValue)
             $0.field(4, zigzag: timeLeft.nanoseconds)
             $0.field(5, varint: forwarded ? 1 : 0)
             $0.present(6, bytes: request.key.bytes)
+            if !request.operation.isWrite { $0.prefix(7, length: 0) }
         }
         switch request.operation {
-        case .get:
-            out.writeField(7) { _ in }
+        case .get: break
         case .put(let content, let context, let condition):
             let size = content.expectedBytes
             out.writeField(8, expecting: size + 4) {
@@ -39,9 +39,7 @@ extension Request {
                 if let id { $0.writeField(3) { id.encode(into: &$0) } }
             }
         }
-        if request.options != RequestOptions() {
-            out.writeField(10) { request.options.encode(into: &$0) }
-        }
+        out.write(atMost: 20 + request.options.mostBytes) { $0.field(10) { request.options.encode(into: &$0) } }
         for pair in request.trace {
             out.writeField(12) {
                 $0.writeField(1, string: pair.name)
@@ -67,12 +65,10 @@ extension Request {
             case 4: timeLeft = try reader.span()
             case 5: forwarded = try reader.bool()
             case 6: key = try reader.key()
-            case 7:
-                _ = try reader.message()
-                operation = .get
-            case 8: operation = try Operation(put: reader.message())
+            case 7: operation = try reader.message { _ in .get }
+            case 8: operation = try reader.message(Operation.init(put:))
             case 9: operation = try Operation(delete: reader.message())
-            case 10: options = try RequestOptions(decoding: reader.message())
+            case 10: options = try reader.message(RequestOptions.init(decoding:))
             case 11: operation = try Operation(update: reader.message())
             case 12: trace.append(try NamedValue(pair: reader.message()))
             default: try reader.skip()
@@ -101,7 +97,7 @@ extension NamedValue {
 }
 
 extension Operation {
-    fileprivate init(put reader: consuming ProtobufReader) throws(ProtobufError) {
+    fileprivate init(put reader: inout ProtobufReader) throws(ProtobufError) {
         var content: Content?
         var context: VersionVector?
         var condition: Condition?
@@ -227,24 +223,28 @@ extension Condition {
 }
 
 extension RequestOptions {
-    fileprivate func encode(into out: inout ByteBuffer) {
-        out.writeOptional(1, r)
-        out.writeOptional(2, w)
-        out.writeOptional(3, pr)
-        out.writeOptional(4, pw)
-        out.writeOptional(5, dw)
-        out.writeOptional(6, n)
-        out.writeOptional(7, nodeConfirms)
-        out.writeOptional(8, timeout)
-        out.writeOptional(9, sloppy)
-        out.writeOptional(10, notfoundOK)
-        out.writeOptional(11, basicQuorum)
-        out.writeField(12, bool: returnBody)
-        out.writeField(13, bool: head)
-        out.writeOptional(14, floor)
+    fileprivate var mostBytes: Int { 14 * 20 + (floor.map(ByteWriter.size) ?? 0) }
+
+    fileprivate func encode(into out: inout ByteWriter) {
+        if !counts.isEmpty {
+            out.optional(1, r)
+            out.optional(2, w)
+            out.optional(3, pr)
+            out.optional(4, pw)
+            out.optional(5, dw)
+            out.optional(6, n)
+            out.optional(7, nodeConfirms)
+        }
+        if let timeout { out.present(8, zigzag: timeout.nanoseconds) }
+        out.optional(9, sloppy)
+        out.optional(10, notfoundOK)
+        out.optional(11, basicQuorum)
+        out.field(12, varint: returnBody ? 1 : 0)
+        out.field(13, varint: head ? 1 : 0)
+        if let floor { out.present(14, vector: floor) }
     }
 
-    fileprivate init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+    fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         self.init()
         while try reader.next() {
             switch reader.field {

@@ -6,45 +6,72 @@ import NIOCore
 
 extension Response {
     func encode(into out: inout ByteBuffer) {
-        out.writeField(1, fixed64: id.origin)
-        out.writeField(2, varint: id.sequence)
         switch reply.result {
         case .object(let object):
-            out.writeField(3, object: object)
+            let size = object.encodedSize
+            encode(into: &out, resultBytes: size) { $0.present(3, object: object, size: size) }
         case .stored(let context, let object):
-            out.writeField(4) {
-                $0.writeField(1, vector: context)
-                if let object { $0.writeField(2, object: object) }
+            let size = object?.encodedSize ?? 0
+            encode(into: &out, resultBytes: 40 + ByteWriter.size(context) + size) {
+                $0.present(4) {
+                    $0.present(1, vector: context)
+                    if let object { $0.present(2, object: object, size: size) }
+                }
             }
         case .failed(let failure):
-            out.writeField(5) { failure.encode(into: &$0) }
+            var fields = ByteBuffer()
+            failure.encode(into: &fields)
+            encode(into: &out, resultBytes: fields.readableBytes) { $0.present(5, bytes: fields) }
         }
-        out.writeField(6) { reply.receipt.encode(into: &$0) }
+    }
+
+    /// `result` writes one field, whose value has at most `resultBytes`.
+    @inline(__always)
+    private func encode(into out: inout ByteBuffer, resultBytes: Int, result: (inout ByteWriter) -> Void) {
+        out.write(atMost: 80 + resultBytes + reply.receipt.mostBytes) {
+            $0.field(1, fixed64: id.origin)
+            $0.field(2, varint: id.sequence)
+            result(&$0)
+            $0.present(6) { reply.receipt.encode(into: &$0) }
+        }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+        var fields = Fields()
+        try fields.read(&reader)
+        guard let result = fields.result.take() else { throw .missingField(3) }
+        guard fields.hasReceipt else { throw .missingField(6) }
+        self.init(id: fields.id, reply: ClientReply(result: result, receipt: fields.receipt))
+    }
+
+    /// Filled in place: as local variables these 225 bytes would be copied twice for each field.
+    private struct Fields {
         var id = RequestID(origin: 0, sequence: 0)
         var result: ClientResult?
-        var receipt: Receipt?
-        while try reader.next() {
-            switch reader.field {
-            case 1: id.origin = try reader.fixed64()
-            case 2: id.sequence = try reader.varint()
-            case 3: result = .object(try reader.object())
-            case 4: result = try ClientResult(stored: reader.message())
-            case 5: result = .failed(try Failure(decoding: reader.message()))
-            case 6: receipt = try Receipt(decoding: reader.message())
-            default: try reader.skip()
+        var receipt = Receipt(coordinator: MemberNumber(0), epoch: Epoch(0))
+        var hasReceipt = false
+
+        @inline(never)
+        mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
+            while try reader.next() {
+                switch reader.field {
+                case 1: id.origin = try reader.fixed64()
+                case 2: id.sequence = try reader.varint()
+                case 3: result = .object(try reader.object())
+                case 4: result = try reader.message(ClientResult.init(stored:))
+                case 5: result = .failed(try Failure(decoding: reader.message()))
+                case 6:
+                    try reader.message { (reader) throws(ProtobufError) in try receipt.read(&reader) }
+                    hasReceipt = true
+                default: try reader.skip()
+                }
             }
         }
-        guard let result else { throw .missingField(3) }
-        guard let receipt else { throw .missingField(6) }
-        self.init(id: id, reply: ClientReply(result: result, receipt: receipt))
     }
 }
 
 extension ClientResult {
-    fileprivate init(stored reader: consuming ProtobufReader) throws(ProtobufError) {
+    fileprivate init(stored reader: inout ProtobufReader) throws(ProtobufError) {
         var context = VersionVector()
         var object: CausalObject?
         while try reader.next() {
@@ -80,32 +107,27 @@ extension Failure {
 }
 
 extension Receipt {
-    fileprivate func encode(into out: inout ByteBuffer) {
-        out.write(atMost: 200) {
-            $0.field(1, varint: UInt64(coordinator.rawValue))
-            $0.field(2, varint: epoch.rawValue)
-            $0.field(3, count: asked.n)
-            $0.field(4, count: asked.quorum)
-            $0.field(5, count: asked.primary)
-            $0.field(6, count: asked.durable)
-            $0.field(7, count: asked.nodeConfirms)
-            $0.field(8, count: met)
-            $0.field(9, count: metPrimary)
-            $0.field(10, count: metDurable)
-        }
-        for responder in responders {
-            out.write(atMost: 80) {
-                $0.prefix(11, length: responder.encodedSize)
-                responder.encode(into: &$0)
-            }
-        }
-        out.writeField(12, zigzag: duration.nanoseconds)
-        if let written { out.writeField(13) { $0.writeDot(written) } }
-        out.writeField(14, varint: round)
+    fileprivate var mostBytes: Int { 13 * 20 + ByteWriter.mostDotSize + 20 * responders.count }
+
+    fileprivate func encode(into out: inout ByteWriter) {
+        out.field(1, varint: UInt64(coordinator.rawValue))
+        out.field(2, varint: epoch.rawValue)
+        out.field(3, count: asked.n)
+        out.field(4, count: asked.quorum)
+        out.field(5, count: asked.primary)
+        out.field(6, count: asked.durable)
+        out.field(7, count: asked.nodeConfirms)
+        out.field(8, count: met)
+        out.field(9, count: metPrimary)
+        out.field(10, count: metDurable)
+        for responder in responders { out.present(11) { responder.encode(into: &$0) } }
+        out.field(12, zigzag: duration.nanoseconds)
+        if let written { out.present(13) { $0.dot(written) } }
+        out.field(14, varint: round)
     }
 
-    fileprivate init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
-        self.init(coordinator: MemberNumber(0), epoch: Epoch(0))
+    /// Adds the fields to those that it has: a message that stands twice is merged, as protobuf has it.
+    fileprivate mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
         while try reader.next() {
             switch reader.field {
             case 1: coordinator = try reader.member()
@@ -121,7 +143,7 @@ extension Receipt {
             case 11:
                 guard responders.count < Limits.maxResponders else { throw .valueOutOfRange(field: 11) }
                 if responders.isEmpty { responders.reserveCapacity(4) }
-                responders.append(try Responder(decoding: reader.message()))
+                responders.append(try reader.message(Responder.init(decoding:)))
             case 12: duration = try reader.span()
             case 13:
                 var dot = try reader.slice()
@@ -135,15 +157,14 @@ extension Receipt {
 }
 
 extension Responder {
-    fileprivate var encodedSize: Int { (member.rawValue == 0 ? 0 : 1 + varintSize(UInt64(member.rawValue))) + 4 }
-
+    /// At most 10 bytes.
     fileprivate func encode(into out: inout ByteWriter) {
         out.field(1, varint: UInt64(member.rawValue))
         out.field(2, varint: UInt64(role.rawValue))
         out.field(3, varint: UInt64(answer.rawValue))
     }
 
-    fileprivate init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+    fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         var member = MemberNumber(0)
         var role: Role?
         var answer: Answer?

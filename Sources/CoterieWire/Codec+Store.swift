@@ -14,10 +14,7 @@ extension Store {
             $0.field(5, varint: UInt64(group.n))
             $0.present(6, bytes: key.bytes)
             $0.present(7, bytes: object)
-            if let event {
-                $0.prefix(8, length: event.encodedSize)
-                event.encode(into: &$0)
-            }
+            if let event { $0.present(8) { event.encode(into: &$0) } }
             $0.field(9, varint: durable ? 1 : 0)
             if let hintFor { $0.present(10, varint: UInt64(hintFor.rawValue)) }
             if let digest { $0.present(11, fixed64: digest) }
@@ -49,7 +46,7 @@ extension Store {
             case 5: n = try reader.integer()
             case 6: key = try reader.key()
             case 7: object = try reader.slice()
-            case 8: event = try Event(decoding: reader.message())
+            case 8: event = try reader.message(Event.init(decoding:))
             case 9: durable = try reader.bool()
             case 10: hintFor = try reader.member()
             case 11: digest = try reader.fixed64()
@@ -69,13 +66,6 @@ extension Store {
 }
 
 extension Store.Event {
-    fileprivate var encodedSize: Int {
-        func size(_ number: UInt64) -> Int { number == 0 ? 0 : 1 + varintSize(number) }
-        let incarnation = dot.replica.incarnation
-        return size(UInt64(dot.replica.member.rawValue)) + (incarnation.nonce == 0 ? 0 : 9)
-            + size(UInt64(incarnation.sub)) + size(dot.counter) + size(previous) + size(UInt64(count - 1))
-    }
-
     fileprivate func encode(into out: inout ByteWriter) {
         out.field(1, varint: UInt64(dot.replica.member.rawValue))
         out.field(2, fixed64: dot.replica.incarnation.nonce)
@@ -85,7 +75,7 @@ extension Store.Event {
         out.field(6, varint: UInt64(count - 1))
     }
 
-    fileprivate init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+    fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         var member = MemberNumber(0)
         var nonce: UInt64 = 0
         var sub: UInt32 = 0

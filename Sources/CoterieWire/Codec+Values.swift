@@ -92,36 +92,39 @@ extension Quorum {
 
 extension ByteWriter {
     mutating func field(_ field: Int, count: Int) { self.field(field, varint: UInt64(clamping: count)) }
+
+    mutating func optional(_ field: Int, _ count: Int?) {
+        if let count { present(field, varint: UInt64(clamping: count)) }
+    }
+
+    mutating func optional(_ field: Int, _ quorum: Quorum?) {
+        if let quorum { present(field, varint: quorum.wireNumber) }
+    }
+
+    mutating func optional(_ field: Int, _ value: Bool?) {
+        if let value { present(field, varint: value ? 1 : 0) }
+    }
+
+    mutating func present(_ field: Int, vector: VersionVector) {
+        prefix(field, length: Self.size(vector))
+        self.vector(vector)
+    }
+
+    /// `size`: its `encodedSize`.
+    mutating func present(_ field: Int, object: CausalObject, size: Int) {
+        prefix(field, length: size)
+        let start = count
+        object.encode(into: &self)
+        precondition(count - start == size, "sized \(size) bytes, wrote \(count - start)")
+    }
 }
 
 extension ByteBuffer {
-    mutating func writeOptional(_ field: Int, _ count: Int?) {
-        if let count { writePresent(field, varint: UInt64(clamping: count)) }
-    }
-
-    mutating func writeOptional(_ field: Int, _ quorum: Quorum?) {
-        if let quorum { writePresent(field, varint: quorum.wireNumber) }
-    }
-
-    mutating func writeOptional(_ field: Int, _ value: Bool?) {
-        if let value { writePresent(field, bool: value) }
-    }
-
-    mutating func writeOptional(_ field: Int, _ span: TimeSpan?) {
-        guard let span else { return }
-        writePresent(field, zigzag: span.nanoseconds)
-    }
-
     mutating func writeOptional(_ field: Int, _ vector: VersionVector?) {
         if let vector { writeField(field, vector: vector) }
     }
 
     mutating func writeField(_ field: Int, vector: VersionVector) {
-        writeField(field) { $0.writeVersionVector(vector) }
-    }
-
-    mutating func writeField(_ field: Int, object: CausalObject) {
-        let size = object.encodedSize
-        writeField(field, expecting: size) { object.encode(into: &$0, size: size) }
+        write(atMost: 20 + ByteWriter.size(vector)) { $0.present(field, vector: vector) }
     }
 }

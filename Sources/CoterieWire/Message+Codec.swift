@@ -67,7 +67,7 @@ extension Message {
     /// request's and response's parts.
     public static func decode(kind: MessageKind, body: consuming ByteBuffer) throws(WireError) -> Message {
         do {
-            let reader = ProtobufReader(body)
+            let reader = ProtobufReader(consume body)
             switch kind {
             case .store: return .store(try Store(decoding: reader))
             case .storeReply: return .storeReply(try StoreReply(decoding: reader))

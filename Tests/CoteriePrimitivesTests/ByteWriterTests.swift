@@ -43,11 +43,45 @@ import Testing
         bytes.writeField(2, string: "more than enough")
         var outer = ProtobufReader(bytes)
         #expect(try outer.next())
+        var inPlace = outer
         var nested = try outer.message()
         #expect(throws: ProtobufError.truncated(field: 1)) {
             while try nested.next() { try nested.skip() }
         }
-        #expect(try outer.next())
-        #expect(try outer.string() == "more than enough")
+        #expect(throws: ProtobufError.truncated(field: 1)) {
+            try inPlace.message { (nested) throws(ProtobufError) in
+                while try nested.next() { try nested.skip() }
+            }
+        }
+        for var reader in [outer, inPlace] {
+            #expect(try reader.next())
+            #expect(try reader.string() == "more than enough")
+        }
+    }
+
+    @Test func behindANestedMessageTheReaderGoesOnHoweverLittleOfItWasRead() throws {
+        var reader = ProtobufReader(ByteBuffer(bytes: [0x1a, 4, 0x08, 1, 0x10, 2, 0x20, 9]))
+        #expect(try reader.next())
+        #expect(try reader.message { (nested) throws(ProtobufError) in try nested.next() ? nested.field : 0 } == 1)
+        #expect(reader.field == 3)
+        #expect(try reader.next())
+        #expect(try (reader.field, reader.varint()) == (4, 9))
+        #expect(try !reader.next())
+    }
+
+    /// Around each length at which its varint has a byte more.
+    @Test(arguments: [0, 1, 127, 128, 129, 16_383, 16_384, 2_097_151, 2_097_152])
+    func aNestedMessageHasItsLengthBeforeIt(length: Int) {
+        let body = ByteBuffer(bytes: (0 ..< length).map { UInt8($0 % 251) })
+        var expected = ByteBuffer()
+        if length > 0 { expected.writeField(1, bytes: body) }
+        expected.writeField(2, bytes: body)
+        expected.writeField(3, varint: 7)
+        let written = ByteBuffer(atMost: 60 + 2 * length) {
+            $0.field(1) { $0.raw(body) }
+            $0.present(2) { $0.raw(body) }
+            $0.field(3, varint: 7)
+        }
+        #expect(written == expected)
     }
 }

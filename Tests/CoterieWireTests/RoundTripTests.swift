@@ -1,6 +1,8 @@
 // What is encoded is decoded again, whole, and into the same bytes.
 
+import CoterieCausality
 import CoteriePrimitives
+import CoterieRing
 import CoterieTypes
 import CoterieWire
 import NIOCore
@@ -101,6 +103,38 @@ struct RoundTripTests {
                 #expect(try decodeOne(bytes) == message, "a value of \(size - overhead) bytes")
                 if size > 20_000 { break }
             }
+        }
+    }
+
+    /// Room is made before they are written, and to write beyond it traps.
+    @Test(arguments: [0, 1, Limits.maxResponders]) func theLongestNumbersFitTheirRoom(entries: Int) throws {
+        func dot(_ number: Int) -> Dot {
+            let incarnation = Incarnation(nonce: .max, sub: .max)
+            let replica = ReplicaID(member: MemberNumber(.max - UInt32(number)), incarnation: incarnation)
+            return Dot(replica, Dot.maximumCounter)
+        }
+        let (id, vector) = (RequestID(origin: .max, sequence: .max), VersionVector((0 ..< entries).map(dot)))
+        let span = TimeSpan(nanoseconds: .min)
+        let responder = Responder(member: MemberNumber(.max), role: .fallback, answer: .failed)
+        let receipt = Receipt(
+            coordinator: MemberNumber(.max), epoch: Epoch(.max),
+            asked: AskedQuorum(n: .max, quorum: .max, primary: .max, durable: .max, nodeConfirms: .max), met: .max,
+            metPrimary: .max, metDurable: .max, responders: Array(repeating: responder, count: entries),
+            duration: span, written: dot(0), round: .max)
+        var options = RequestOptions()
+        (options.r, options.w, options.pr, options.pw, options.dw) = (.one, .one, .one, .one, .one)
+        (options.n, options.nodeConfirms, options.timeout, options.floor) = (.max, .max, span, vector)
+        (options.sloppy, options.notfoundOK, options.basicQuorum) = (true, true, true)
+        (options.returnBody, options.head) = (true, true)
+        let get = ClientRequest(key: ObjectKey(type: "t", bucket: "b", key: "k"), operation: .get, options: options)
+        let stored = ClientReply(result: .stored(context: vector, object: CausalObject()), receipt: receipt)
+        for message in [
+            Message.request(Request(id: id, epoch: Epoch(.max), timeLeft: span, forwarded: true, request: get)),
+            .response(Response(id: id, reply: stored)),
+        ] {
+            var bytes = ByteBuffer()
+            message.encode(into: &bytes)
+            #expect(try decodeOne(bytes) == message)
         }
     }
 

@@ -84,8 +84,23 @@ extension Part {
         }
     }
 
+    private static let requestID = RequestID(origin: 0x1234_5678_9abc_def0, sequence: 100_000)
+    private static let receipt = Receipt(
+        coordinator: MemberNumber(1), epoch: Epoch(1), asked: AskedQuorum(n: 3, quorum: 2), met: 2, metPrimary: 2,
+        responders: [1, 2].map { Responder(member: MemberNumber($0), role: .primary, answer: .value) },
+        duration: .microseconds(300), round: 3)
+
     /// Encoded, cut into a frame, decoded.
     private static let messages = [
+        roundTrip(
+            "message: a get",
+            .request(
+                Request(
+                    id: requestID, epoch: Epoch(1), timeLeft: .seconds(1),
+                    request: ClientRequest(key: key(1), operation: .get)))),
+        roundTrip(
+            "message: its answer",
+            .response(Response(id: requestID, reply: ClientReply(result: .object(object(dot)), receipt: receipt)))),
         roundTrip(
             "message: store",
             .store(
