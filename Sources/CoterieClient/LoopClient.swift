@@ -92,7 +92,8 @@ public final class LoopClient: @unchecked Sendable {
         eventLoop.assertInEventLoop()
         generations += 1
         if !request.operation.isWrite { batchedReads += 1 }
-        let waiter = Waiter(receiver: receiver, tag: tag, generation: generations, request: nil)
+        let generation = generations
+        let waiter = Waiter(receiver: receiver, tag: tag, generation: generation, request: nil)
         let slot: Int
         if let free = freeWaiters.popLast() {
             slot = free
@@ -101,8 +102,8 @@ public final class LoopClient: @unchecked Sendable {
             slot = waiters.count
             waiters.append(waiter)
         }
-        handle(.call(CallID(UInt64(slot)), request))
-        return CallToken(slot: slot, generation: waiter.generation)
+        handle(.call(CallID(UInt64(slot)), consume request))
+        return CallToken(slot: slot, generation: generation)
     }
 
     /// Ends a call if it has no outcome yet: its receiver is told at once.
@@ -142,11 +143,11 @@ public final class LoopClient: @unchecked Sendable {
     /// that no effect is overtaken by one of a later input.
     func handle(_ input: consuming ClientInput) {
         guard !isBusy else {
-            inbox.append(input)
+            inbox.append(consume input)
             return
         }
         isBusy = true
-        step(input)
+        step(consume input)
         while let next = inbox.popFirst() { step(next) }
         isBusy = false
         guard batchedReads >= Self.readsInABatch else { return }
@@ -154,7 +155,7 @@ public final class LoopClient: @unchecked Sendable {
         network.flush()
     }
 
-    private func step(_ input: ClientInput) {
+    private func step(_ input: consuming ClientInput) {
         switch input {
         case .call(let id, _): waiters[Int(id.rawValue)].request = machine.nextRequestID
         default: break
@@ -169,8 +170,8 @@ public final class LoopClient: @unchecked Sendable {
         while let effect = effects.popLast() { perform(effect) }
     }
 
-    private func perform(_ effect: ClientEffect) {
-        switch effect {
+    private func perform(_ effect: consuming ClientEffect) {
+        switch consume effect {
         case .send(let link, let message): send(message, over: link)
         case .complete(let id, let completion): complete(id, completion)
         case .connect(let link, let endpoint, let hello):
@@ -234,9 +235,14 @@ public final class LoopClient: @unchecked Sendable {
 }
 
 /// One link's events, on their way to the machine. What comes of a link that was let go is dropped.
-struct LinkReceiver {
-    let client: LoopClient
-    let link: LinkID
+final class LinkReceiver {
+    private let client: LoopClient
+    private let link: LinkID
+
+    init(client: LoopClient, link: LinkID) {
+        self.client = client
+        self.link = link
+    }
 
     func up(_ hello: Hello) {
         guard client.links[link] != nil else { return }

@@ -49,12 +49,10 @@ final class TransportNetwork: ClientNetwork {
     }
 
     func connect(_ endpoint: Endpoint, _ hello: Hello, _ receiver: LinkReceiver) -> any ClientLink {
-        let link = TransportLink(receiver)
         let connection = NativeConnection(
-            to: endpoint, hello: hello, tick: tick, limits: limits, settings: settings, owner: link)
-        link.connection = connection
+            to: endpoint, hello: hello, tick: tick, limits: limits, settings: settings, owner: receiver)
         connection.connect()
-        return link
+        return connection
     }
 
     func flush() { tick.endEarly() }
@@ -65,30 +63,14 @@ final class TransportNetwork: ClientNetwork {
     }
 }
 
-/// One connection, telling the machine of itself.
-private final class TransportLink: ClientLink, NativeConnectionOwner {
-    private let receiver: LinkReceiver
-    var connection: NativeConnection?
+extension NativeConnection: ClientLink {}
 
-    init(_ receiver: LinkReceiver) { self.receiver = receiver }
+extension LinkReceiver: NativeConnectionOwner {
+    func connected(_ connection: NativeConnection, _ hello: Hello) { up(hello) }
 
-    func send(_ message: Message) -> Bool { connection?.send(message) ?? false }
+    func received(_ message: Message, on connection: NativeConnection) { received(message) }
 
-    func hasMoved() -> Bool { connection?.hasMoved() ?? false }
-
-    func close() {
-        connection?.close()
-        connection = nil
-    }
-
-    func connected(_ connection: NativeConnection, _ hello: Hello) { receiver.up(hello) }
-
-    func received(_ message: Message, on connection: NativeConnection) { receiver.received(message) }
-
-    func ended(_ connection: NativeConnection, _ end: ConnectionEnd) {
-        self.connection = nil
-        receiver.down(LinkFailure(end, of: connection.endpoint))
-    }
+    func ended(_ connection: NativeConnection, _ end: ConnectionEnd) { down(LinkFailure(end, of: connection.endpoint)) }
 }
 
 extension LinkFailure {

@@ -5,6 +5,9 @@
 // apart: a new one takes the slot that was left last, which the processor still has at hand. Slots are walked in an order
 // that depends on nothing but the calls, which keeps runs repeatable.
 
+import CoteriePrimitives
+import CoterieWire
+
 /// Calls by sequence number. Find, insert and remove are O(1), amortised.
 struct CallTable: Sendable {
     private struct Place {
@@ -37,6 +40,16 @@ struct CallTable: Sendable {
     mutating func update<Result>(_ sequence: UInt64, _ change: (inout Call) -> Result) -> Result? {
         guard let slot = slot(sequence) else { return nil }
         return slots[slot]?.changed(by: change)
+    }
+
+    /// Advice: answers mostly come in the order of their calls, which have left the processor's caches meanwhile. So the calls that follow
+    /// this one are asked for, and of a nearer one, which was asked for before, its request.
+    func prefetch(behind sequence: UInt64) {
+        if let slot = slot(sequence &+ 4) {
+            let size = MemoryLayout<Call?>.stride
+            slots.withUnsafeBytes { $0.prefetch(at: slot * size, count: size + 63) }
+        }
+        if let slot = slot(sequence &+ 2) { slots[slot]?.request.prefetch() }
     }
 
     /// Takes a call numbered `next`.

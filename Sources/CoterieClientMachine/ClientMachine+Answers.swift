@@ -8,8 +8,8 @@ extension ClientMachine {
     mutating func receive(
         _ message: Message, over id: LinkID, at now: Instant, into effects: inout [ClientEffect]
     ) {
-        guard isUp(id) else { return }
-        hear(id, at: now)
+        guard link(id)?.isUp == true else { return }
+        nodes[id.node].hear(id, at: now)
         switch message {
         case .response(let response): answer(response, over: id, at: now, into: &effects)
         case .layoutReply(let reply): learn(reply, over: id, at: now, into: &effects)
@@ -29,12 +29,6 @@ extension ClientMachine {
         }
     }
 
-    /// A sign of life.
-    private mutating func hear(_ id: LinkID, at now: Instant) {
-        nodes[id.node].isSuspect = false
-        if nodes[id.node].links[id.lane]?.hear(at: now) == true { nodes[id.node].failures = 0 }
-    }
-
     private mutating func answer(
         _ response: Response, over id: LinkID, at now: Instant, into effects: inout [ClientEffect]
     ) {
@@ -43,8 +37,9 @@ extension ClientMachine {
         if reply.receipt.epoch > layout?.epoch ?? Epoch(0), settings.routing == .owners || layout == nil {
             askForLayout(over: id, at: now, into: &effects)
         }
-        // Late, repeated, or somebody else's: there is nobody to tell.
         let sequence = Call.sequence(of: response.id)
+        calls.prefetch(behind: sequence)
+        // Late, repeated, or somebody else's: there is nobody to tell.
         guard response.id.origin == origin,
             calls.update(sequence, { $0.isNamed(by: response.id) && $0.awaits(id) }) == true
         else { return }
@@ -52,7 +47,7 @@ extension ClientMachine {
             if failure.code == .shuttingDown { nodes[id.node].isStopping = true }
             if askAgain(call, after: failure, reply.receipt, over: id, at: now, into: &effects) { return }
         }
-        finish(sequence, with: reply, by: id.node, into: &effects)
+        finish(sequence, with: reply, over: id, into: &effects)
         if nodes[id.node].links[id.lane]?.outstanding == 0 { nodes[id.node].links[id.lane]?.silentSince = nil }
     }
 

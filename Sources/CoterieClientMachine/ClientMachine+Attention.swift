@@ -90,7 +90,7 @@ extension ClientMachine {
                 }
                 if silence >= settings.suspectAfter, !nodes[node].isSuspect {
                     nodes[node].isSuspect = true
-                    effects.append(.trace(.suspected(link.address)))
+                    effects.append(.trace(.suspected(address(of: link.id))))
                 }
                 if silence >= settings.probeAfter, !link.probed {
                     nodes[node].links[lane]?.probed = true

@@ -32,7 +32,7 @@ extension ClientMachine {
             sequence: sequence, id: id, request: request, bytes: bytes, started: now, nodeDeadline: now + timeout,
             deadline: now + timeout + settings.answerGrace)
         let destination = destination(of: call)
-        calls.insert(call)
+        calls.insert(consume call)
         dispatch(sequence, to: destination, at: now, into: &effects)
     }
 
@@ -59,16 +59,15 @@ extension ClientMachine {
 
     /// Ends a call with a node's answer. A refusal of a repeat says nothing about what was sent before it.
     mutating func finish(
-        _ sequence: UInt64, with reply: ClientReply, by node: Int, into effects: inout [ClientEffect]
+        _ sequence: UInt64, with reply: consuming ClientReply, over link: LinkID, into effects: inout [ClientEffect]
     ) {
         guard let call = leave(sequence) else { return }
-        var reply = reply
         if call.inDoubt, var failure = reply.result.failure, failure.outcome == .notApplied {
             failure.outcome = .unknown
             failure.message += " (and the answer to the first attempt was lost)"
             reply.result = .failed(failure)
         }
-        effects.append(.complete(call.id, .answered(reply, by: nodes[node].address)))
+        effects.append(.complete(call.id, .answered(reply, by: address(of: link))))
     }
 
     /// Takes a call out of the table and out of all counts.
@@ -95,14 +94,8 @@ extension ClientMachine {
     }
 
     private mutating func release(_ link: LinkID) {
-        if nodes[link.node].links[link.lane]?.id == link { nodes[link.node].links[link.lane]?.outstanding -= 1 }
-        nodes[link.node].outstanding -= 1
+        nodes[link.node].release(link)
         if nodes[link.node].queued > 0 { hasRoom = true }
-    }
-
-    private mutating func occupy(_ link: LinkID) {
-        nodes[link.node].links[link.lane]?.outstanding += 1
-        nodes[link.node].outstanding += 1
     }
 
     private mutating func purgeQueue(of node: Int) {
@@ -117,20 +110,18 @@ extension ClientMachine {
 
     /// Moves a call to another phase, counting what it leaves and what it enters.
     mutating func move(_ sequence: UInt64, to phase: Call.Phase) {
-        guard
-            let old = calls.update(
-                sequence,
-                { call in
-                    let old = call.phase
-                    call.phase = phase
-                    return old
-                })
-        else { return }
+        guard let old = calls.update(sequence, { exchange(&$0.phase, with: phase) }) else { return }
+        count(sequence, from: old, to: phase)
+    }
+
+    /// Counts what a call has left and what it has entered.
+    @inline(__always)
+    mutating func count(_ sequence: UInt64, from old: Call.Phase, to phase: Call.Phase) {
         switch phase {
-        case .sent(let attempt): occupy(attempt.link)
+        case .sent(let attempt): nodes[attempt.link.node].occupy(attempt.link)
         case .hedged(let first, let second):
-            occupy(first.link)
-            occupy(second.link)
+            nodes[first.link.node].occupy(first.link)
+            nodes[second.link.node].occupy(second.link)
         case .queued(let node):
             nodes[node].queued += 1
             nodes[node].queue.append(sequence)

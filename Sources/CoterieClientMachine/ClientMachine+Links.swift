@@ -31,7 +31,8 @@ extension ClientMachine {
             guard node.isUp || nodes[index].hasNoLink else { return }
             serials += 1
             let id = LinkID(node: index, lane: lane, serial: serials)
-            nodes[index].links[lane] = Link(id: id, address: node.address)
+            nodes[index].links[lane] = Link(id: id)
+            nodes[index].dialled[lane] = node.address
             effects.append(.connect(id, node.address, hello))
             effects.append(.setTimer(.connect(id), at: now + settings.connectTimeout))
         }
@@ -48,11 +49,8 @@ extension ClientMachine {
         nodes[id.node].links[id.lane] = nil
     }
 
-    /// Whether the link is up. The path of every message: nothing is copied.
-    func isUp(_ id: LinkID) -> Bool {
-        nodes.indices.contains(id.node) && nodes[id.node].links.indices.contains(id.lane)
-            && nodes[id.node].links[id.lane]?.id == id && nodes[id.node].links[id.lane]?.life != nil
-    }
+    /// Where a link was made to, until its lane has the next one.
+    func address(of id: LinkID) -> Endpoint { nodes[id.node].dialled[id.lane] }
 
     /// The link with that id, unless it is gone.
     func link(_ id: LinkID) -> Link? {
@@ -93,7 +91,7 @@ extension ClientMachine {
         }
         settle(onCluster: hello.clusterName)
         welcome(id, number, life, at: now, into: &effects)
-        effects.append(.trace(.connected(link.address, number, hello.epoch)))
+        effects.append(.trace(.connected(address(of: id), number, hello.epoch)))
         if hello.epoch > layout?.epoch ?? Epoch(0) { askForLayout(over: id, at: now, into: &effects) }
         dispatchWaiting(at: now, into: &effects)
         if nodes[id.node].queued > 0 { hasRoom = true }
@@ -145,10 +143,10 @@ extension ClientMachine {
         nodes[id.node].trouble = failure.description
         let wasUp = link.isUp
         if wasUp {
-            effects.append(.trace(.disconnected(link.address, failure.description)))
+            effects.append(.trace(.disconnected(address(of: id), failure.description)))
         } else {
             effects.append(.cancelTimer(.connect(id)))
-            effects.append(.trace(.cannotConnect(link.address, failure.description)))
+            effects.append(.trace(.cannotConnect(address(of: id), failure.description)))
         }
         if !link.wasUseful { nodes[id.node].failures += 1 }
         if !wasUp { nodes[id.node].preferred += 1 }

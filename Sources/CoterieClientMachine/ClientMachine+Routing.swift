@@ -46,8 +46,7 @@ extension ClientMachine {
     mutating func send(
         _ sequence: UInt64, over link: LinkID, at now: Instant, into effects: inout [ClientEffect]
     ) {
-        move(sequence, to: .sent(Call.Attempt(link: link, at: now)))
-        transmit(sequence, over: link, at: now, into: &effects)
+        transmit(sequence, over: link, as: .sent(Call.Attempt(link: link, at: now)), at: now, into: &effects)
     }
 
     /// Asks a second node for a read.
@@ -55,25 +54,28 @@ extension ClientMachine {
         _ sequence: UInt64, after first: Call.Attempt, over link: LinkID, at now: Instant,
         into effects: inout [ClientEffect]
     ) {
-        move(sequence, to: .hedged(first, Call.Attempt(link: link, at: now)))
-        transmit(sequence, over: link, at: now, into: &effects)
+        transmit(sequence, over: link, as: .hedged(first, Call.Attempt(link: link, at: now)), at: now, into: &effects)
     }
 
+    @inline(__always)
     private mutating func transmit(
-        _ sequence: UInt64, over link: LinkID, at now: Instant, into effects: inout [ClientEffect]
+        _ sequence: UInt64, over link: LinkID, as phase: Call.Phase, at now: Instant,
+        into effects: inout [ClientEffect]
     ) {
         let epoch = settings.routing == .owners ? layout?.epoch ?? Epoch(0) : Epoch(0)
         let hedgeAfter = settings.hedgeAfter
         let origin = origin
-        let sent: (message: Message, attention: Instant)? = calls.update(sequence) { call in
+        let sent: (left: Call.Phase, attention: Instant)? = calls.update(sequence) { call in
             call.sends += 1
+            let left = exchange(&call.phase, with: phase)
             let request = Request(
                 id: call.requestID(from: origin), epoch: epoch,
                 timeLeft: max(call.nodeDeadline - now, .milliseconds(1)), request: call.request)
-            return (.request(request), call.attention(hedgeAfter: hedgeAfter))
+            effects.append(.send(link, .request(request)))
+            return (left, call.attention(hedgeAfter: hedgeAfter))
         }
         guard let sent else { return }
-        effects.append(.send(link, sent.message))
+        count(sequence, from: sent.left, to: phase)
         look(by: sent.attention, into: &effects)
         if nodes[link.node].links[link.lane]?.silentSince == nil {
             nodes[link.node].links[link.lane]?.silentSince = now
@@ -93,11 +95,11 @@ extension ClientMachine {
         var best = Candidate()
         turn &+= 1
         if settings.routing == .owners, let owners = routes?.owners(of: call.request.key) {
-            // Among equals the reads take turns.
-            let shift = call.isWrite ? 0 : turn % owners.count
+            // Among equals the reads take turns. Older processors take much longer to divide 64 bits.
+            let shift = call.isWrite ? 0 : Int(UInt32(truncatingIfNeeded: turn) % UInt32(owners.count))
             for i in 0 ..< owners.count {
                 let place = i + shift < owners.count ? i + shift : i + shift - owners.count
-                let node = owners[owners.startIndex + place]
+                guard let node = routes?[owners.lowerBound + place] else { continue }
                 best.improve(nodes[node], node, isOwner: true, byLoad: !call.isWrite, call.avoided, limit: laneLimit)
             }
         }

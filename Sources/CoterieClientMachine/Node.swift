@@ -14,6 +14,8 @@ struct Node: Sendable {
     var member: MemberNumber?
     /// One place for each connection.
     var links: [Link?]
+    /// Where each of them was made to. Apart from it, so that a link has no reference to count.
+    var dialled: [Endpoint]
     /// Calls for which all connections are full, in order; numbers of calls that have gone elsewhere stay until met.
     var queue = Deque<UInt64>()
     /// How many of them are really there.
@@ -39,6 +41,7 @@ struct Node: Sendable {
         addresses = [address]
         self.member = member
         links = Array(repeating: nil, count: lanes)
+        dialled = Array(repeating: address, count: lanes)
     }
 
     /// Where it is reached now, or would be next.
@@ -67,6 +70,24 @@ struct Node: Sendable {
         return best
     }
 
+    /// A call waits for an answer over the link.
+    mutating func occupy(_ link: LinkID) {
+        links[link.lane]?.outstanding += 1
+        outstanding += 1
+    }
+
+    /// It waits no longer; the link may be gone.
+    mutating func release(_ link: LinkID) {
+        if links[link.lane]?.id == link { links[link.lane]?.outstanding -= 1 }
+        outstanding -= 1
+    }
+
+    /// A sign of life over the link.
+    mutating func hear(_ link: LinkID, at now: Instant) {
+        isSuspect = false
+        if links[link.lane]?.hear(at: now) == true { failures = 0 }
+    }
+
     /// A connected lane to that life of the node, whatever its load.
     func lane(toLife life: UInt64) -> Int? {
         links.firstIndex { $0?.life == life }
@@ -76,7 +97,6 @@ struct Node: Sendable {
 /// One connection, from the attempt to its end.
 struct Link: Sendable {
     let id: LinkID
-    let address: Endpoint
     /// The member's start nonce, once the hello is here.
     var life: UInt64?
     /// Calls that wait for an answer over it.

@@ -8,27 +8,35 @@ import CoterieRing
 struct Routes: Sendable {
     private let layout: Layout
     private let nodeOfMember: [MemberNumber: Int]
-    /// For each n that was asked for: the n owners of partition p at `p * n`.
-    private var tables: [[Int]]
+    /// A table for each n that was asked for, with the n owners of partition p at `p * n`; and where each begins.
+    private var tables: [Int] = []
+    private var starts: [Int?]
 
     init(_ layout: Layout, _ nodeOfMember: [MemberNumber: Int]) {
         self.layout = layout
         self.nodeOfMember = nodeOfMember
-        tables = Array(repeating: [], count: layout.replicas + 1)
+        starts = Array(repeating: nil, count: layout.replicas + 1)
     }
 
-    /// The owners of a key, the preferred one first; nil where its bucket type is not known.
-    mutating func owners(of key: ObjectKey) -> ArraySlice<Int>? {
-        guard let n = layout.typeIndex(of: key).map({ layout.bucketTypes[$0].n }) else { return nil }
-        if tables[n].isEmpty { tables[n] = table(n) }
-        let first = Int(layout.partition(for: key).rawValue) * n
-        return tables[n][first ..< first + n]
+    /// The places of a key's owners, the preferred one first; nil where its bucket type is not known.
+    mutating func owners(of key: borrowing ObjectKey) -> Range<Int>? {
+        guard let type = layout.typeIndex(of: key) else { return nil }
+        let n = layout.bucketTypes[type].n
+        let first = (starts[n] ?? addTable(n)) + Int(layout.partition(for: key).rawValue) * n
+        return first ..< first + n
     }
 
-    private func table(_ n: Int) -> [Int] {
-        layout.partitions.flatMap { partition in
-            layout.preferenceList(for: Group(partition: partition, n: UInt8(n))).primaries
+    /// The node at such a place.
+    subscript(place: Int) -> Int { tables[place] }
+
+    /// Returns where it begins.
+    private mutating func addTable(_ n: Int) -> Int {
+        let start = tables.count
+        starts[n] = start
+        for partition in layout.partitions {
+            tables += layout.preferenceList(for: Group(partition: partition, n: UInt8(n))).primaries
                 .compactMap { nodeOfMember[$0] }
         }
+        return start
     }
 }

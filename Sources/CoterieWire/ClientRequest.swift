@@ -51,6 +51,12 @@ public struct ClientRequest: Hashable, Sendable {
         set { self = Self(key: key, operation: operation, options: options, trace: newValue) }
     }
 
+    /// Has its parts brought into the processor's caches, without looking at them.
+    @inlinable @inline(__always)
+    public func prefetch() {
+        UnsafeRawBufferPointer(start: Unmanaged.passUnretained(parts).toOpaque(), count: 0).prefetch(at: 0, count: 128)
+    }
+
     public static func == (a: Self, b: Self) -> Bool {
         (a.key, a.operation, a.options, a.trace) == (b.key, b.operation, b.options, b.trace)
     }

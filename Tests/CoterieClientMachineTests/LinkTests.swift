@@ -131,6 +131,20 @@ import Testing
         #expect(rig.wait(100) == ["connect 11"])
     }
 
+    @Test func theLogNamesTheAddressThatWasTried() throws {
+        var rig = Rig(seeds: [11])
+        _ = rig.start()
+        _ = rig.up(11, member: 1)
+        _ = rig.tell(11, Rig.layout())
+        _ = rig.down(11)
+        _ = rig.refuse(11)
+        #expect(rig.wait(50) == ["connect 1"])
+        var effects: [ClientEffect] = []
+        let now = Now(monotonic: Instant(nanoseconds: rig.time * 1_000_000), wall: WallTime(milliseconds: 0))
+        rig.machine.handle(.linkDown(try #require(rig.links[1]), .notConnected("no")), at: now, into: &effects)
+        #expect(effects.contains(.trace(.cannotConnect(Rig.endpoint(1), "no"))))
+    }
+
     @Test func whenNobodyIsLeftTheSeedsAreTriedAgain() {
         var rig = Rig(seeds: [1, 12])
         #expect(rig.start() == ["connect 1", "connect 12"])
