@@ -71,9 +71,9 @@ def beside_redis(options, scratch):
         runs = under_redis_benchmark([redis, nodes.through_one()] + ([] if options.quick else [nodes]), options)
         if options.quick:
             return report | {"loads": in_turn(runs, options)}
-        # Clusters of their own, so that each has as many keys.
-        strings, values = Bench(options, three("strings"), "redis"), three("values")
-        runs += through_doors([strings] + [Bench(options, values, door) for door in ("native", "riak", "http")])
+        # Clusters of their own, so that each has as many keys, and the two that are compared meet only what they wrote themselves.
+        strings, native, values = Bench(options, three("strings"), "redis"), Bench(options, three("native")), three("values")
+        runs += through_doors([strings, native] + [Bench(options, values, door) for door in ("riak", "http")])
         report["loads"] = in_turn(runs, options)
         report["atHalf"] = at_half(report["loads"], Bench(options, redis, "redis"), strings, options)
         return report
