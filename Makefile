@@ -75,11 +75,15 @@ CHECKED := --explicit-target-dependency-import-check error
 # all others, these or those yet to be written, run side by side in a pass of their own, busy with nothing but computing.
 WAITING := ^Coterie(Transport|HTTP|Client|CommandLine|DataCommand|FileDisk)Tests\.
 
+# Root may do what no user may, and tests that it runs would not notice. They keep only its right to other people's files.
+DROP_RIGHTS := setpriv --inh-caps=-all --bounding-set=-all,+dac_override,+fowner
+UNPRIVILEGED = $(shell $(DROP_RIGHTS) true 2>/dev/null && echo $(DROP_RIGHTS))
+
 # With these variables for the tests alone: in another environment SwiftPM would plan each build anew.
 define both-passes
 	$(COMPILE) $(BUILD) $(CHECKED) --build-tests
-	$(1) $(SWIFT) test $(BUILD) --skip-build --skip '$(WAITING)'
-	$(1) $(SWIFT) test $(BUILD) --skip-build --filter '$(WAITING)' --no-parallel
+	$(1) $(UNPRIVILEGED) $(SWIFT) test $(BUILD) --skip-build --skip '$(WAITING)'
+	$(1) $(UNPRIVILEGED) $(SWIFT) test $(BUILD) --skip-build --filter '$(WAITING)' --no-parallel
 endef
 # The crash test of the store kills a process of its own: this program, so many times.
 crashing = COTERIE_CRASH_WRITER='$(abspath $(1)) storage crash-writer' COTERIE_CRASH_ROUNDS=$(or $(COTERIE_CRASH_ROUNDS),$(2))
@@ -155,8 +159,8 @@ run: release
 	@$(COTERIE) local up --nodes 5
 
 demo: release
-	@$(COTERIE) demo
-	@$(COTERIE) cart demo
+	@$(UNPRIVILEGED) $(COTERIE) demo
+	@$(UNPRIVILEGED) $(COTERIE) cart demo
 
 release: deps
 	@$(merge-jemalloc)

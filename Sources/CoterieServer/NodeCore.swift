@@ -255,6 +255,10 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             metadata: ["member": "\(member)", "reason": "\(refusal.reason)", "text": "\(refusal.text)"])
     }
 
+    func memberUnreached(_ member: MemberNumber, _ reason: String) {
+        logger.info("a member cannot be reached", metadata: ["member": "\(member)", "reason": "\(reason)"])
+    }
+
     func clientDisconnected(_ connection: ConnectionID) {
         spans?.disconnected(connection)
         feed(.connectionClosed(ConnectionToken(rawValue: connection.rawValue)))

@@ -62,7 +62,10 @@ public final class NativeConnection: @unchecked Sendable {
             self.connection = connection
             return connection
         }
-        .whenFailure { error in self.end(.notConnected("\(self.endpoint): \(DialFailure.text(error))")) }
+        .whenFailure { error in
+            // It may have failed within this call: there is no route, or no file left to open.
+            self.eventLoop.execute { self.end(.notConnected("\(self.endpoint): \(DialFailure.text(error))")) }
+        }
     }
 
     /// Sends at the end of the tick. False: certainly not sent, for want of a connection, or because more than

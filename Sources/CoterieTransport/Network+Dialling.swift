@@ -58,10 +58,11 @@ extension Network {
     /// An attempt has failed, or a dialled connection has ended before it was one.
     func dialEnded(_ peer: Peer, _ end: ConnectionEnd) {
         peer.state = .absent
-        peer.lastEnd = end
+        let isNews = exchange(&peer.lastEnd, with: end) != end
         switch end {
         case .refused(let refusal): report(refusal, of: peer, byUs: false)
         case .refusing(let refusal): report(refusal, of: peer, byUs: true)
+        case .notConnected(let reason) where isNews: tell { $0.memberUnreached(peer.number, reason) }
         case .notConnected, .lost, .closed: break
         }
         scheduleRetry(peer)
@@ -83,7 +84,7 @@ func connect(
     let make = NIOLoopBound(makeConnection, eventLoop: eventLoop)
     let bootstrap = ClientBootstrap(group: eventLoop)
         .connectTimeout(settings.connectTimeout.timeAmount)
-        .channelOption(.socketOption(.tcp_nodelay), value: 1)
+        .channelOption(.tcpOption(.tcp_nodelay), value: 1)
         .channelOption(.recvAllocator, value: settings.receiveAllocator)
         .channelOption(.writeBufferWaterMark, value: ConnectionOptions.waterMark)
         .channelInitializer { channel in

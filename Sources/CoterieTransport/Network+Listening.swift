@@ -19,7 +19,7 @@ extension Network {
         return ServerBootstrap(group: eventLoop)
             .serverChannelOption(.backlog, value: 1_024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .childChannelOption(.socketOption(.tcp_nodelay), value: 1)
+            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.recvAllocator, value: settings.receiveAllocator)
             .childChannelOption(.writeBufferWaterMark, value: ConnectionOptions.waterMark)
             .noticingLostClients(limits)

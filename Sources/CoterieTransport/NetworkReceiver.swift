@@ -30,6 +30,8 @@ public protocol NetworkReceiver: AnyObject {
     func memberDisconnected(_ member: MemberNumber, _ end: ConnectionEnd)
     /// A member will not have us, or we it. Told again only when the reason changes or after a connection.
     func memberRefused(_ member: MemberNumber, _ refusal: Refusal, byUs: Bool)
+    /// A member that this node dials cannot be reached. Told again only when the reason changes or after a connection.
+    func memberUnreached(_ member: MemberNumber, _ reason: String)
     /// A client connection of which something was received is gone.
     func clientDisconnected(_ connection: ConnectionID)
     /// Once at the end of each tick of the event loop in which something was received or `touch` was called, before
@@ -39,4 +41,5 @@ public protocol NetworkReceiver: AnyObject {
 
 extension NetworkReceiver {
     public func memberRefused(_ member: MemberNumber, _ refusal: Refusal, byUs: Bool) {}
+    public func memberUnreached(_ member: MemberNumber, _ reason: String) {}
 }

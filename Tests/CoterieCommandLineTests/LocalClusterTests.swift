@@ -46,10 +46,12 @@ struct LocalClusterTests {
             #expect(get.status == 0 && get.output.contains("milk"), "\(get.errors)")
 
             // INV 4: nobody else comes in under its name.
+            let free = try #require(PortCheck.freeBasePort(nodes: 2))
             let impostor = try await Binary.run(
                 [
-                    "serve", "--node", "n4", "--data", "x", "--join", "127.0.0.1:\(base + 1)", "--peer", "127.0.0.1:1",
-                    "--http", "127.0.0.1:2",
+                    "serve", "--node", "n4", "--data", "x", "--join", "127.0.0.1:\(base + 1)", "--peer",
+                    "127.0.0.1:\(free + 1)",
+                    "--http", "127.0.0.1:\(free + 2)",
                 ], in: scratch)
             #expect(
                 impostor.status == 78 && impostor.errors.contains("the cluster has a node 'n4' already"), "\(impostor)")

@@ -49,6 +49,7 @@ final class TestNode: NetworkReceiver, @unchecked Sendable {
         case connected(MemberNumber, nonce: UInt64)
         case disconnected(MemberNumber)
         case refused(MemberNumber, Refusal.Reason, byUs: Bool)
+        case unreached(MemberNumber, String)
         case clientGone(ConnectionID)
         case tickEnded
     }
@@ -122,6 +123,7 @@ final class TestNode: NetworkReceiver, @unchecked Sendable {
         record(.connected(member, nonce: nonce))
     }
     func memberDisconnected(_ member: MemberNumber, _ end: ConnectionEnd) { record(.disconnected(member)) }
+    func memberUnreached(_ member: MemberNumber, _ reason: String) { record(.unreached(member, reason)) }
     func memberRefused(_ member: MemberNumber, _ refusal: Refusal, byUs: Bool) {
         record(.refused(member, refusal.reason, byUs: byUs))
     }

@@ -5,6 +5,7 @@ import CoterieRing
 import CoterieTransport
 import CoterieWire
 import NIOCore
+import Synchronization
 import Testing
 
 struct MemberTests {
@@ -32,6 +33,18 @@ struct MemberTests {
             #expect(statistics.peers.allSatisfy { $0.traffic.framesIn > 0 && $0.traffic.bytesOut > 0 })
             try await node.stop()
         }
+    }
+
+    @Test func whyAMemberCannotBeReachedIsToldOnce() async throws {
+        let attempts = Mutex(0)
+        var settings = TransportSettings.testing
+        settings.prepareChannel = { _, _ in attempts.withLock { $0 += 1 } }
+        let node = TestNode(1, layout: try nowhere(2), settings: settings)
+        try await node.start()
+        try await node.wait("five attempts") { _ in attempts.withLock { $0 >= 5 } }
+        let told = try await node.run { $0.events.filter { $0 != .tickEnded } }
+        #expect(told == [.unreached(m2, "127.0.0.1:2: connection refused (nothing listens there)")])
+        try await node.stop()
     }
 
     /// Within a zone the network is faster than the compressor.

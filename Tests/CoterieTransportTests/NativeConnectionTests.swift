@@ -19,14 +19,15 @@ private final class TestClient: NativeConnectionOwner, @unchecked Sendable {
 
     init() { conditions = Conditions(tick.eventLoop) }
 
-    func connect(to endpoint: Endpoint, cluster: String = "") async throws {
+    func connect(to endpoint: Endpoint, cluster: String = "", settings: TransportSettings = .testing) async throws {
         try await tick.eventLoop.submit {
             let hello = Hello(clusterName: cluster, speaker: .client(name: "test"), epoch: Epoch(0), layoutDigest: 0)
             let connection = NativeConnection(
-                to: endpoint, hello: hello, tick: self.tick, settings: .testing, owner: self)
+                to: endpoint, hello: hello, tick: self.tick, settings: settings, owner: self)
             #expect(!connection.send(.get(0)), "not before the hellos")
             self.connection = connection
             connection.connect()
+            #expect(self.end == nil, "told before the owner can know of which connection")
         }.get()
     }
 
@@ -100,6 +101,15 @@ struct NativeConnectionTests {
         try await node.stop()
         try await client.wait("the loss") { if case .lost = $0.end { true } else { false } }
         #expect(try await client.tick.eventLoop.submit { client.connection?.send(.get(1)) }.get() == false)
+    }
+
+    @Test func anAttemptThatFailsAtOnceIsToldAfterwards() async throws {
+        struct NoWay: Error {}
+        var settings = TransportSettings.testing
+        settings.prepareChannel = { _, _ in throw NoWay() }
+        let client = TestClient()
+        try await client.connect(to: Endpoint(host: "127.0.0.1", port: 1), settings: settings)
+        try await client.wait("the failure") { $0.end == .notConnected("127.0.0.1:1: NoWay()") }
     }
 
     @Test func aNodeThatIsNotThereIsTold() async throws {

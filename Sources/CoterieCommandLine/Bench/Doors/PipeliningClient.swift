@@ -137,7 +137,7 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
         guard receiver != nil else { return }
         let endpoint = places[place].endpoint
         ClientBootstrap(group: eventLoop)
-            .channelOption(.socketOption(.tcp_nodelay), value: 1)
+            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { [self] channel in
                 eventLoop.makeCompletedFuture {
                     try Spoken.prepare(channel.pipeline.syncOperations)
