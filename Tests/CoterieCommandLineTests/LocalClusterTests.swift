@@ -44,6 +44,11 @@ struct LocalClusterTests {
             #expect(await becomes(.alive, within: 10) { try await states(scratch)["n4"] })
             let get = try await Binary.run(["get", "carts", "alice", "--node", "n4"], in: scratch)
             #expect(get.status == 0 && get.output.contains("milk"), "\(get.errors)")
+            #if os(Linux)
+                let bench = try await Binary.run(
+                    ["bench", "--keys", "10", "--warmup", "100ms", "--duration", "1s"], in: scratch)
+                #expect(bench.output.contains(", n4 "), "its processor time counts too: \(bench)")
+            #endif
 
             // INV 4: nobody else comes in under its name.
             let free = try #require(PortCheck.freeBasePort(nodes: 2))

@@ -21,7 +21,7 @@ struct NodeProcess: Hashable, Sendable {
     static func ofLocalCluster(_ options: ClusterOptions) -> [NodeProcess] {
         let directory = LocalDirectory(options.data)
         guard directory.exists, let file = try? directory.read() else { return [] }
-        return file.cluster.members.compactMap { member in
+        return file.nodes.compactMap { member in
             directory.pidFile(member.name).read().map { NodeProcess(name: member.name, pid: $0.pid) }
         }
     }

@@ -46,7 +46,7 @@ struct DeletesCommand: AsyncParsableCommand {
 
     func run() async throws {
         let directory = LocalDirectory(data)
-        let members = try directory.read().cluster.members
+        let members = try directory.read().nodes
         let before = members.map { weight(of: directory.data($0.name)) }
         let client = try CoterieClient(configuration: .init(seeds: members.map(\.peer)))
         let bucket = client.bucket("deletes")
