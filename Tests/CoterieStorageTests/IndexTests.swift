@@ -76,8 +76,9 @@ import Testing
         }
     }
 
-    /// Long keys make many branches. Those with a common middle have equal heads.
-    @Test(arguments: ["", "/what many keys have in common/"]) func branchesComeAndGo(middle: String) throws {
+    /// Long keys make many branches. Those with a common middle have equal heads, and with a long one equal tails.
+    @Test(arguments: ["", "/what many keys have in common/"] + [61, 70].map { String(repeating: "m", count: $0) })
+    func branchesComeAndGo(middle: String) throws {
         var generator = SeededGenerator(seed: 6)
         var index = GroupIndex()
         let keys = (0 ..< 1_200).map { Array("b/\($0 % 3)\(middle)\($0)".utf8) + repeatElement(0, count: 1_500) }
@@ -94,6 +95,25 @@ import Testing
             try #require(index.heads == Heads(of: index.branches))
         }
         #expect(index.branches.isEmpty)
+    }
+
+    /// Heads and tails are filled up with zeros, which a key may have too.
+    @Test func aRunIsFoundWhereKeysEndWithinHeadsAndTails() throws {
+        var generator = SeededGenerator(seed: 7)
+        func key() -> [UInt8] { (0 ..< generator.below(80)).map { _ in generator.chance(1, in: 40) ? 1 : 0 } }
+        for _ in 0 ..< 100 {
+            let firsts = Set((0 ..< 20).map { _ in key() }).sorted { $0.lexicographicallyPrecedes($1) }
+            let pages = firsts.map { first in
+                var page = Page()
+                first.withUnsafeBytes { page.insert($0, location(1), at: 0) }
+                return page
+            }
+            let heads = Heads(of: pages)
+            for key in firsts + (0 ..< 20).map({ _ in key() }) {
+                let expected = firsts.lastIndex { !key.lexicographicallyPrecedes($0) } ?? 0
+                try #require(key.withUnsafeBytes { heads.place(for: $0, in: pages) } == expected)
+            }
+        }
     }
 
     @Test func scansBeginWhereTheyAreToldAndEndAtTheLimit() {

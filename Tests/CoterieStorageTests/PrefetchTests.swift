@@ -30,10 +30,13 @@ import Testing
     }
 
     /// A wrong guess would only be slow, and nothing else would tell.
-    @Test func aDescentEndsAtTheKeysPage() throws {
+    @Test(arguments: [["bucket"], ["carts of the shop", "orders of the shop", "sessions"]])
+    func aDescentEndsAtTheKeysPage(buckets: [String]) throws {
         var index = GroupIndex()
         var generator = SeededGenerator(seed: 1)
-        let keys = (0 ..< 4_000).map { _ in bytes("bucket/\(generator.next())" + String(repeating: "x", count: 200)) }
+        let keys = (0 ..< 4_000).map {
+            bytes("\(buckets[$0 % buckets.count])/\(generator.next())" + String(repeating: "x", count: 200))
+        }
         let location = Location(segment: 1, offset: 2, length: 3, checksum: 4)
         for key in keys { _ = key.withUnsafeReadableBytes { index.set($0, location) } }
         #expect(index.branches.count > 1)

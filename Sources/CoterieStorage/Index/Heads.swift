@@ -1,5 +1,8 @@
 // The first keys of a row of pages, or of branches, shortened to numbers and side by side: the right one is found without touching
 // the others, which are seldom in the processor's caches. The pages are the truth; the heads are derived from them.
+//
+// Where a group has keys of several buckets, what all begin with is short, and the heads of one bucket's runs are equal: they are its name.
+// Those are told apart by their tails, which lie side by side too.
 
 import CoteriePrimitives
 
@@ -18,7 +21,10 @@ struct Heads: Equatable, Sendable {
     private var prefix: [UInt8] = []
     /// Of each first key, the eight bytes behind the prefix as a number, zeros behind a shorter one.
     private var heads: [UInt64] = []
-    /// Of both arrays, to be known before they are fetched.
+    /// Of each first key, the bytes behind its head, zeros behind a shorter one.
+    private var tails: [UInt8] = []
+    private static let tailLength = 56
+    /// Of prefix and heads, to be known before they are fetched.
     private var prefixLength: Int32 = 0
     private var count: Int32 = 0
 
@@ -28,8 +34,7 @@ struct Heads: Equatable, Sendable {
     init(of runs: [some KeyRun]) {
         prefix = Self.sharedPrefix(of: runs)
         prefixLength = Int32(prefix.count)
-        heads = runs.map(head)
-        count = Int32(runs.count)
+        derive(0 ..< 0, from: runs[...])
     }
 
     /// The last run whose first key is not behind `key`; the first run for a key before all. O(log runs).
@@ -40,17 +45,12 @@ struct Heads: Equatable, Sendable {
             compareBytes(key.part(0, min(prefix.count, key.count)), prefix)
         }
         guard prefixOrder == 0 else { return prefixOrder < 0 ? 0 : heads.count &- 1 }
-        let head = Self.head(of: key, behind: prefix.count)
-        let last = lastPlace(upTo: head)
-        guard heads[last] == head else { return last }
-        return (0 ..< last &+ 1).lastPlace { heads[$0] == head && runs[$0].firstPage.compareKey(at: 0, with: key) > 0 }
+        return lastPlace(for: key) { runs[$0].firstPage.compareKey(at: 0, with: key) > 0 }
     }
 
-    /// `place` of most keys that are there, by the heads alone. O(log runs).
+    /// `place` of most keys that are there, without a look at the runs. O(log runs).
     @inline(__always)
-    func likelyPlace(for key: UnsafeRawBufferPointer) -> Int {
-        count > 1 ? lastPlace(upTo: Self.head(of: key, behind: Int(prefixLength))) : 0
-    }
+    func likelyPlace(for key: UnsafeRawBufferPointer) -> Int { count > 1 ? lastPlace(for: key) { _ in false } : 0 }
 
     /// Of `place`.
     @inline(__always)
@@ -60,17 +60,26 @@ struct Heads: Equatable, Sendable {
         prefix.prefetch(bytes: Int(prefixLength))
     }
 
+    /// Of a key that has the prefix. `isBehind` is asked of runs whose head and tail are the key's.
     @inline(__always)
-    private func lastPlace(upTo head: UInt64) -> Int {
-        heads.withUnsafeBufferPointer { heads in heads.indices.lastPlace { heads[$0] > head } }
+    private func lastPlace(for key: UnsafeRawBufferPointer, isBehind: (Int) -> Bool) -> Int {
+        let head = Self.head(of: key, behind: Int(prefixLength))
+        let last = heads.withUnsafeBufferPointer { heads in heads.indices.lastPlace { heads[$0] > head } }
+        guard heads[last] == head else { return last }
+        let start = min(Int(prefixLength) &+ 8, key.count)
+        let tail = key.part(start, min(Self.tailLength, key.count &- start))
+        return (0 ..< last &+ 1).lastPlace { place in
+            guard heads[place] == head else { return false }
+            let order = tails.withUnsafeBytes { compareBytes($0.part(place &* Self.tailLength, tail.count), tail) }
+            return order == 0 ? isBehind(place) : order > 0
+        }
     }
 
     /// The runs at `old` have been replaced by `count` others, or have other first keys. The rest is not looked at unless the prefix
     /// changes: a partition that has moved away is removed from its first key on.
     mutating func replace(_ old: Range<Int>, by count: Int, in runs: [some KeyRun]) {
         if Self.sharedPrefix(of: runs) == prefix {
-            heads.replaceSubrange(old, with: runs[old.lowerBound ..< old.lowerBound + count].map(head))
-            self.count = Int32(runs.count)
+            derive(old, from: runs[old.lowerBound ..< old.lowerBound + count])
         } else {
             self = Heads(of: runs)
         }
@@ -83,8 +92,24 @@ struct Heads: Equatable, Sendable {
         return key
     }
 
-    private func head(of run: some KeyRun) -> UInt64 {
-        run.firstPage.bytes.withUnsafeBytes { PageView($0).firstKeyHead(behind: prefix.count) }
+    /// Puts heads and tails of the runs in the place of those at `old`.
+    private mutating func derive(_ old: Range<Int>, from runs: ArraySlice<some KeyRun>) {
+        let (skipped, length) = (prefix.count, Self.tailLength)
+        heads.replaceSubrange(old, with: repeatElement(0, count: runs.count))
+        tails.replaceSubrange(
+            old.lowerBound * length ..< old.upperBound * length, with: repeatElement(0, count: runs.count * length))
+        count = Int32(heads.count)
+        for (place, run) in zip(old.lowerBound..., runs) {
+            run.firstPage.bytes.withUnsafeBytes { page in
+                var head: UInt64 = 0
+                withUnsafeMutableBytes(of: &head) { PageView(page).copyFirstKey(behind: skipped, to: $0) }
+                heads[place] = UInt64(bigEndian: head)
+                tails.withUnsafeMutableBytes { tails in
+                    let tail = UnsafeMutableRawBufferPointer(rebasing: tails[place * length ..< (place + 1) * length])
+                    PageView(page).copyFirstKey(behind: skipped + 8, to: tail)
+                }
+            }
+        }
     }
 
     @inline(__always)
@@ -108,21 +133,12 @@ extension PageView {
         }
     }
 
-    /// The eight bytes of the first key behind `skipped` as a number, zeros behind a shorter one.
-    fileprivate func firstKeyHead(behind skipped: Int) -> UInt64 {
-        guard count > 0 else { return 0 }
-        let suffix = suffix(at: 0)
-        var head: UInt64 = 0
-        for place in 0 ..< 8 {
-            let index = skipped + place
-            var byte: UInt8 = 0
-            if index < prefixLength {
-                byte = prefix[index]
-            } else if index - prefixLength < suffix.count {
-                byte = suffix[index - prefixLength]
-            }
-            head = head << 8 | UInt64(byte)
+    /// Copies the first key's bytes behind `skipped`, as many as there are and fit.
+    fileprivate func copyFirstKey(behind skipped: Int, to target: UnsafeMutableRawBufferPointer) {
+        guard count > 0 else { return }
+        let (prefix, suffix) = (prefix, suffix(at: 0))
+        for index in stride(from: skipped, to: min(skipped + target.count, prefix.count + suffix.count), by: 1) {
+            target[index - skipped] = index < prefix.count ? prefix[index] : suffix[index - prefix.count]
         }
-        return head
     }
 }
