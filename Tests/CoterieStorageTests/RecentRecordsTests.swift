@@ -1,4 +1,4 @@
-// What was stored lately is read from memory: the right bytes, none that the log has come round to, and none lost to rot.
+// What was stored or read lately is read from memory: the right bytes, none that the ring has come round to, and none lost to rot.
 
 import CoteriePrimitives
 import CoterieSimulation
@@ -14,7 +14,7 @@ import Testing
         let capacity = 2_000 + random.below(20_000)
         var queue = WriteQueue(nextNumber: 1, previous: (0, 0), recentBytes: capacity)
         var stored: [Int: (value: ByteBuffer, location: Location)] = [:]
-        var (byKey, byPlace, gone) = (0, 0, 0)
+        var (kept, gone) = (0, 0)
         for number in 0 ..< 4_000 {
             let key = random.below(80)
             let name = bytes("key \(key)")
@@ -36,18 +36,55 @@ import Testing
             stored[key] = isRemoved ? nil : (value, location)
 
             let other = random.below(80)
-            let found = queue.recentValue(of: bytes("key \(other)"), in: group(1))
+            let found = queue.recent.value(of: bytes("key \(other)"), in: group(1))
             #expect(found == nil || found == stored[other]?.value)
-            #expect(queue.recentValue(of: bytes("key \(other)"), in: group(2)) == nil)
-            if found != nil { byKey += 1 }
-            guard let (value, location) = stored[other] else { continue }
-            let read = queue.readRecent(location) { raw in
-                ByteBuffer(bytes: ParsedRecord(head: RecordHead(.put, in: raw, at: 0), start: 0).value(in: raw))
-            }
-            #expect(read == nil || read == value)
-            if read == nil { gone += 1 } else { byPlace += 1 }
+            #expect(queue.recent.value(of: bytes("key \(other)"), in: group(2)) == nil)
+            guard let location = stored[other]?.location else { continue }
+            let record = queue.recent.record(of: bytes("key \(other)"), in: group(1))
+            #expect(record == (found == nil ? nil : queue.bytes(at: location)))
+            if found == nil { gone += 1 } else { kept += 1 }
         }
-        #expect(byKey > 100 && byPlace > byKey && gone > 10, "\(byKey) by key, \(byPlace) by place, \(gone) gone")
+        #expect(kept > 100 && gone > 10, "\(kept) kept, \(gone) gone")
+    }
+
+    /// A store that has "k" on its disk alone.
+    private func reopened(_ disk: SimulatedDisk) throws -> LogEngine {
+        let engine = try LogEngine.open(disk: disk, settings: .still)
+        try engine.commit([put("k", "value", note: "note"), put("other", "else")], on: disk)
+        // Opening writes the last batch anew.
+        try engine.commit([put("last", "one")], on: disk)
+        return try LogEngine.open(disk: disk, settings: .still)
+    }
+
+    @Test(arguments: [0, 1_000]) func whatWasReadIsNotReadAgainButByTheScrub(blockingReads: Int) throws {
+        let disk = SimulatedDisk(seed: 1)
+        let engine = try reopened(disk)
+        engine.settle(on: disk)
+        disk.faults.blockingReads = blockingReads
+        let asksTheDisk = [engine.reread, engine.get, engine.get, engine.reread].map { read in
+            let before = disk.operations.reads
+            var result = read(group(0), bytes("k"))
+            for case .loaded(_, let loaded) in engine.settle(on: disk) { result = loaded }
+            #expect(result == .found(bytes("value")))
+            return disk.operations.reads > before
+        }
+        #expect(asksTheDisk == [true, true, false, true])
+    }
+
+    @Test(arguments: ["new", String(repeating: "too long to be kept", count: 300), nil], [false, true])
+    func whatWasReadGivesWayToWhatIsStored(value: String?, isReadOvertaken: Bool) throws {
+        let disk = SimulatedDisk(seed: 1)
+        let engine = try reopened(disk)
+        engine.settle(on: disk)
+        disk.faults.blockingReads = 1_000
+        _ = engine.get(group(0), bytes("k"))
+        disk.faults.blockingReads = 0
+        let read = try #require(engine.nextWork()).perform(on: disk)
+        var events: [StorageEvent] = []
+        if !isReadOvertaken { engine.complete(read, into: &events) }
+        try engine.commit([value.map { put("k", $0) } ?? remove("k")], on: disk)
+        if isReadOvertaken { engine.complete(read, into: &events) }
+        #expect(engine.text("k") == value)
     }
 
     @Test func theDiskIsAskedOnlyForWhatIsNotInMemoryAnyMore() throws {
@@ -80,10 +117,14 @@ import Testing
         }
     }
 
-    @Test func whatRotsWhileMemoryHasItIsWrittenAnew() throws {
+    @Test(arguments: [false, true]) func whatRotsWhileMemoryHasItIsWrittenAnew(wasRead: Bool) throws {
         let disk = SimulatedDisk(seed: 1)
-        let engine = try LogEngine.open(disk: disk, settings: .still)
-        try engine.commit([put("k", "value", note: "note"), put("other", "else")], on: disk)
+        let engine = try wasRead ? reopened(disk) : LogEngine.open(disk: disk, settings: .still)
+        if wasRead {
+            #expect(engine.text("k") == "value")
+        } else {
+            try engine.commit([put("k", "value", note: "note"), put("other", "else")], on: disk)
+        }
         let file = "0000000001.log"
         let content = try #require(disk.content(of: file))
         let place = try #require(

@@ -38,7 +38,7 @@ extension SettingsTable {
             "How much of a checkpoint is written in one step."),
         .size(
             "storage.recentBytes", \.storage.recentBytes, 0 ... 1 << 30,
-            "So many of the log's newest bytes are kept in memory, where they are read without a system call; 0: none."),
+            "So many bytes of the records that were stored or read last are kept in memory; 0: none."),
         .count(
             "storage.readThreads", \.readThreads, 1 ... 256,
             "So many records that are not in memory are read from the disk at once."),

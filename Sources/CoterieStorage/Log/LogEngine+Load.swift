@@ -1,4 +1,4 @@
-// Reading values: from memory where they were stored lately, from the write queue, from the page cache where that surely does
+// Reading values: from memory where they were stored or read lately, from the write queue, from the page cache where that surely does
 // not block, else by work on the read lane. Every read verifies the whole record, so rot is never an answer and never "absent".
 //
 // A load answers with the key's state at the time of its event: where the key has been written, removed or moved by
@@ -8,15 +8,20 @@
 import CoteriePrimitives
 import NIOCore
 
+/// A key's record, where the index has said it to be.
+struct WantedRecord {
+    let group: Group
+    let key: ByteBuffer
+    var location: Location
+    /// Whoever asks looks for rot: memory does not answer for the disk, and keeps nothing of what is read.
+    let passesMemory: Bool
+}
+
 /// Reads that wait for the disk.
 struct LoadState {
     struct Load {
         let ticket: LoadTicket
-        let group: Group
-        let key: ByteBuffer
-        let location: Location
-        /// Whoever asks wants the disk's records, also those that memory has.
-        var passesMemory = false
+        let wanted: WantedRecord
         /// What is read with it.
         var following: [Location] = []
     }
@@ -33,52 +38,38 @@ struct LoadState {
 
 extension LogEngine {
     public func get(_ group: Group, _ key: ByteBuffer) -> ReadResult {
-        if let value = queue.recentValue(of: key, in: group) { return .found(value) }
-        guard let location = key.withUnsafeReadableBytes({ index.find(group, $0) }) else { return .absent }
-        if let value = valueInMemory(location, group, key) { return .found(value) }
-        return read(location, group, key, passesMemory: false)
+        if let value = queue.recent.value(of: key, in: group) { return .found(value) }
+        return read(group, key, passesMemory: false)
     }
 
-    public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult {
-        guard let location = key.withUnsafeReadableBytes({ index.find(group, $0) }) else { return .absent }
-        return read(location, group, key, passesMemory: true)
-    }
+    public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { read(group, key, passesMemory: true) }
 
-    private func read(_ location: Location, _ group: Group, _ key: ByteBuffer, passesMemory: Bool) -> ReadResult {
-        if let result = readNow(location, group, key) { return result }
+    private func read(_ group: Group, _ key: ByteBuffer, passesMemory: Bool) -> ReadResult {
+        guard let location = key.withUnsafeReadableBytes({ index.find(group, $0) }) else { return .absent }
+        let wanted = WantedRecord(group: group, key: key, location: location, passesMemory: passesMemory)
+        if let result = readNow(wanted) { return result }
         let ticket = LoadTicket(rawValue: loads.nextTicket)
         loads.nextTicket += 1
-        let load = LoadState.Load(
-            ticket: ticket, group: group, key: key, location: location, passesMemory: passesMemory)
-        loads.waiting.insert(load, at: 0)
+        loads.waiting.insert(LoadState.Load(ticket: ticket, wanted: wanted), at: 0)
         mayHaveWork = true
         return .pending(ticket)
     }
 
     public func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) {
         guard let load = loads.waiting.first, load.ticket == ticket else { return }
-        var left = bytes - (Int(load.location.length) - LogFormat.recordHeadLength)
+        let first = load.wanted
+        var left = bytes - (Int(first.location.length) - LogFormat.recordHeadLength)
         for key in keys where left > 0 {
-            guard let location = key.withUnsafeReadableBytes({ index.find(load.group, $0) }) else { continue }
+            guard let location = key.withUnsafeReadableBytes({ index.find(first.group, $0) }) else { continue }
             left -= Int(location.length) - LogFormat.recordHeadLength
-            let isRecent = !load.passesMemory && queue.readRecent(location, { _ in true }) != nil
+            let isRecent = !first.passesMemory && queue.recent.value(of: key, in: first.group) != nil
             if !isRecent, queue.bytes(at: location) == nil { loads.waiting[0].following.append(location) }
-        }
-    }
-
-    /// The value of a put that was appended lately, found by its place.
-    @inline(__always)
-    private func valueInMemory(_ location: Location, _ group: Group, _ key: ByteBuffer) -> ByteBuffer? {
-        queue.readRecent(location) { raw in
-            let record = ParsedRecord(head: RecordHead(.put, in: raw, at: 0), start: 0)
-            guard record.head.bodyChecksum == location.checksum else { return nil }
-            return key.withUnsafeReadableBytes { record.value(of: $0, in: group, raw) }
         }
     }
 
     func nextLoad() -> DiskWork? {
         guard let load = loads.waiting.popLast() else { return nil }
-        var steps = [reading(load.location)]
+        var steps = [reading(load.wanted.location)]
         for location in load.following { steps.append(reading(location)) }
         let work = makeWork(load.following.isEmpty ? .read : .background, steps)
         loads.inFlight[.init(rawValue: work.id)] = load
@@ -100,42 +91,41 @@ extension LogEngine {
             }
             for (location, bytes) in zip(load.following, parts.dropFirst()) { loads.ahead[location] = bytes }
         }
-        guard let location = load.key.withUnsafeReadableBytes({ index.find(load.group, $0) }) else {
+        var wanted = load.wanted
+        guard let location = wanted.key.withUnsafeReadableBytes({ index.find(wanted.group, $0) }) else {
             events.append(.loaded(load.ticket, .absent))
             return
         }
-        if location != load.location {
-            if let result = readNow(location, load.group, load.key) {
+        if location != wanted.location {
+            wanted.location = location
+            if let result = readNow(wanted) {
                 events.append(.loaded(load.ticket, result))
             } else {
-                loads.waiting.append(
-                    LoadState.Load(ticket: load.ticket, group: load.group, key: load.key, location: location))
+                loads.waiting.append(LoadState.Load(ticket: load.ticket, wanted: wanted))
             }
             return
         }
         switch completion.outcome {
-        case .done(let parts):
-            let result = verify(parts.first ?? ByteBuffer(), location, load.group, load.key)
-            events.append(.loaded(load.ticket, result))
+        case .done(let parts): events.append(.loaded(load.ticket, take(parts.first ?? ByteBuffer(), as: wanted)))
         case .failed(let error):
-            let result = broken(location, load.group, load.key, "the record cannot be read: \(error)")
-            events.append(.loaded(load.ticket, result))
+            events.append(.loaded(load.ticket, broken(wanted, "the record cannot be read: \(error)")))
         }
     }
 
     /// The value without blocking; nil where only the disk has it.
     @inline(__always)
-    private func readNow(_ location: Location, _ group: Group, _ key: ByteBuffer) -> ReadResult? {
+    private func readNow(_ wanted: WantedRecord) -> ReadResult? {
+        let location = wanted.location
         if let bytes = queue.bytes(at: location) {
             // A copy: a slice that a caller keeps would make the queue copy itself on its next append.
-            return verify(bytes.withUnsafeReadableBytes(ByteBuffer.init(copying:)), location, group, key)
+            return take(bytes.withUnsafeReadableBytes(ByteBuffer.init(copying:)), as: wanted)
         }
-        if !loads.ahead.isEmpty, let bytes = loads.ahead[location] { return verify(bytes, location, group, key) }
+        if !loads.ahead.isEmpty, let bytes = loads.ahead[location] { return take(bytes, as: wanted) }
         guard
             let bytes = disk.readNow(
                 file(of: location.segment), at: UInt64(location.offset), count: Int(location.length))
         else { return nil }
-        return verify(bytes, location, group, key)
+        return take(bytes, as: wanted)
     }
 
     /// Most work is on the segment of the work before.
@@ -144,60 +134,61 @@ extension LogEngine {
         return lastFile.name
     }
 
-    /// The value in a record's bytes, if they are that record's and whole.
-    private func verify(_ bytes: ByteBuffer, _ location: Location, _ group: Group, _ key: ByteBuffer) -> ReadResult {
-        guard bytes.readableBytes == Int(location.length) else {
-            return broken(
-                location, group, key,
-                "the file ends \(Int(location.length) - bytes.readableBytes) bytes before the record")
-        }
-        let reader = RecordReader(segment: location.segment, base: Int(location.offset))
-        enum Found {
-            case value(offset: Int, length: Int)
-            case fault(String)
-        }
-        let found: Found = bytes.withUnsafeReadableBytes { raw in
-            guard case .record(let record) = reader.parse(raw, at: 0), record.end == raw.count else {
-                return .fault("the record's head does not match its checksum")
+    /// The value in bytes that were read from where the index points now.
+    private func take(_ bytes: ByteBuffer, as wanted: WantedRecord) -> ReadResult {
+        bytes.withUnsafeReadableBytes { raw in
+            switch wanted.verify(raw) {
+            case .fault(let reason): return broken(wanted, reason)
+            case .whole(let record):
+                if !wanted.passesMemory { queue.recent.keep(raw, record.head, record.key(in: raw)) }
+                var value = bytes
+                value.moveReaderIndex(forwardBy: record.end - record.head.valueLength)
+                return .found(value.slice())
             }
-            let isIt = key.withUnsafeReadableBytes { compareBytes($0, record.key(in: raw)) == 0 }
-            guard record.head.kind == .put, record.head.group == group, isIt else {
-                return .fault("the index points at another key's record")
-            }
-            guard record.head.bodyChecksum == location.checksum else {
-                return .fault("the record is another one than was stored: an earlier one of its key")
-            }
-            guard record.bodyIsIntact(in: raw) else {
-                return .fault("the record's value does not match its checksum")
-            }
-            return .value(offset: record.end - record.head.valueLength, length: record.head.valueLength)
-        }
-        switch found {
-        case .value(let offset, let length):
-            guard let value = bytes.getSlice(at: bytes.readerIndex + offset, length: length) else {
-                return broken(location, group, key, "the record is cut off")
-            }
-            return .found(value)
-        case .fault(let reason):
-            return broken(location, group, key, reason)
         }
     }
 
     /// The record cannot be read from the disk. Where memory still has it nothing is lost: it is written anew, as compaction would.
-    private func broken(_ location: Location, _ group: Group, _ key: ByteBuffer, _ reason: String) -> ReadResult {
+    private func broken(_ wanted: WantedRecord, _ reason: String) -> ReadResult {
         counters.faults += 1
+        let location = wanted.location
         let fault = RecordFault(file: file(of: location.segment), offset: UInt64(location.offset), reason: reason)
-        guard let value = valueInMemory(location, group, key) else { return .corrupt(fault) }
-        deferredEvents.append(.faultFound(fault))
-        if writability == .writable {
-            queue.readRecent(location) { ByteBuffer(bytes: $0) }?.withUnsafeReadableBytes { raw in
-                let reader = RecordReader(segment: location.segment, base: Int(location.offset))
-                guard case .record(let record) = reader.parse(raw, at: 0) else { return }
+        guard let kept = queue.recent.record(of: wanted.key, in: wanted.group) else { return .corrupt(fault) }
+        return kept.withUnsafeReadableBytes { raw in
+            guard case .whole(let record) = wanted.verify(raw) else { return .corrupt(fault) }
+            deferredEvents.append(.faultFound(fault))
+            if writability == .writable {
                 makeRoom(for: raw.count)
                 copyForward(record, raw, from: location, flags: RecordHead.first | RecordHead.last)
                 mayHaveWork = true
             }
+            return .found(ByteBuffer(copying: record.value(in: raw)))
         }
-        return .found(value)
+    }
+}
+
+extension WantedRecord {
+    fileprivate enum Verdict {
+        case whole(ParsedRecord)
+        case fault(String)
+    }
+
+    /// Whether the bytes are this very record.
+    fileprivate func verify(_ raw: UnsafeRawBufferPointer) -> Verdict {
+        guard raw.count == Int(location.length) else {
+            return .fault("the file ends \(Int(location.length) - raw.count) bytes before the record")
+        }
+        let reader = RecordReader(segment: location.segment, base: Int(location.offset))
+        guard case .record(let record) = reader.parse(raw, at: 0), record.end == raw.count else {
+            return .fault("the record's head does not match its checksum")
+        }
+        guard record.head.kind == .put, key.withUnsafeReadableBytes({ record.isOf($0, in: group, raw) }) else {
+            return .fault("the index points at another key's record")
+        }
+        guard record.head.bodyChecksum == location.checksum else {
+            return .fault("the record is another one than was stored: an earlier one of its key")
+        }
+        guard record.bodyIsIntact(in: raw) else { return .fault("the record's value does not match its checksum") }
+        return .whole(record)
     }
 }

@@ -34,6 +34,6 @@ extension LogEngine {
 
     @inline(__always) @discardableResult
     private func prefetch(_ step: PrefetchStep, of access: borrowing Access) -> Bool {
-        access.key.withUnsafeReadableBytes { [group = access.group] in queue.prefetch(step, of: $0, in: group) }
+        access.key.withUnsafeReadableBytes { [group = access.group] in queue.recent.prefetch(step, of: $0, in: group) }
     }
 }

@@ -125,11 +125,9 @@ struct ParsedRecord: Equatable {
     func bodyIsIntact(in raw: UnsafeRawBufferPointer) -> Bool {
         head.bodyLength == 0 || crc32(body(in: raw)) == head.bodyChecksum
     }
-    /// A copy of the value, if the record is that key's and whole.
     @inline(__always)
-    func value(of key: UnsafeRawBufferPointer, in group: Group, _ raw: UnsafeRawBufferPointer) -> ByteBuffer? {
-        guard head.group == group, compareBytes(self.key(in: raw), key) == 0, bodyIsIntact(in: raw) else { return nil }
-        return ByteBuffer(copying: value(in: raw))
+    func isOf(_ key: UnsafeRawBufferPointer, in group: Group, _ raw: UnsafeRawBufferPointer) -> Bool {
+        head.group == group && compareBytes(self.key(in: raw), key) == 0
     }
 }
 

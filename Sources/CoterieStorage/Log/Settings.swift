@@ -64,8 +64,8 @@ extension LogEngine {
         public var checkpointShare = 3
         /// How much of a checkpoint is written in one step, in bytes. Default 256 KiB.
         public var checkpointStepBytes = 256 << 10
-        /// So many of the log's newest bytes are kept in memory, where records up to 4 KiB are read without a system call;
-        /// 0: none. Default 64 MiB, taken as the log grows. Scrub reads the disk nevertheless.
+        /// So many bytes of the records that were stored or read last, up to 4 KiB each, are kept in memory and read without a system
+        /// call; 0: none. Default 64 MiB, taken as records come, and a sixteenth more to find them. Scrub reads the disk nevertheless.
         public var recentBytes = 64 << 20
         /// With a full disk, each so many refused batches, writing is tried again. Default 256. `probeWritable` tries
         /// at once.

@@ -43,7 +43,8 @@ struct WriteQueue: ~Copyable {
     /// How much of the active segment is fsynced, and how much of that a mark says (L3).
     private var proven: UInt32 = 0
     private var marked: UInt32 = 0
-    private var recent: RecentRecords
+    /// Here, so that no record is appended past it.
+    var recent: RecentRecords
 
     init(nextNumber: UInt32, previous: (number: UInt32, length: UInt64), recentBytes: Int) {
         self.nextNumber = nextNumber
@@ -82,7 +83,6 @@ struct WriteQueue: ~Copyable {
         tailBase = 0
         proven = 0
         marked = 0
-        recent.begin(begun, at: appliedEnd)
         let header = SegmentHeader(number: begun, previous: previous.number, previousLength: previous.length)
         tail.writeWithUnsafeMutableBytes(minimumWritableBytes: LogFormat.segmentHeaderLength) { raw in
             header.write(to: raw)
@@ -104,29 +104,11 @@ struct WriteQueue: ~Copyable {
             head.write(key: key, to: raw, segment: active, offset: offset)
             raw.write(note, at: LogFormat.recordHeadLength + key.count)
             raw.write(value, at: LogFormat.recordHeadLength + key.count + note.count)
-            recent.keep(UnsafeRawBufferPointer(raw).part(0, length), head, key, at: appliedEnd)
+            recent.keep(UnsafeRawBufferPointer(raw).part(0, length), head, key)
             return length
         }
         appliedEnd += UInt64(length)
         return Location(segment: active, offset: offset, length: UInt32(length), checksum: head.bodyChecksum)
-    }
-
-    /// The value of a key that was put lately; nil where only the index can tell it.
-    @inline(__always)
-    func recentValue(of key: ByteBuffer, in group: Group) -> ByteBuffer? {
-        key.withUnsafeReadableBytes { recent.value(of: $0, in: group, end: appliedEnd) }
-    }
-
-    /// Of `recentValue`. False: that will find nothing.
-    @inline(__always) @discardableResult
-    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group) -> Bool {
-        recent.prefetch(step, of: key, in: group, end: appliedEnd)
-    }
-
-    /// Hands a put that was appended lately to `body`; nil where it is not in memory any more.
-    @inline(__always)
-    func readRecent<Value>(_ location: Location, _ body: (UnsafeRawBufferPointer) -> Value?) -> Value? {
-        recent.read(location, end: appliedEnd, body)
     }
 
     /// The bytes of a record that is not written yet; nil for one that is.
