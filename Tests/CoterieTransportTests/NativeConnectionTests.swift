@@ -20,15 +20,16 @@ private final class TestClient: NativeConnectionOwner, @unchecked Sendable {
     init() { conditions = Conditions(tick.eventLoop) }
 
     func connect(to endpoint: Endpoint, cluster: String = "", settings: TransportSettings = .testing) async throws {
-        try await tick.eventLoop.submit {
+        let end = try await tick.eventLoop.submit {
             let hello = Hello(clusterName: cluster, speaker: .client(name: "test"), epoch: Epoch(0), layoutDigest: 0)
             let connection = NativeConnection(
                 to: endpoint, hello: hello, tick: self.tick, settings: settings, owner: self)
             #expect(!connection.send(.get(0)), "not before the hellos")
             self.connection = connection
             connection.connect()
-            #expect(self.end == nil, "told before the owner can know of which connection")
+            return self.end
         }.get()
+        #expect(end == nil, "told before the owner can know of which connection")
     }
 
     func wait(_ what: String, _ holds: @escaping @Sendable (TestClient) -> Bool) async throws {
