@@ -7,7 +7,7 @@
 # make lint       the formatter's opinion, changing nothing
 # make format     the formatter's will
 # make bench      a cluster of three beside redis-server under one load: ratios, CPU, latency, doors; what is asked and what is met (BENCH_FLAGS=--quick)
-# make scale      how speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys and many keys (SCALE_FLAGS="--keys 10000000")
+# make scale      how speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys, large hashes, faults and many keys (SCALE_FLAGS="--keys 10000000")
 # make parts      what single parts take, in instructions and allocations, against their budget (PARTS_FLAGS=--renew)
 # make profile    notes what runs often, for the optimiser (after large changes; takes as long as a build from nothing)
 # make start-order   notes what a node runs when it starts, for the linker (after make profile; half a minute)
@@ -48,8 +48,10 @@ TOOLCHAIN := $(dir $(realpath $(shell command -v $(SWIFT))))
 BARE := $(if $(ONCE),-debug-info-format none)
 WHOLE := $(addprefix -Xswiftc ,-wmo -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo -index-ignore-system-modules)
 export COTERIE_FRONTEND := $(wildcard $(TOOLCHAIN)swift-frontend)
-STAND_IN := -driver-use-frontend-path $(abspath Tests/Build/swift-frontend) -resource-dir $(abspath $(TOOLCHAIN)../lib/swift)
-QUICK := $(if $(COTERIE_FRONTEND),$(addprefix -Xswiftc ,$(STAND_IN)))
+# The clone's own path may have spaces: it stands in quotes, and where a command's output makes the flags, paths are relative.
+STAND_IN := -Xswiftc -driver-use-frontend-path -Xswiftc "$(abspath Tests/Build/swift-frontend)" \
+    -Xswiftc -resource-dir -Xswiftc $(abspath $(TOOLCHAIN)../lib/swift)
+QUICK := $(if $(COTERIE_FRONTEND),$(STAND_IN))
 BUILD := --scratch-path $(DEBUG_SCRATCH) $(BARE) $(if $(ONCE),$(WHOLE) $(QUICK))
 # The compiler spends an eighth of its time in glibc's allocator: it gets jemalloc where that is installed, and makes the same code.
 # In another environment SwiftPM plans a build anew, which takes half a minute: it is not shown what differs from one make to the next.
@@ -77,7 +79,8 @@ WAITING := ^Coterie(Transport|HTTP|Client|CommandLine|DataCommand|FileDisk)Tests
 
 # Root may do what no user may, and tests that it runs would not notice. They keep only its right to other people's files.
 DROP_RIGHTS := setpriv --inh-caps=-all --bounding-set=-all,+dac_override,+fowner
-UNPRIVILEGED = $(shell $(DROP_RIGHTS) true 2>/dev/null && echo $(DROP_RIGHTS))
+UNPRIVILEGED = $(shell if $(DROP_RIGHTS) true 2>/dev/null; then echo $(DROP_RIGHTS); \
+    elif [ "$$(id -u)" = 0 ]; then echo "setpriv is missing or refused: this runs with all rights of root" >&2; fi)
 
 # With these variables for the tests alone: in another environment SwiftPM would plan each build anew.
 define both-passes
@@ -86,12 +89,12 @@ define both-passes
 	$(1) $(UNPRIVILEGED) $(SWIFT) test $(BUILD) --skip-build --filter '$(WAITING)' --no-parallel
 endef
 # The crash test of the store kills a process of its own: this program, so many times.
-crashing = COTERIE_CRASH_WRITER='$(abspath $(1)) storage crash-writer' COTERIE_CRASH_ROUNDS=$(or $(COTERIE_CRASH_ROUNDS),$(2))
+crashing = COTERIE_CRASH_WRITER='$(1) storage crash-writer' COTERIE_CRASH_ROUNDS=$(or $(COTERIE_CRASH_ROUNDS),$(2))
 
 # A node allocates and frees all the time, at which jemalloc takes less than glibc (Optimisations.md): it is linked in where it is
 # installed. As one object, since the static runtime hides from libc what comes from archives; libc's strdup would allocate
 # elsewhere than the program frees.
-MERGED := $(abspath $(PRODUCTS))/jemalloc.o
+MERGED := $(PRODUCTS)/jemalloc.o
 define merge-jemalloc
 archive=$$(ls /usr/lib/*/libjemalloc_pic.a 2>/dev/null | head -1 || true); \
 	if [ -n "$$archive" ] && command -v ld >/dev/null; then \
@@ -107,7 +110,7 @@ START_ORDER := Tests/Benchmarks/start-order.txt
 define link-small
 $$(if [ $(OS) = Linux ] && [ -x "$(TOOLCHAIN)ld.lld" ]; then \
 	    echo "-Xswiftc -use-ld=lld -Xlinker -z -Xlinker keep-text-section-prefix -Xlinker --no-export-dynamic"; \
-	    echo "-Xlinker --symbol-ordering-file=$(abspath $(START_ORDER)) -Xlinker --no-warn-symbol-ordering"; \
+	    echo "-Xlinker --symbol-ordering-file=$(START_ORDER) -Xlinker --no-warn-symbol-ordering"; \
 	    if grep -aqs GLIBC_ABI_DT_RELR /lib/*/libc.so.6 /lib64/libc.so.6; then \
 	        echo "-Xlinker -z -Xlinker pack-relative-relocs"; fi; fi)
 endef
@@ -145,7 +148,7 @@ endef
 # cannot read this does without.
 # The time is spread over so many places that more of them count as frequent than usual: all but the last thousandth.
 PROFILE := Tests/Benchmarks/coterie.profdata
-profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(abspath $(PROFILE))) \
+profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(PROFILE)) \
     $(call if-taken,-Xllvm -profile-summary-cutoff-hot=999000 -Xllvm -enable-ext-tsp-block-placement)
 
 .PHONY: help run demo release build test check lint format bench parts profile start-order scale sim random races digests scenario \
@@ -216,8 +219,8 @@ parts: release
 # those of one that is killed meanwhile are left out.
 # The runtime's helpers are left out: each object file reports all their calls as its own, and beside that sum little would count as
 # frequent. The seeds are others than those that are measured.
-COUNTING := $(abspath $(PRODUCTS))/profile
-profile: export LLVM_PROFILE_FILE = $(COUNTING)/%p.profraw
+COUNTING := $(PRODUCTS)/profile
+profile: export LLVM_PROFILE_FILE = $(abspath $(COUNTING))/%p.profraw
 profile: COTERIE := $(COUNTING)/release/coterie
 profile: deps
 	$(call needs,redis-benchmark,redis-tools)
@@ -226,7 +229,7 @@ profile: deps
 	$(COMPILE) --scratch-path $(COUNTING) $(OPTIMISED) \
 	    -Xswiftc -Xfrontend -Xswiftc -ir-profile-generate -Xswiftc -Xclang-linker -Xswiftc -fprofile-generate
 	rm -f $(COUNTING)/*.profraw
-	@cd $(COUNTING) && python3 $(abspath Tests/Benchmarks/compare.py) --coterie $(COTERIE) --quick
+	@cd $(COUNTING) && python3 "$(abspath Tests/Benchmarks/compare.py)" --coterie "$(abspath $(COTERIE))" --quick
 	$(call on-a-cluster,--nodes 3,bench --duration 5s)
 	$(call on-a-cluster,--nodes 5,storage rebalance --keys 20000)
 	$(COTERIE) sim swarm --from 100001 --seeds 500
@@ -370,7 +373,7 @@ redis-tools: release
 CONNECTIONS ?= 10000
 connections: release
 	$(COMPILE) $(BUILD) $(CHECKED) --build-tests
-	COTERIE_BINARY=$(abspath $(COTERIE)) COTERIE_CONNECTIONS=$(CONNECTIONS) \
+	COTERIE_BINARY="$(abspath $(COTERIE))" COTERIE_CONNECTIONS=$(CONNECTIONS) \
 	    $(SWIFT) test $(BUILD) --skip-build --filter HostileClientTests
 
 deps:
