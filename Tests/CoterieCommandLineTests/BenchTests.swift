@@ -12,7 +12,10 @@ import Testing
 struct BenchTests {
     /// What is looked at of `--json`.
     private struct Report: Decodable {
-        struct Row: Decodable { let operations: Int }
+        struct Row: Decodable {
+            let operations: Int
+            let perSecond, max: Double
+        }
         struct Outcomes: Decodable { let ok, notFound, notApplied, unknown: Int }
         struct Refusal: Decodable { let code, example: String }
 
@@ -101,6 +104,28 @@ struct BenchTests {
                 in: scratch)
             #expect(report.outcomes.ok == 0 && report.outcomes.unknown == 6)
             #expect(report.errors.map(\.code) == ["timeout"])
+        }
+    }
+
+    /// Else a run that stands still would show no failure, and the latencies of its good moments.
+    @Test func whatHangsAtTheEndIsCounted() async throws {
+        try await Scratch.withCluster { scratch in
+            #expect(try await Binary.run(["local", "pause", "n3"], in: scratch).status == 0)
+            // One connection to each node.
+            let load = "--door riak --workload put --no-preload --connections 3 --pipeline 2 --timeout 2s"
+            for end in ["--duration 200ms", "--duration 200ms --warmup 100ms", "--count 20", "--count 20 --rate 200"] {
+                let report = try await bench("\(load) \(end)", in: scratch)
+                #expect(report.outcomes.unknown >= 2 && report.errors.map(\.code) == ["timeout"], "\(end)")
+            }
+        }
+    }
+
+    @Test func whatIsAnsweredAfterTheEndAddsToNoRate() async throws {
+        try await Scratch.withCluster(["--allow-faults"]) { scratch in
+            #expect(try await Binary.run(["local", "fault", "delay", "n1", "n2", "600ms"], in: scratch).status == 0)
+            let load = "--door riak --node n1 --workload put --w all --no-preload --connections 1 --pipeline 3"
+            let puts = try #require(try await bench("\(load) --duration 500ms", in: scratch).put)
+            #expect(puts.operations == 3 && puts.perSecond == 0 && puts.max >= 600_000)
         }
     }
 

@@ -16,7 +16,8 @@ struct BenchCommand: AsyncParsableCommand {
             Closed loop (the default): connections × pipeline requests are kept under way; each answer makes the next \
             request. It finds the throughput. Open loop (--rate): requests arrive at random (Poisson) whatever the \
             answers do, and latency counts from the moment a request was due, so that a stall is seen by all whom it \
-            delays. It finds the latency at a load.
+            delays. It finds the latency at a load. What is under way at the end is waited for: it counts for \
+            latencies and outcomes, but not for the rate.
 
             Before the measurement every key is looked at, and written where the workload reads and there is not \
             exactly one value. A put replaces what this run has last seen of its key; with --blind it carries no \

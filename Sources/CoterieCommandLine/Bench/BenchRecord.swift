@@ -9,6 +9,9 @@ struct BenchRecord: Sendable {
     /// Latencies of what succeeded, in nanoseconds.
     var gets = BenchRecord.histogram
     var puts = BenchRecord.histogram
+    /// Of those, how many were answered after the measured time: they add to no rate.
+    var lateGets = 0
+    var latePuts = 0
     var notFound = 0
     /// Reads that found several values.
     var siblings = 0
@@ -27,11 +30,14 @@ struct BenchRecord: Sendable {
     }
 
     var operations: Int { Int(gets.totalCount + puts.totalCount) }
+    var late: Int { lateGets + latePuts }
     var failures: Int { notApplied + unknown }
 
-    mutating func succeeded(isRead: Bool, nanoseconds: Int64) {
+    mutating func succeeded(isRead: Bool, nanoseconds: Int64, isLate: Bool) {
         let value = UInt64(max(nanoseconds, 0))
         if isRead { gets.record(value) } else { puts.record(value) }
+        guard isLate else { return }
+        if isRead { lateGets += 1 } else { latePuts += 1 }
     }
 
     /// A read has found so many values.
@@ -53,6 +59,8 @@ struct BenchRecord: Sendable {
     mutating func add(_ other: BenchRecord) {
         gets.add(other.gets)
         puts.add(other.puts)
+        lateGets += other.lateGets
+        latePuts += other.latePuts
         notFound += other.notFound
         siblings += other.siblings
         maxSiblings = max(maxSiblings, other.maxSiblings)

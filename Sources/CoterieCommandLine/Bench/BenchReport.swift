@@ -19,10 +19,10 @@ struct BenchReport: Encodable {
         let p999: Double
         let max: Double
 
-        init(_ histogram: Histogram<UInt64>, seconds: Double) {
+        init(_ histogram: Histogram<UInt64>, late: Int, seconds: Double) {
             func at(_ percentile: Double) -> Double { Double(histogram.valueAtPercentile(percentile)) / 1_000 }
             operations = Int(histogram.totalCount)
-            perSecond = Double(histogram.totalCount) / seconds
+            perSecond = Double(operations - late) / seconds
             let isEmpty = histogram.totalCount == 0
             mean = isEmpty ? 0 : histogram.mean / 1_000
             p50 = isEmpty ? 0 : at(50)
@@ -104,16 +104,16 @@ struct BenchReport: Encodable {
         isInterrupted = outcome.isInterrupted
         var all = record.gets
         all.add(record.puts)
-        total = Latencies(all, seconds: seconds)
-        get = record.gets.totalCount > 0 ? Latencies(record.gets, seconds: seconds) : nil
-        put = record.puts.totalCount > 0 ? Latencies(record.puts, seconds: seconds) : nil
+        total = Latencies(all, late: record.late, seconds: seconds)
+        get = record.gets.totalCount > 0 ? Latencies(record.gets, late: record.lateGets, seconds: seconds) : nil
+        put = record.puts.totalCount > 0 ? Latencies(record.puts, late: record.latePuts, seconds: seconds) : nil
         outcomes = Outcomes(
             ok: record.operations, notFound: record.notFound, notApplied: record.notApplied, unknown: record.unknown)
         errors = record.errors.map { ErrorCount(code: $0.key, count: $0.value.count, example: $0.value.example) }
             .sorted { ($0.count, $1.code) > ($1.count, $0.code) }
         readsWithSiblings = record.siblings
         maxSiblings = record.maxSiblings
-        processors = Self.processors(processes, outcome, operations: record.operations + record.failures)
+        processors = Self.processors(processes, outcome, operations: record.operations - record.late + record.failures)
         machine = outcome.before.machine.flatMap { outcome.after.machine?.share(since: $0) }
         title = [plan.title, plan.loopTitle]
     }

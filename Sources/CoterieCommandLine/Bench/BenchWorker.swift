@@ -23,6 +23,7 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
         var start: Int64
         var key: Int32
         var operation: RequestMix.Operation
+        var isMeasured: Bool
 
         var isRead: Bool { operation == .read || operation == .readModifyWrite }
     }
@@ -41,7 +42,7 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
     private var freeFlights: [Int] = []
     private var activity = Activity.idle
     private var underWay = 0
-    /// What is counted lies within; nanoseconds of the event loop's clock.
+    /// What begins within is measured, however long it takes; nanoseconds of the event loop's clock.
     private var measureFrom = Int64.max
     private var measureUntil = Int64.max
     private var countLeft = Int.max
@@ -117,7 +118,6 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
 
     /// Makes no more requests; what is under way is waited for.
     func stop() {
-        measureUntil = min(measureUntil, Self.now)
         activity = .idle
         finishIfDone()
     }
@@ -144,7 +144,8 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
     }
 
     private func submit(_ operation: RequestMix.Operation, _ key: Int, _ start: Int64) {
-        let flight = Flight(start: start, key: Int32(truncatingIfNeeded: key), operation: operation)
+        let flight = Flight(
+            start: start, key: Int32(truncatingIfNeeded: key), operation: operation, isMeasured: measures(at: start))
         var request = BenchRequest(key: keys[key], value: flight.isRead ? nil : drawValue())
         if !flight.isRead, !plan.isBlind { request.context = contexts[key] }
         let slot: Int
@@ -204,10 +205,16 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
         }
     }
 
-    private func count(_ answer: BenchAnswer, _ flight: Flight, _ now: Int64) {
-        let counted = plan.rate == nil ? now : flight.start
-        guard counted >= measureFrom, counted < measureUntil, countLeft > 0 else { return }
+    /// Whether one more request is measured; if so, it is counted off.
+    private func measures(at instant: Int64) -> Bool {
+        guard instant >= measureFrom, instant < measureUntil, countLeft > 0 else { return false }
         countLeft -= 1
+        return true
+    }
+
+    private func count(_ answer: BenchAnswer, _ flight: Flight, _ now: Int64) {
+        // In a closed loop what is left of the warm-up holds others back, perhaps until the end.
+        guard flight.isMeasured || plan.rate == nil && measures(at: min(now, measureUntil - 1)) else { return }
         switch answer {
         case .failed(let failure):
             record.failed(failure)
@@ -216,7 +223,7 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
         case .found(let values, _): record.found(values)
         case .stored: break
         }
-        record.succeeded(isRead: flight.isRead, nanoseconds: now - flight.start)
+        record.succeeded(isRead: flight.isRead, nanoseconds: now - flight.start, isLate: now >= measureUntil)
         interval.operations += 1
         interval.total += 1
         interval.latencies.record(UInt64(max(now - flight.start, 0)))
