@@ -16,15 +16,16 @@ extension RESPClient {
     }
 
     private func readFields(
-        _ name: ByteBuffer, _ answer: @escaping @Sendable ([RedisPair]) throws(RESPError) -> RESPValue
+        _ name: ByteBuffer, _ selection: RedisSelection = .all,
+        _ answer: @escaping @Sendable ([RedisPair]) throws(RESPError) -> RESPValue
     ) -> Step {
-        read(name) { (found) throws(RESPError) in .answer(try answer(try Self.fields(found.content))) }
+        read(name, selection) { (found) throws(RESPError) in .answer(try answer(try Self.fields(found.content))) }
     }
 
     private func readField(
         _ arguments: Arguments, _ answer: @escaping @Sendable (ByteBuffer?) -> RESPValue
     ) -> Step {
-        read(arguments[1]) { (found) throws(RESPError) in
+        read(arguments[1], .named([arguments[2]])) { (found) throws(RESPError) in
             .answer(answer(try found.state(of: .hash)?.text(of: .field(arguments[2]))))
         }
     }
@@ -50,7 +51,7 @@ extension RESPClient {
     }
 
     func hsetnx(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1]) { (found) throws(RESPError) in
+        read(arguments[1], .named([arguments[2]])) { (found) throws(RESPError) in
             guard try found.state(of: .hash)?.text(of: .field(arguments[2])) == nil else { return .answer(.count(0)) }
             let operation = RedisOperation.fields([RedisPair(arguments[2], arguments[3])])
             return self.write(arguments[1], .guarded(.absent, operation), seen: found.context) { .flag($0.last != nil) }
@@ -64,7 +65,7 @@ extension RESPClient {
     }
 
     func hmget(_ arguments: Arguments) throws(RESPError) -> Step {
-        readFields(arguments[1]) { fields in
+        readFields(arguments[1], .named(arguments.dropFirst(2))) { fields in
             let values = Dictionary(uniqueKeysWithValues: fields.map { ($0.name, $0.value) })
             return .array(arguments.dropFirst(2).map { .bulkOrNull(values[$0]) })
         }
@@ -106,7 +107,7 @@ extension RESPClient {
     ) -> Step {
         let operation = RedisOperation.add(amount, to: .field(arguments[2]), isWhole: isWhole)
         return write(arguments[1], operation, returnsObject: true) { (written) throws(RESPError) in
-            answer(try written.state().text(of: .field(arguments[2])) ?? ByteBuffer())
+            answer(try written.state(.named([arguments[2]])).text(of: .field(arguments[2])) ?? ByteBuffer())
         }
     }
 }

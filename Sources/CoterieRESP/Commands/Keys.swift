@@ -10,7 +10,7 @@ extension RESPClient {
     /// Takes what a quorum has, and what else the owner has by then.
     func del(_ arguments: Arguments) throws(RESPError) -> Step {
         let names = Set(arguments.dropFirst(1)).sorted { $0.isOrderedBefore($1) }
-        return readAll(names) { (found) throws(RESPError) in
+        return readAll(names, .outline) { (found) throws(RESPError) in
             let there = zip(names, found).filter { $1.isThere }
             guard !there.isEmpty else { return .answer(.count(0)) }
             return .askAll(there.map { self.writing($0, .remove, seen: $1.context) }) { (replies) throws(RESPError) in
@@ -23,11 +23,13 @@ extension RESPClient {
     }
 
     func exists(_ arguments: Arguments) throws(RESPError) -> Step {
-        readAll(arguments.dropFirst(1)) { (found) throws(RESPError) in .answer(.count(found.count { $0.isThere })) }
+        readAll(arguments.dropFirst(1), .outline) { (found) throws(RESPError) in
+            .answer(.count(found.count { $0.isThere }))
+        }
     }
 
     func type(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1]) { (found) throws(RESPError) in .answer(.simple(Self.typeName(found.content))) }
+        read(arguments[1], .outline) { (found) throws(RESPError) in .answer(.simple(Self.typeName(found.content))) }
     }
 
     static func typeName(_ content: RedisValue.Content) -> String {
@@ -56,7 +58,7 @@ extension RESPClient {
         }
         let end = WallTime(milliseconds: milliseconds)
         let condition = try ExpireCondition(arguments, from: 3)
-        return read(arguments[1]) { (found) throws(RESPError) in
+        return read(arguments[1], .outline) { (found) throws(RESPError) in
             guard found.isThere, condition.allows(end, over: found.until) else { return .answer(.count(0)) }
             let operation: RedisOperation = end <= self.node.now ? .remove : .setLifetime(end)
             return self.change(arguments[1], operation, found)
@@ -64,7 +66,7 @@ extension RESPClient {
     }
 
     func persist(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1]) { (found) throws(RESPError) in
+        read(arguments[1], .outline) { (found) throws(RESPError) in
             guard found.until != nil else { return .answer(.count(0)) }
             return self.change(arguments[1], .setLifetime(nil), found)
         }
@@ -93,7 +95,7 @@ extension RESPClient {
     }
 
     private func lifetime(_ arguments: Arguments, _ tell: @escaping @Sendable (WallTime, WallTime) -> Int64) -> Step {
-        read(arguments[1]) { (found) throws(RESPError) in
+        read(arguments[1], .outline) { (found) throws(RESPError) in
             guard found.isThere else { return .answer(.integer(-2)) }
             return .answer(.integer(found.until.map { tell($0, self.node.now) } ?? -1))
         }

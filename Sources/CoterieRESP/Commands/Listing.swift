@@ -80,7 +80,7 @@ extension RESPClient {
         return try go(walk) { [type] (walk) throws(RESPError) in
             let cursor = RESPValue.string("\(walk.progress.next == nil ? 0 : walk.progress.partition)")
             guard let type else { return .answer(.array([cursor, .array(walk.names.map { .bulk($0) })])) }
-            return self.readAll(walk.names) { (found) throws(RESPError) in
+            return self.readAll(walk.names, .outline) { (found) throws(RESPError) in
                 let fitting = zip(walk.names, found).filter { Self.typeName($1.content) == type }
                 return .answer(.array([cursor, .array(fitting.map { .bulk($0.0) })]))
             }

@@ -16,9 +16,10 @@ extension RESPClient {
     }
 
     func readMembers(
-        _ name: ByteBuffer, _ answer: @escaping @Sendable ([ByteBuffer]) throws(RESPError) -> RESPValue
+        _ name: ByteBuffer, _ selection: RedisSelection = .all,
+        _ answer: @escaping @Sendable ([ByteBuffer]) throws(RESPError) -> RESPValue
     ) -> Step {
-        read(name) { (found) throws(RESPError) in .answer(try answer(try Self.members(found.content))) }
+        read(name, selection) { (found) throws(RESPError) in .answer(try answer(try Self.members(found.content))) }
     }
 
     func sadd(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -56,7 +57,7 @@ extension RESPClient {
         _ names: [ByteBuffer], from key: ByteBuffer, _ family: RedisFamily,
         _ present: @escaping @Sendable (RedisValue.Content) throws(RESPError) -> [ByteBuffer]
     ) -> Step {
-        read(key) { (found) throws(RESPError) in
+        read(key, .named(names)) { (found) throws(RESPError) in
             let there = Set(try present(found.content)).intersection(names)
             guard !there.isEmpty else { return .answer(.count(0)) }
             let operation = RedisOperation.take(ElementList(Array(there)), from: family)
@@ -72,13 +73,13 @@ extension RESPClient {
     func scard(_ arguments: Arguments) throws(RESPError) -> Step { readMembers(arguments[1]) { .count($0.count) } }
 
     func sismember(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1]) { (found) throws(RESPError) in
+        read(arguments[1], .named([arguments[2]])) { (found) throws(RESPError) in
             .answer(.flag(try found.state(of: .set)?.hasMember(arguments[2]) ?? false))
         }
     }
 
     func smismember(_ arguments: Arguments) throws(RESPError) -> Step {
-        readMembers(arguments[1]) { members in
+        readMembers(arguments[1], .named(arguments.dropFirst(2))) { members in
             let members = Set(members)
             return .array(arguments.dropFirst(2).map { .flag(members.contains($0)) })
         }

@@ -17,9 +17,10 @@ extension RESPClient {
     }
 
     func readScores(
-        _ name: ByteBuffer, _ answer: @escaping @Sendable ([RedisScore]) throws(RESPError) -> RESPValue
+        _ name: ByteBuffer, _ selection: RedisSelection = .all,
+        _ answer: @escaping @Sendable ([RedisScore]) throws(RESPError) -> RESPValue
     ) -> Step {
-        read(name) { (found) throws(RESPError) in .answer(try answer(try Self.scores(found.content))) }
+        read(name, selection) { (found) throws(RESPError) in .answer(try answer(try Self.scores(found.content))) }
     }
 
     // MARK: Changing
@@ -30,7 +31,7 @@ extension RESPClient {
         if options.isPlain {
             return try add(options.scores.lastOfEach(\.member)[...], to: arguments[1]) { part, _ in .scores(part) }
         }
-        return read(arguments[1]) { (found) throws(RESPError) in
+        return read(arguments[1], .named(options.scores.map(\.member))) { (found) throws(RESPError) in
             let before = try Self.scores(found.content)
             var known = Dictionary(uniqueKeysWithValues: before.map { ($0.member, $0.score) })
             var (wanted, added, changed): ([RedisScore], Int, Int) = ([], 0, 0)
@@ -87,7 +88,7 @@ extension RESPClient {
         }
         let operation = RedisOperation.add(exact, to: .score(arguments[3]), isWhole: false)
         return write(arguments[1], operation, returnsObject: true) { (written) throws(RESPError) in
-            .double(try written.state().score(of: arguments[3]) ?? 0)
+            .double(try written.state(.named([arguments[3]])).score(of: arguments[3]) ?? 0)
         }
     }
 
@@ -111,13 +112,13 @@ extension RESPClient {
     func zcard(_ arguments: Arguments) throws(RESPError) -> Step { readScores(arguments[1]) { .count($0.count) } }
 
     func zscore(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1]) { (found) throws(RESPError) in
+        read(arguments[1], .named([arguments[2]])) { (found) throws(RESPError) in
             .answer(try found.state(of: .sortedSet)?.score(of: arguments[2]).map { .double($0) } ?? .null)
         }
     }
 
     func zmscore(_ arguments: Arguments) throws(RESPError) -> Step {
-        readScores(arguments[1]) { scores in
+        readScores(arguments[1], .named(arguments.dropFirst(2))) { scores in
             let known = Dictionary(uniqueKeysWithValues: scores.map { ($0.member, $0.score) })
             return .array(arguments.dropFirst(2).map { known[$0].map { .double($0) } ?? .null })
         }

@@ -66,9 +66,9 @@ final class RESPClient: @unchecked Sendable {
         private let state: RedisState?
         let context: VersionVector
 
-        init(_ reply: ClientReply, at now: WallTime) throws(RESPError) {
+        init(_ reply: ClientReply, _ selection: RedisSelection = .all, at now: WallTime) throws(RESPError) {
             let object = try RESPClient.object(reply)
-            let state = try RESPClient.state(of: object)
+            let state = try RESPClient.state(of: object, selection)
             let isOver = state.until.map { $0 <= now } ?? false
             self.state = isOver || state.family == nil ? nil : state
             context = object.context
@@ -76,7 +76,7 @@ final class RESPClient: @unchecked Sendable {
 
         var isThere: Bool { state != nil }
         var until: WallTime? { state?.until }
-        /// All of it: of what has many parts that takes time.
+        /// All that was selected, and perhaps more: of what has many parts that takes time.
         var content: RedisValue.Content { state.map { RedisValue($0).content } ?? .nothing }
 
         /// The key, where it is of that family or nothing is there.
@@ -86,9 +86,9 @@ final class RESPClient: @unchecked Sendable {
         }
     }
 
-    static func state(of object: CausalObject) throws(RESPError) -> RedisState {
+    static func state(of object: CausalObject, _ selection: RedisSelection) throws(RESPError) -> RedisState {
         do throws(TypeFault) {
-            return try RedisState(object)
+            return try RedisState(object, selection)
         } catch {
             throw .bad("\(error)")
         }
@@ -102,16 +102,20 @@ final class RESPClient: @unchecked Sendable {
         }
     }
 
-    func read(_ name: ByteBuffer, _ then: @escaping @Sendable (Found) throws(RESPError) -> Step) -> Step {
-        .ask(reading(name)) { (reply) throws(RESPError) in try then(try Found(reply, at: self.node.now)) }
+    func read(
+        _ name: ByteBuffer, _ selection: RedisSelection = .all,
+        _ then: @escaping @Sendable (Found) throws(RESPError) -> Step
+    ) -> Step {
+        .ask(reading(name)) { (reply) throws(RESPError) in try then(try Found(reply, selection, at: self.node.now)) }
     }
 
     func readAll(
-        _ names: some Sequence<ByteBuffer>, _ then: @escaping @Sendable ([Found]) throws(RESPError) -> Step
+        _ names: some Sequence<ByteBuffer>, _ selection: RedisSelection = .all,
+        _ then: @escaping @Sendable ([Found]) throws(RESPError) -> Step
     ) -> Step {
         .askAll(names.map { reading($0) }) { (replies) throws(RESPError) in
             var found: [Found] = []
-            for reply in replies { found.append(try Found(reply, at: self.node.now)) }
+            for reply in replies { found.append(try Found(reply, selection, at: self.node.now)) }
             return try then(found)
         }
     }
@@ -125,7 +129,9 @@ final class RESPClient: @unchecked Sendable {
         /// The last dot of the write; nil where it changed nothing.
         let last: Dot?
 
-        func state() throws(RESPError) -> RedisState { try RESPClient.state(of: object) }
+        func state(_ selection: RedisSelection = .all) throws(RESPError) -> RedisState {
+            try RESPClient.state(of: object, selection)
+        }
     }
 
     /// - Parameter seen: the context of what the operation builds on: an owner that lacks some of it takes it in first.

@@ -17,10 +17,21 @@ public struct RedisState: Sendable {
     public private(set) var family: RedisFamily?
     /// Of each tally what was taken of it last.
     private var taken: [Dot: RedisTaken] = [:]
+    /// The family of which fields or members may have been left out.
+    private(set) var abridged: RedisFamily?
 
-    public init(_ object: CausalObject) throws(TypeFault) {
-        live.reserveCapacity(object.siblings.count)
-        for sibling in object.siblings {
+    /// Decodes what is selected, and enough else to tell the key's family and end: of what is not selected one entry at least, so that
+    /// the key is still there when all that is selected is taken away. O(live dots).
+    public init(_ object: CausalObject, _ selection: RedisSelection = .all) throws(TypeFault) {
+        let isWhole = selection == .all
+        if isWhole { live.reserveCapacity(object.siblings.count) }
+        for place in object.siblings.indices {
+            if !isWhole, let unwanted = object.siblings[place].payload.withUnsafeReadableBytes(selection.unwantedFamily)
+            {
+                if unwanted == abridged { continue }
+                abridged = abridged ?? unwanted
+            }
+            let sibling = object.siblings[place]
             let entry = try RedisEntry(sibling)
             live.append(Live(dot: sibling.dot, entry: entry))
             if case .taken(let parts) = entry {

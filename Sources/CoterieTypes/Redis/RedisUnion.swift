@@ -40,7 +40,7 @@ public enum RedisUnion: ReplicatedType {
         if case .assign(let value, .forEver, .none) = operation, let change = plainAssignment(value, object, occasion) {
             return change
         }
-        var writer = try RedisWriter(object, occasion)
+        var writer = try RedisWriter(object, operation.selection, occasion)
         try writer.perform(operation)
         return writer.change
     }
@@ -78,12 +78,14 @@ public enum RedisUnion: ReplicatedType {
 
     public static func isThere(_ object: CausalObject) -> Bool {
         if object.siblings.isEmpty { return false }
-        return (try? RedisState(object)).map { $0.family != nil } ?? true
+        return (try? RedisState(object, .outline)).map { $0.family != nil } ?? true
     }
 
     public static func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
         if plainString(of: object) != nil { return true }
-        guard !object.siblings.isEmpty, let state = try? RedisState(object) else { return !object.siblings.isEmpty }
+        guard !object.siblings.isEmpty, let state = try? RedisState(object, .outline) else {
+            return !object.siblings.isEmpty
+        }
         return state.family != nil && state.until.map { $0 > time } ?? true
     }
 
@@ -92,7 +94,7 @@ public enum RedisUnion: ReplicatedType {
             let kind = RedisEntry.kind(of: $0)
             return kind == RedisEntry.endingKind || kind == RedisEntry.lifetimeKind
         }
-        guard mayEnd, let state = try? RedisState(object), state.family != nil else { return nil }
+        guard mayEnd, let state = try? RedisState(object, .outline), state.family != nil else { return nil }
         return state.until
     }
 

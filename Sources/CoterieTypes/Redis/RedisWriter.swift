@@ -16,11 +16,15 @@ struct RedisWriter {
     private var entries: [RedisEntry] = []
     private var isRepeat = false
 
-    init(_ object: CausalObject, _ occasion: Occasion) throws(TypeFault) {
+    init(_ object: CausalObject, _ selection: RedisSelection, _ occasion: Occasion) throws(TypeFault) {
         context = object.context
         self.occasion = occasion
-        state = try RedisState(object)
+        state = try RedisState(object, selection)
+        // What is hidden behind another family, or has ended, is all taken away.
+        if let abridged = state.abridged, abridged != state.family || hasEnded { state = try RedisState(object) }
     }
+
+    private var hasEnded: Bool { state.until.map { $0 <= occasion.now } ?? false }
 
     /// The notes come first, so that the last dots are those of what was added.
     var change: TypeChange {
@@ -86,7 +90,7 @@ struct RedisWriter {
 
     /// A key whose time is over holds nothing any more. But it may have been made to last longer where this owner was away.
     private mutating func endIfDue() throws(TypeFault) {
-        guard let until = state.until, until <= occasion.now else { return }
+        guard hasEnded else { return }
         guard occasion.hasReadMajority else { throw .behind(context) }
         takeAll()
     }

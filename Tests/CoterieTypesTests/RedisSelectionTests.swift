@@ -1,0 +1,82 @@
+// What is told and done by the part of a key that was selected is what the whole would tell and do.
+
+import CoterieCausality
+import CoteriePrimitives
+import NIOCore
+import Testing
+
+@testable import CoterieTypes
+
+@Suite struct RedisSelectionTests {
+    private let names = (["", String(repeating: "long", count: 50)] + (0 ..< 5).map { "n\($0)" }).map {
+        ByteBuffer(string: $0)
+    }
+
+    private func operation(on family: RedisFamily, _ draws: inout SeededGenerator) -> RedisOperation {
+        let some = (0 ... draws.below(3)).map { _ in names[draws.below(names.count)] }
+        switch (draws.below(20), family) {
+        case (0, _): return draws.chance(1, in: 3) ? .assign("7") : .remove
+        case (1, _): return .setLifetime(WallTime(milliseconds: 1 << 50))
+        case (2 ..< 6, _): return .take(ElementList(some), from: family)
+        case (let drawn, .set): return .addMembers(ElementList(some), replacing: drawn == 6)
+        case (6 ..< 12, _):
+            let number = RedisNumber(ByteBuffer(string: "-\(draws.below(100_000)).25"))!
+            return .add(number, to: RedisCell(family: family, name: some[0]), isWhole: false)
+        case (let drawn, _):
+            let plain: RedisOperation =
+                family == .hash ? .fields(some.map { RedisPair($0, "1") }) : .scores(some.map { RedisScore($0, 2) })
+            return drawn < 15 ? .guarded(.absent, plain) : plain
+        }
+    }
+
+    /// Owners that seldom hear of each other make keys of several families at once.
+    @Test(arguments: 0 ..< 30 as Range<UInt64>) func aSelectionIsAsGoodAsTheWhole(seed: UInt64) throws {
+        var draws = SeededGenerator(seed: seed)
+        var keepers = [Keeper(1, RedisUnion.self), Keeper(2, RedisUnion.self)]
+        let families: [RedisFamily] = [.hash, .set, .sortedSet]
+        for _ in 0 ..< 150 {
+            let place = draws.below(2)
+            if draws.chance(1, in: 6) { keepers[place].merge(keepers[1 - place]) }
+            let object = keepers[place].object
+            let whole = try RedisState(object)
+            for name in names {
+                let part = try RedisState(object, .named([name]))
+                try #require(part.family == whole.family && part.until == whole.until)
+                try #require(part.text(of: .field(name)) == whole.text(of: .field(name)))
+                try #require(part.score(of: name) == whole.score(of: name))
+                try #require(part.hasMember(name) == whole.hasMember(name))
+            }
+            let family = families.first { $0 == whole.family && draws.chance(4, in: 5) } ?? families[draws.below(3)]
+            let operation = operation(on: family, &draws)
+            // Before the end of a lifetime, and behind it.
+            for time: Int64 in [1, 1 << 51] {
+                let occasion = Occasion(minter: keepers[place].identity, now: WallTime(milliseconds: time))
+                let changes = [RedisSelection.all, operation.selection].map { selection in
+                    Result { () throws(TypeFault) in
+                        var writer = try RedisWriter(object, selection, occasion)
+                        try writer.perform(operation)
+                        return writer.change
+                    }
+                }
+                try #require(changes[0] == changes[1], "\(operation)")
+            }
+            _ = try? keepers[place].perform(operation)
+        }
+    }
+
+    /// To decode more would only be slow, and nothing else would tell.
+    @Test(arguments: 0 ..< 5) func littleIsDecodedOfALargeKey(kind: Int) throws {
+        var keeper = Keeper(1, RedisUnion.self)
+        for number in 0 ..< 200 {
+            let name = ByteBuffer(string: "name \(number)")
+            let operations: [RedisOperation] = [
+                .addMembers(ElementList([name])), .fields([RedisPair(name, "v")]), .scores([RedisScore(name, 1)]),
+                .add(RedisNumber(1_000), to: .field(name), isWhole: true),
+                .add(RedisNumber(1_000), to: .score(name), isWhole: false),
+            ]
+            try keeper.perform(operations[kind])
+        }
+        #expect(try RedisState(keeper.object, .outline).live.count == 1)
+        #expect(try RedisState(keeper.object, .named(["name 7"])).live.count < 10)
+    }
+}
