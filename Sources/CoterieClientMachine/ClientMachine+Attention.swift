@@ -116,9 +116,9 @@ extension ClientMachine {
         case .waiting: return cannotReach ? "\(unreachableText) \(waited)" : "no node was connected \(waited)"
         case .queued(let node): return "the connections to \(nodes[node].address) were full: not sent \(waited)"
         case .awaitingLayout(let epoch): return "the layout of epoch \(epoch.rawValue) was not learnt \(waited)"
-        case .sent(let attempt): return "no answer from \(nodes[attempt.link.node].address) \(waited)"
+        case .sent(let attempt): return "no answer from \(address(of: attempt.link)) \(waited)"
         case .hedged(let first, let second):
-            return "no answer from \(nodes[first.link.node].address) and \(nodes[second.link.node].address) \(waited)"
+            return "no answer from \(address(of: first.link)) and \(address(of: second.link)) \(waited)"
         case .lost(let node, life: _):
             return "the connection to \(nodes[node].address) was lost before it answered \(waited)"
         }

@@ -49,13 +49,13 @@ extension ClientMachine {
         do {
             learnt = try Layout(decoding: reply.layout)
         } catch {
-            effects.append(.trace(.badLayout(nodes[id.node].address, "\(error)")))
+            effects.append(.trace(.badLayout(address(of: id), "\(error)")))
             return
         }
         guard learnt.epoch > layout?.epoch ?? Epoch(0) else { return }
         if let clusterName, learnt.clusterName != clusterName {
             let text = "of the cluster \"\(learnt.clusterName)\", not \"\(clusterName)\""
-            effects.append(.trace(.badLayout(nodes[id.node].address, text)))
+            effects.append(.trace(.badLayout(address(of: id), text)))
             return
         }
         layout = learnt

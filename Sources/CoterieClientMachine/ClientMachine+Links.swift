@@ -115,7 +115,7 @@ extension ClientMachine {
     private mutating func absorb(
         _ id: LinkID, into twin: Int, at now: Instant, into effects: inout [ClientEffect]
     ) {
-        let address = nodes[id.node].address
+        let address = address(of: id)
         effects.append(.disconnect(id))
         remove(id)
         retire(id.node, at: now, into: &effects)

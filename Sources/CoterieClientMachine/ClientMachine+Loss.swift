@@ -54,7 +54,7 @@ extension ClientMachine {
     ) {
         let sequence = Call.sequence(of: id)
         guard id.origin == origin, let call = calls[sequence], call.isNamed(by: id), call.awaits(link) else { return }
-        let text = "the connection to \(nodes[link.node].address) holds too much to take more"
+        let text = "the connection to \(address(of: link)) holds too much to take more"
         if call.inDoubt, !call.isRepeatable { return end(sequence, .lost, text, into: &effects) }
         if case .hedged(let first, let second) = call.phase {
             return move(sequence, to: .sent(first.link == link ? second : first))

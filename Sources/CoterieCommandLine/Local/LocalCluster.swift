@@ -139,7 +139,7 @@ struct LocalCluster: Sendable {
             throw CommandFailure(
                 .unreachable,
                 "\(member.name) cannot listen on its \(what) address \(endpoint): \(problem)"
-                    + "; free it, or make a cluster on other ports (--base-port, --data)")
+                    + "; a cluster can be made on other ports (--base-port, --data)")
         }
     }
 
