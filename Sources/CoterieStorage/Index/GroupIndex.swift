@@ -11,8 +11,8 @@ import NIOCore
 
 /// Keys of one group in order, with the places of their records.
 struct GroupIndex: Sendable {
-    /// Beyond the bytes of its array: the array's header, its reference and head in the branch, and malloc's own.
-    static let bytesBesidePage = 32 + 8 + 8 + 16
+    /// Beyond the bytes of its array: the array's header, its reference, head and tail in the branch, and malloc's own.
+    static let bytesBesidePage = 32 + 8 + 8 + Heads.tailLength + 16
 
     private(set) var branches: [Branch] = []
     private(set) var heads = Heads()

@@ -23,7 +23,7 @@ struct Heads: Equatable, Sendable {
     private var heads: [UInt64] = []
     /// Of each first key, the bytes behind its head, zeros behind a shorter one.
     private var tails: [UInt8] = []
-    private static let tailLength = 56
+    static let tailLength = 56
     /// Of prefix and heads, to be known before they are fetched.
     private var prefixLength: Int32 = 0
     private var count: Int32 = 0

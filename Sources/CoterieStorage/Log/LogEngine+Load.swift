@@ -62,7 +62,7 @@ extension LogEngine {
         for key in keys where left > 0 {
             guard let location = key.withUnsafeReadableBytes({ index.find(first.group, $0) }) else { continue }
             left -= Int(location.length) - LogFormat.recordHeadLength
-            let isRecent = !first.passesMemory && queue.recent.value(of: key, in: first.group) != nil
+            let isRecent = !first.passesMemory && queue.recent.mayHave(key, in: first.group)
             if !isRecent, queue.bytes(at: location) == nil { loads.waiting[0].following.append(location) }
         }
     }

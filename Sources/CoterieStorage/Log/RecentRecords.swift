@@ -16,6 +16,8 @@ struct RecentRecords: ~Copyable {
     private static let bytesPerPlace = 128
     /// Places that a key may have: half a line of the processor's cache.
     private static let ways = 4
+    /// Bytes of a record that are prefetched. How long it is stands in the record itself; the processor follows a longer one by itself.
+    private static let prefetched = 320
 
     private let capacity: Int
     /// Without memory before the first record, as `table`.
@@ -77,6 +79,11 @@ struct RecentRecords: ~Copyable {
         copy(of: key, in: group) { record, raw in raw.part(record.start, record.head.length) }
     }
 
+    /// Whether `value` is likely to find something: the record itself is not looked at. O(the key's bytes).
+    func mayHave(_ key: ByteBuffer, in group: Group) -> Bool {
+        !table.isEmpty && key.withUnsafeReadableBytes { start(of: Self.hash(group, $0)) != nil }
+    }
+
     @inline(__always)
     private func copy(
         of key: ByteBuffer, in group: Group, _ part: (ParsedRecord, UnsafeRawBufferPointer) -> UnsafeRawBufferPointer
@@ -101,8 +108,7 @@ struct RecentRecords: ~Copyable {
         case .way: table.withUnsafeBytes { $0.prefetch(at: first(of: hash) * MemoryLayout<Put>.stride) }
         case .target:
             guard let start = start(of: hash) else { return false }
-            // How long it is stands in the record itself; the processor follows a longer one by itself.
-            ring.withVeryUnsafeBytes { $0.prefetch(at: start, count: 320) }
+            ring.withVeryUnsafeBytes { $0.prefetch(at: start, count: Self.prefetched) }
         }
         return true
     }
