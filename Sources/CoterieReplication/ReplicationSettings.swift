@@ -71,9 +71,10 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var omitted: OmittedRules = []
     /// A read asks as many owners as it needs, and the others when those have not answered for so long (or for three times
     /// what most reads take, if that is longer). Where nothing else happens at a node, it may take until the next multiple of
-    /// `hintInterval`. Zero: it asks all at once.
+    /// `hintInterval`. Zero: it asks all at once; so does a read with no more time than two of those intervals.
     public var hedgeAfter = TimeSpan.milliseconds(10)
-    /// A write whose owner has not answered for so long has a fallback keep a hint for that owner too.
+    /// A write whose owner has not answered for so long has a fallback keep a hint for that owner too. An owner that has
+    /// answered nothing for so long is passed no writes while others can take them.
     public var hintAfter = TimeSpan.milliseconds(500)
     /// How many hints a node keeps for other owners, and how many bytes of them, at most. Beyond, it takes no new ones, and
     /// what those would have brought comes by anti-entropy.

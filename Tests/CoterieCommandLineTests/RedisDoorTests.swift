@@ -34,6 +34,16 @@ struct RedisDoorTests {
         }
     }
 
+    @Test func longPipelinesAreAnsweredWhileANodeHangs() async throws {
+        try await Scratch.withCluster { scratch in
+            let port = LocalCluster.respPort(beside: try scratch.cluster().members[0].peer)
+            #expect(try await Binary.run(["local", "pause", "n2"], in: scratch).status == 0)
+            let exists = "EXISTS " + (0 ..< 500).map { "k\($0)" }.joined(separator: " ")
+            let answers = try await askRedis(port, Array(repeating: exists, count: 6), lines: 6)
+            #expect(answers == Array(repeating: ":0", count: 6))
+        }
+    }
+
     /// How many keys n1 and n2 have removed because they had ended.
     private func endings(_ scratch: Scratch) async throws -> Int {
         let cluster = try scratch.cluster()

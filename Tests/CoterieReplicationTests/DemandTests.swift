@@ -53,6 +53,16 @@ import Testing
         #expect(cluster.call(3, stock(.take(1))).failure?.code == .operationRefused)
     }
 
+    @Test func whoIsSilentIsAskedLast() throws {
+        let cluster = try TestCluster(types: Self.types)
+        #expect(cluster.call(1, stock(.add(10))).isStored)
+        #expect(cluster.call(2, stock(.add(4))).isStored)
+        cluster.pass(.seconds(1))
+        cluster.swallow { _, from, to in (from, to) == (3, 1) }
+        #expect(cluster.call(3, stock(.take(1))).failure?.code == .timeout)
+        #expect(cluster.call(3, stock(.take(1))).isStored)
+    }
+
     /// Whoever cannot hear the others sells what it has the right to, and nothing else.
     @Test func inAPartitionEachSideSellsWhatItHas() throws {
         let cluster = try TestCluster(types: Self.types)

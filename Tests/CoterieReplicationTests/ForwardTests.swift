@@ -36,6 +36,30 @@ import Testing
         #expect(cluster[owner].machine.counters.replayed == 1)
     }
 
+    /// Others reach both ends of the link, so nobody is suspected.
+    @Test(arguments: [true, false]) func writesGoAroundALinkThatPassesNothing(towardsOwner: Bool) throws {
+        let cluster = try TestCluster(nodes: 5)
+        let (stranger, owners) = (cluster.stranger(to: "k"), cluster.owners("k"))
+        func minter() -> Int? {
+            let reply = cluster.call(stranger, put("k", "v"))
+            return reply.isStored ? Int(reply.receipt.coordinator.rawValue) : nil
+        }
+        let cut = towardsOwner ? (stranger, owners[0]) : (owners[0], stranger)
+        cluster.swallow { _, from, to in (from, to) == cut }
+        let first = cluster.ask(stranger, put("k", "v") { $0.timeout = .seconds(2) })
+        cluster.pass(ReplicationSettings().hintAfter)
+        for _ in 0 ..< 3 {
+            #expect(minter() == owners[1])
+            cluster.pass(.seconds(10))
+        }
+        // It may have arrived, and so goes to nobody else.
+        #expect(cluster.reply(first)?.failure?.outcome == .unknown)
+        // Any answer brings the owner back.
+        cluster.onSend = nil
+        _ = cluster.call(stranger, get("k") { $0.r = .all })
+        #expect(minter() == owners[0])
+    }
+
     @Test func anOwnerThatComesBackInAnotherLifeLeavesTheOutcomeUnknown() throws {
         let cluster = try TestCluster(nodes: 5)
         let stranger = cluster.stranger(to: "k")

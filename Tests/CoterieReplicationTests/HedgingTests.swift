@@ -111,6 +111,59 @@ import Testing
         #expect(cluster[1].machine.counters.hedgedReads == 1)
     }
 
+    /// More than the budget has hedges for, with much patience and with little, and nobody to stand in.
+    @Test(arguments: [true, false], [5, 30, 101, 160, 400, 5_000] as [Int64])
+    func noReadFailsForAnOwnerThatItLeftOut(isOwner: Bool, milliseconds: Int64) throws {
+        let cluster = try cluster(4)
+        _ = cluster.call(1, put("k", "v") { $0.w = .all })
+        let reader = isOwner ? cluster.owners("k")[0] : cluster.stranger(to: "k")
+        let watch = Asked(cluster)
+        watch.silent = [cluster.owners("k")[1]]
+        var read = get("k") { $0.sloppy = false }
+        read.options.timeout = .milliseconds(milliseconds)
+        let reads = (0 ..< 3).flatMap { _ in cluster.ask(reader, Array(repeating: read, count: 150)) }
+        cluster.pass(.milliseconds(min(milliseconds, 200)))
+        #expect(reads.count { cluster.reply($0)?.values == ["v"] } == reads.count)
+    }
+
+    @Test func beyondTheBudgetReadsWaitLongerBeforeTheyAskOthers() throws {
+        let cluster = try cluster()
+        _ = cluster.call(1, put("k", "v") { $0.w = .all })
+        let watch = Asked(cluster)
+        watch.silent = [2, 3]
+        _ = cluster.ask(1, Array(repeating: get("k") { $0.timeout = .seconds(5) }, count: 300))
+        let counts = (0 ..< 20).map { _ in
+            cluster.pass(.milliseconds(10))
+            return cluster[1].machine.counters.hedgedReads
+        }
+        #expect(Set(counts).subtracting([0]) == [100, 300])
+    }
+
+    /// It says at once that it has to look at its disk, and then nothing more.
+    @Test func anOwnerWhoseDiskHangsIsLateToo() throws {
+        let cluster = try cluster()
+        _ = cluster.call(1, put("k", "v") { $0.w = .all })
+        cluster.settle()
+        cluster[2].engine.readsAreSlow = true
+        cluster[2].diskHangs = true
+        let reads = (0 ..< 3).map { _ in cluster.ask(1, get("k") { $0.timeout = .seconds(5) }) }
+        cluster.pass(.milliseconds(100))
+        #expect(reads.allSatisfy { cluster.reply($0)?.values == ["v"] })
+        #expect(cluster[1].machine.counters.hedgedReads > 0)
+    }
+
+    @Test(arguments: [true, false]) func aReadHedgesWithinItsOwnTime(isOwner: Bool) throws {
+        let cluster = try cluster(4, hedgeAfter: .seconds(3))
+        _ = cluster.call(1, put("k", "v") { $0.w = .all })
+        let reader = isOwner ? cluster.owners("k")[0] : cluster.stranger(to: "k")
+        let watch = Asked(cluster)
+        watch.silent = [cluster.owners("k")[1]]
+        for _ in 0 ..< 3 { _ = cluster.ask(reader, get("k") { $0.timeout = .seconds(10) }) }
+        let hasty = (0 ..< 3).map { _ in cluster.ask(reader, get("k") { $0.timeout = .milliseconds(300) }) }
+        cluster.pass(.milliseconds(200))
+        #expect(hasty.allSatisfy { cluster.reply($0)?.values == ["v"] })
+    }
+
     /// Between timers, whatever happens is an occasion.
     @Test func aBusyNodeHedgesInTime() throws {
         let cluster = try cluster()

@@ -84,6 +84,11 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
         #expect(cluster.listed[token] == nil)
         cluster.pass(.seconds(7))
         #expect(try answer(cluster) == names)
+        // The next page does not wait for it again.
+        cluster.listed[token] = nil
+        cluster.feed(.list(token, page(handover)), to: MemberNumber(UInt32(handover.successor)))
+        cluster.settle()
+        #expect(cluster.listed[token] != nil)
     }
 
     /// A slow disk: who asked hears what was found so far, and goes on from there.

@@ -81,6 +81,7 @@ import Testing
         #expect(recovered <= 6, "\(outcome.after)")
         #expect(outcome.queued[recovered...].allSatisfy { $0 < 100 }, "\(outcome.queued)")
         #expect(world.counted(\.expired) > 100)
+        #expect(world.counted(\.hedgedReads) < 100, "a node that is behind takes nobody else for late")
         #expect(world.history.records.contains { $0.code == .overloaded })
         while world.step() {}
         expectOK(world.report())

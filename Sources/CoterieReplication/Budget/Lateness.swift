@@ -27,6 +27,9 @@ struct Lateness: Equatable {
         measured = now
     }
 
+    /// Whether an answer may take so long with nothing wrong at the other end: it waits there, and here, perhaps for a whole tick more each.
+    func explains(waitSince asked: Instant, at now: Instant) -> Bool { now - asked < estimate(at: now) * 4 }
+
     /// How long what comes in now has probably waited.
     func estimate(at now: Instant) -> TimeSpan {
         guard let measured, now - measured <= max(Self.shelfLife, span) else { return .zero }

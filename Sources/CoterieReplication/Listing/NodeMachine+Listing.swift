@@ -31,11 +31,11 @@ extension NodeMachine {
             return
         }
         let owners = layout.preferenceList(for: page.group).primaries
-        // Asked from the end: this node, then those that nobody doubts.
+        // Asked from the end: this node, then those that answer and that nobody doubts.
         var order: [MemberNumber] = []
         order.reserveCapacity(owners.count)
-        for owner in owners where owner != me && isReachable(owner) && !isWell(owner) { order.append(owner) }
-        for owner in owners.reversed() where owner != me && isReachable(owner) && isWell(owner) { order.append(owner) }
+        for owner in owners where owner != me && isReachable(owner) && !isResponsive(owner, now) { order.append(owner) }
+        for owner in owners.reversed() where owner != me && isResponsive(owner, now) { order.append(owner) }
         if owners.contains(me) { order.append(me) }
         if settings.omitted.contains(.readsFromOwners), let underWay = layout.handover(in: page.group) {
             order.append(underWay.to)
@@ -57,12 +57,14 @@ extension NodeMachine {
         if owner == me {
             receive(listing.page, from: me, now, &effects)
         } else {
+            asksAlone(owner, now)
             effects.append(.send(.listPage(listing.page), to: owner))
         }
     }
 
     /// An owner's answer.
     func receive(_ listed: ListedPage, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        peers[member]?.askedSince = nil
         guard let place = listings.index(forKey: listed.exchange), listings.values[place].owner == member else {
             return
         }

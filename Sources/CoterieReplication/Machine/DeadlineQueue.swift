@@ -31,12 +31,22 @@ struct DeadlineQueue {
     /// Takes the earliest request whose deadline is not after `now`. O(log n).
     mutating func popDue(at now: Instant) -> UInt64? {
         guard let first = heap.first, first.at <= now else { return nil }
+        removeFirst()
+        return first.request
+    }
+
+    /// The same, past those that are finished: when it returns nil, `earliest` is of one that is not. Amortised O(log n).
+    mutating func popDue(at now: Instant, isLive: (UInt64) -> Bool) -> UInt64? {
+        while let first = heap.first, !isLive(first.request) { removeFirst() }
+        return popDue(at: now)
+    }
+
+    private mutating func removeFirst() {
         let last = heap.removeLast()
         if !heap.isEmpty {
             heap[0] = last
             siftDown(0)
         }
-        return first.request
     }
 
     /// Drops entries of finished requests, where there may be many. Amortised O(1) per insertion.

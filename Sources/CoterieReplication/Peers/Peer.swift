@@ -19,6 +19,8 @@ struct Peer: Equatable {
     var hasTimedOut = false
     /// A read has waited for it and asked others, and it has answered nothing since: until when others are asked first.
     var lateUntil: Instant?
+    /// When it was first asked something that nobody else is asked, if it has answered nothing since.
+    var askedSince: Instant?
 
     /// Grows with each write that it held up, shrinks with the others; and until when none counts on it (Haste.swift).
     var writesHeldUp = 0
@@ -33,5 +35,6 @@ struct Peer: Equatable {
     mutating func answers(at now: Instant) {
         answeredAt = now
         lateUntil = nil
+        askedSince = nil
     }
 }

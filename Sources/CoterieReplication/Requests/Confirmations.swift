@@ -56,7 +56,9 @@ struct Confirmations {
         /// Of the least patient read, and of the most patient one.
         var earliest = Instant(nanoseconds: .max)
         var deadline = Instant(nanoseconds: 0)
+        /// When it left, and when it counts as late.
         var sent = Instant(nanoseconds: 0)
+        var due = Instant(nanoseconds: 0)
 
         init(to owner: MemberNumber, round: UInt64, losses: UInt64) {
             self.owner = owner

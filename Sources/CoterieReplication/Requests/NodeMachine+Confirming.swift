@@ -19,7 +19,7 @@ extension NodeMachine {
     ) -> MemberNumber? {
         let asked = plan.options.asked
         guard !request.operation.isWrite, asked.most <= 2, asked.n >= 2, request.options.floor == nil,
-            service == .serving, settings.hedgeAfter > .zero, timeout > settings.hintInterval * 2,
+            service == .serving, settings.hedgeAfter > .zero, allowsHedge(timeout),
             now.monotonic >= confirmations.restsUntil,
             confirmations.lingering < settings.maxLingeringReads, plan.owners.contains(me)
         else { return nil }
@@ -92,10 +92,9 @@ extension NodeMachine {
             question.sent = now.monotonic
             let (owner, keys, deadline) = (question.owner, question.keys, question.deadline)
             question.keys = []
-            // Before the first read's time is up, though timers are coarse: then that read has a deadline of its own.
-            let due = min(now.monotonic + longForRead, question.earliest + (.zero - settings.hintInterval))
+            question.due = whenToHedge(after: longForRead, before: question.earliest, now) ?? now.monotonic
             let exchange = confirmations.sent.insert(question)
-            confirmations.late.insert(exchange, at: due)
+            confirmations.late.insert(exchange, at: question.due)
             let confirm = Confirm(
                 exchange: exchange, epoch: layout.epoch, keys: keys, timeLeft: deadline - now.monotonic)
             effects.append(.send(.confirm(confirm), to: owner))
@@ -177,6 +176,7 @@ extension NodeMachine {
         case .request(let slot, _): return slot
         case .read(let read):
             let slot = begin(read, of: question)
+            if read.target != .none { hedging.waiting.insert(slot, at: max(question.due, now.monotonic)) }
             question.entries[place] = .request(slot, isAbsent: read.object.isEmpty)
             return slot
         }
@@ -233,12 +233,17 @@ extension NodeMachine {
         }
     }
 
-    /// Reads whose question has waited too long are hedged like others.
+    /// Reads whose question has waited too long are hedged like others; unless this node is behind, when they are cheapest together.
     func hedgeLateQuestions(_ now: Now) {
         while let exchange = confirmations.late.popDue(at: now.monotonic) {
             guard var question = confirmations.sent.take(exchange) else { continue }
-            for slot in goOn(&question, now).reversed() {
-                hedging.waiting.prepend(Hedging.Wait(slot: slot, due: now.monotonic))
+            if isOwnDelay(since: question.sent, now),
+                let later = whenToHedge(after: longForRead, before: question.earliest, now)
+            {
+                question.due = later
+                confirmations.late.insert(exchange, at: later)
+            } else {
+                goOn(&question, now)
             }
             confirmations.sent.put(question, at: exchange)
         }

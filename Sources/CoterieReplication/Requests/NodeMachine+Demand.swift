@@ -11,16 +11,17 @@ import CoterieTypes
 import CoterieWire
 
 extension NodeMachine {
-    /// Asks the first that was not asked and can be reached.
+    /// Asks the first that was not asked and can be reached; those that are silent last.
     func demand(
         _ demands: [TypeDemand], _ why: String, _ coordination: Coordination, _ slot: UInt64, _ now: Now,
         _ effects: inout Effects
     ) throws(Failure) {
-        let next = demands.first { demand in
+        let open = demands.filter { demand in
             let member = demand.replica.member
             return member != me && coordination.plan.owners.contains(member) && isReachable(member)
                 && !coordination.demanded.contains(member)
         }
+        let next = open.first { isResponsive($0.replica.member, now) } ?? open.first
         guard let next else { throw Failure(.operationRefused, why) }
         let owner = next.replica.member
         coordination.demanded.append(owner)
@@ -32,6 +33,7 @@ extension NodeMachine {
         let request = ClientRequest(
             key: coordination.request.key, operation: .update(next.operation, context: nil, id: nil), options: options)
         counters.demands += 1
+        asksAlone(owner, now)
         forwards[id] = slot
         coordination.phase = .demanding(Demanding(id: id, owner: owner, why: why, round: rounds.current))
         requests.put(coordination, at: slot)

@@ -8,7 +8,7 @@ import CoterieRing
 import CoterieWire
 
 extension NodeMachine {
-    /// Passes a write to the first owner that can be reached; suspects last.
+    /// Passes a write to the first owner that can be reached; those that are silent later, and suspects last.
     func startForward(
         _ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
@@ -36,7 +36,8 @@ extension NodeMachine {
         if coordination.plan.epoch != layout.epoch { coordination.plan = planned(coordination.plan) }
         let candidates = coordination.plan.owners.filter { isReachable($0) && !unreached.contains($0) }
         let writesItself = mayStandIn(coordination)
-        guard let owner = candidates.first(where: { isWell($0) }) ?? (writesItself ? nil : candidates.first),
+        let best = candidates.first { isResponsive($0, now) } ?? candidates.first { isWell($0) }
+        guard let owner = best ?? (writesItself ? nil : candidates.first),
             let nonce = peers[owner]?.nonce
         else {
             if writesItself {
@@ -51,6 +52,7 @@ extension NodeMachine {
             return
         }
         counters.forwarded += 1
+        asksAlone(owner, now)
         forwards[id] = slot
         effects.append(.send(.request(message(coordination, id, now)), to: owner))
         coordination.phase = .forwarded(

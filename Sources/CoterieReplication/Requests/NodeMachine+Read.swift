@@ -25,7 +25,7 @@ extension NodeMachine {
             }
         }
         machine.lossesBefore = losses
-        if then == .answer { leaveOut(machine, coordination.plan.options.asked, slot, now) }
+        if then == .answer { leaveOut(machine, coordination, slot, now) }
         var missing = 0
         for owner in owners where owner != me {
             if !isWell(owner) { missing += 1 }

@@ -68,6 +68,8 @@ final class ReadMachine {
     private(set) var waiting: Int
     /// How many owners were not asked.
     private(set) var leftOut = 0
+    /// The budget had no hedge for it when it was late.
+    var isHedgePutOff = false
     /// Owners that were asked later than the others.
     private(set) var askedLate: [MemberNumber] = []
     /// How many lost records this node knew of when it asked the others.

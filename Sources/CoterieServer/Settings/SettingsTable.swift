@@ -175,7 +175,7 @@ public enum SettingsTable {
             "A read asks the owners it has left out when others are silent for so long; 0: it asks all at once."),
         .span(
             "replication.hintAfter", \.replication.hintAfter, .milliseconds(1) ... .seconds(86_400),
-            "After so long a fallback keeps a write for an owner that has not answered."),
+            "After so long a fallback keeps a write for an owner that is silent, and writes are passed to others."),
         .count(
             "replication.maxHints", \.replication.maxHints, 0 ... 1_000_000_000,
             "Hints that a node keeps for absent owners; beyond, it takes no new ones."),
