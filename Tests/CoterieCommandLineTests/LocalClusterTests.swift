@@ -127,7 +127,7 @@ struct LocalClusterTests {
         try await withCluster { scratch, base in
             let started = try await up(scratch, base)
             #expect(started.status == 0, "\(started.errors)")
-            #expect(started.output.contains("coterie put carts alice milk"))
+            #expect(started.output.contains(/coterie'? put carts alice milk/))
             #expect(try await states(scratch) == ["n1": .alive, "n2": .alive, "n3": .alive])
 
             let put = try await Binary.run(["put", "carts", "alice", "milk", "--node", "n2"], in: scratch)
