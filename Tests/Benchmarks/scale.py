@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How a cluster's speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys and the number of keys: `make scale`.
+"""How a cluster's speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys, large collections, faults and the number of keys: `make scale`.
 
 Each curve is one table: the rate, its share of the curve's highest as a bar, latency, and the processor time that all nodes
 together take for a request. The load comes from `coterie bench` on the same machine, so that rates are relative; where both
@@ -16,7 +16,7 @@ import time
 from statistics import median
 
 from clusters import cluster, processor_seconds
-from loads import KEYS, LOADS, Bench, many_keys, run_load
+from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
 from memory_limit import memory_limit
 
 
@@ -47,7 +47,9 @@ def main():
                 for what in ("put", "get")
                 for name, more in [("uniform", []), ("zipfian 0.99", ["--distribution", "zipfian"]), ("one key", ["--keys", "1"])]
             ]
-            curves["one counter"] = [hot_counter(three)]
+            curves["one counter"] = [redis_row(three, "INCR", 50_000, "INCR counter")]
+            curves["fields of one hash"] = large_hashes(three)
+        curves["one node or link fails"] = faults(options, f"{scratch}/faults")
         curves["connections to one node"] = connections(options, f"{scratch}/connections")
         curves["nodes"] = []
         for nodes in options.nodes:
@@ -92,16 +94,43 @@ def connections(options, directory):
         ]
 
 
-def hot_counter(target):
-    """Fifty clients that increment one counter."""
-    count = 50_000
+def large_hashes(target):
+    """Commands about one field."""
+    rows = []
+    for size in (100, 1_000, 10_000):
+        pairs = [word for field in range(size) for word in (f"{field:012}", "v")]
+        fill = ["redis-cli", "-e", "-p", str(target.ports[0]), "HSET", f"hash{size}", *pairs]
+        subprocess.run(fill, check=True, stdout=subprocess.DEVNULL)
+        for command, value in ("HSET", "w"), ("HGET", ""):
+            rows.append(redis_row(target, f"{command}, {size:,}", 2_000, f"-r {size} {command} hash{size} __rand_int__ {value}"))
+    return rows
+
+
+def faults(options, directory):
+    """Reads at one node from the moment of a fault, then writes. What fails is warned of. The time of n2 is left out."""
+    rows = []
+    for nodes in (3, 5):
+        for name, fault in [("no fault", ""), ("n2 killed", "kill n2"), ("n2 hangs", "pause n2"), ("link cut", "fault cut n1 n2")]:
+            with cluster(options.coterie, f"{directory}{len(rows)}", nodes, ["--allow-faults"]) as target:
+                del target.pids[1]
+                bench = Bench(options, target, "redis")
+                load = ["--node", "n1", "--connections", CLIENTS, "--pipeline", 16, "--warmup", "0s"]
+                bench.run("get", *load, "--duration", "100ms")
+                if fault:
+                    subprocess.run([options.coterie, "local", *fault.split(), "--data", target.directory], check=True, capture_output=True)
+                rows += [bench.row(f"{what}, {nodes} nodes, {name}", what, *load, "--no-preload", "") for what in ("get", "put")]
+    return rows
+
+
+def redis_row(target, name, count, words):
+    """Fifty clients that give one command."""
     before = sum(map(processor_seconds, target.pids))
     began = time.monotonic()
-    command = ["redis-benchmark", "-p", str(target.ports[0]), "-t", "incr", "-n", str(count), "--csv"]
+    command = ["redis-benchmark", "-p", str(target.ports[0]), "-n", str(count), "--csv", *words.split()]
     line = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip().splitlines()[-1]
     seconds = time.monotonic() - began
     return {
-        "name": "INCR",
+        "name": name,
         "perSecond": round(count / seconds),
         "p99Milliseconds": float(line.split(",")[6].strip('"')),
         "processorMicroseconds": round(1e6 * (sum(map(processor_seconds, target.pids)) - before) / count, 1),
