@@ -69,8 +69,7 @@ final class RESPClient: @unchecked Sendable {
         init(_ reply: ClientReply, _ selection: RedisSelection = .all, at now: WallTime) throws(RESPError) {
             let object = try RESPClient.object(reply)
             let state = try RESPClient.state(of: object, selection)
-            let isOver = state.until.map { $0 <= now } ?? false
-            self.state = isOver || state.family == nil ? nil : state
+            self.state = state.isThere(at: now) ? state : nil
             context = object.context
         }
 

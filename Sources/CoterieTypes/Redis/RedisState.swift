@@ -62,6 +62,12 @@ public struct RedisState: Sendable {
         return longest ?? end
     }
 
+    /// Whether the key's lifetime is over.
+    public func hasEnded(at time: WallTime) -> Bool { until.map { $0 <= time } ?? false }
+
+    /// Whether a client finds anything.
+    public func isThere(at time: WallTime) -> Bool { family != nil && !hasEnded(at: time) }
+
     private static func later(_ a: WallTime?, _ b: WallTime?) -> WallTime? {
         guard let a, let b else { return nil }
         return max(a, b)

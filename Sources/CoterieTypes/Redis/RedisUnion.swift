@@ -86,7 +86,7 @@ public enum RedisUnion: ReplicatedType {
         guard !object.siblings.isEmpty, let state = try? RedisState(object, .outline) else {
             return !object.siblings.isEmpty
         }
-        return state.family != nil && state.until.map { $0 > time } ?? true
+        return state.isThere(at: time)
     }
 
     public static func end(of object: CausalObject) -> WallTime? {

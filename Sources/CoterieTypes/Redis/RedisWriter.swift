@@ -24,7 +24,7 @@ struct RedisWriter {
         if let abridged = state.abridged, abridged != state.family || hasEnded { state = try RedisState(object) }
     }
 
-    private var hasEnded: Bool { state.until.map { $0 <= occasion.now } ?? false }
+    private var hasEnded: Bool { state.hasEnded(at: occasion.now) }
 
     /// The notes come first, so that the last dots are those of what was added.
     var change: TypeChange {
