@@ -227,6 +227,7 @@ public final class LoopClient: @unchecked Sendable {
             logger.debug("disconnected", metadata: ["node": "\(endpoint)", "why": "\(why)"])
         case .cannotConnect(let endpoint, let why):
             logger.debug("cannot connect", metadata: ["node": "\(endpoint)", "why": "\(why)"])
+        case .cutOff(let endpoint): logger.debug("reaches too few members", metadata: ["node": "\(endpoint)"])
         case .suspected(let endpoint): logger.debug("silent", metadata: ["node": "\(endpoint)"])
         case .badLayout(let endpoint, let why):
             logger.debug("unusable layout", metadata: ["node": "\(endpoint)", "why": "\(why)"])

@@ -116,6 +116,8 @@ public enum ClientTrace: Equatable, Sendable {
     case disconnected(Endpoint, String)
     case cannotConnect(Endpoint, String)
     case suspected(Endpoint)
+    /// It answers, but reaches too few other members.
+    case cutOff(Endpoint)
     case badLayout(Endpoint, String)
 }
 

@@ -37,6 +37,8 @@ extension ClientMachine {
         if reply.receipt.epoch > layout?.epoch ?? Epoch(0), settings.routing == .owners || layout == nil {
             askForLayout(over: id, at: now, into: &effects)
         }
+        if reply.result.failure?.code == .overloaded { noteOverload(of: id.node, at: now) }
+        if response.id == healthCheckID { return healthIsTold(by: reply.result, over: id, at: now, into: &effects) }
         let sequence = Call.sequence(of: response.id)
         calls.prefetch(behind: sequence)
         // Late, repeated, or somebody else's: there is nobody to tell.
@@ -45,6 +47,7 @@ extension ClientMachine {
         else { return }
         if let failure = reply.result.failure, let call = calls[sequence] {
             if failure.code == .shuttingDown { nodes[id.node].isStopping = true }
+            if failure.code.mayMeanCutOff { checkHealth(over: id, reading: call.request.key, at: now, into: &effects) }
             if askAgain(call, after: failure, reply.receipt, over: id, at: now, into: &effects) { return }
         }
         finish(sequence, with: reply, over: id, into: &effects)

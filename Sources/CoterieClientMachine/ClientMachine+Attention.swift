@@ -33,6 +33,7 @@ extension ClientMachine {
         attentionAt = nil
         attendToLinks(at: now, into: &effects)
         attendToCalls(at: now, into: &effects)
+        attendToHealth(at: now, into: &effects)
         for node in nodes.indices where nodes[node].isRetired { closeIfIdle(node, into: &effects) }
     }
 
@@ -95,6 +96,9 @@ extension ClientMachine {
                 if silence >= settings.probeAfter, !link.probed {
                     nodes[node].links[lane]?.probed = true
                     effects.append(.send(link.id, .layoutRequest(LayoutRequest(epoch: layout?.epoch ?? Epoch(0)))))
+                    if let call = calls.sequences(where: { $0.awaits(link.id) }).first.flatMap({ calls[$0] }) {
+                        checkHealth(over: link.id, reading: call.request.key, at: now, into: &effects)
+                    }
                 }
                 look(by: since + nextSilence(after: silence), into: &effects)
             }

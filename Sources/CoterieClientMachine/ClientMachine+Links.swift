@@ -152,7 +152,10 @@ extension ClientMachine {
         if !wasUp { nodes[id.node].preferred += 1 }
         if layoutAsked == id { layoutLost(at: now, into: &effects) }
         moveCalls(of: link, at: now, into: &effects)
-        if !nodes[id.node].isUp { nodes[id.node].isSuspect = false }
+        if !nodes[id.node].isUp {
+            nodes[id.node].isSuspect = false
+            nodes[id.node].isCutOff = false
+        }
         if nodes[id.node].isRetired {
             return giveUpLostWrites(of: id.node, because: failure.description, into: &effects)
         }

@@ -103,7 +103,7 @@ extension ClientMachine {
                 best.improve(nodes[node], node, isOwner: true, byLoad: !call.isWrite, call.avoided, limit: laneLimit)
             }
         }
-        if best.tier > .busyOwner {
+        if best.tier >= .other {
             for i in nodes.indices {
                 let node = (i &+ turn) % nodes.count
                 best.improve(nodes[node], node, isOwner: false, byLoad: true, call.avoided, limit: laneLimit)
@@ -156,7 +156,7 @@ extension ClientMachine {
 private struct Candidate {
     /// How willingly a node is asked, the lowest first.
     enum Tier: Int, Comparable {
-        case owner, busyOwner, other, busyOther, lastResort, busyLastResort, never
+        case owner, busyOwner, cutOffOwner, other, busyOther, lastResort, busyLastResort, never
 
         static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
     }
@@ -176,7 +176,7 @@ private struct Candidate {
             if node.isSuspect || node.isStopping || index == avoided {
                 hasRoom ? .lastResort : .busyLastResort
             } else if isOwner {
-                hasRoom ? .owner : .busyOwner
+                node.isCutOff ? .cutOffOwner : hasRoom ? .owner : .busyOwner
             } else {
                 hasRoom ? .other : .busyOther
             }

@@ -33,6 +33,8 @@ public struct ClientMachine: Sendable {
     var budget: RetryBudget
     var calls = CallTable()
     var nodes: [Node] = []
+    /// By node, of those that gave cause for one.
+    var healthChecks: [Int: HealthCheck] = [:]
     /// Where each member of the layout is in `nodes`.
     var nodeOfMember: [MemberNumber: Int] = [:]
     /// The same as tables, for the path of every request.

@@ -48,7 +48,8 @@ public struct ClientSettings: Hashable, Sendable {
     /// Repeated and hedged requests that each hundred calls earn.
     public var retriesPerHundredCalls = 20
 
-    /// A connection that owes an answer and was silent for so long is asked for a sign of life.
+    /// A connection that owes an answer and was silent for so long is asked for a sign of life. Also how long a health
+    /// check may take (a quorum read, of a node that is silent or misses quorums), and the least time between two.
     public var probeAfter = TimeSpan.milliseconds(500)
     /// Silent for so long, it is asked last.
     public var suspectAfter = TimeSpan.milliseconds(1_500)

@@ -32,6 +32,10 @@ struct Node: Sendable {
     var trouble: String?
     /// It was silent for too long while it owed an answer: asked last.
     var isSuspect = false
+    /// It has failed its last health check: asked last of the owners.
+    var isCutOff = false
+    /// It has said that it is overloaded: until when that explains what fails there.
+    var overloadedUntil: Instant?
     /// It says that it is stopping: asked last.
     var isStopping = false
     /// No longer of the cluster: nothing new is sent; its place is free once it is disconnected.

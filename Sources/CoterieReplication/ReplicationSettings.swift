@@ -87,6 +87,10 @@ public struct ReplicationSettings: Hashable, Sendable {
     /// How long a target that takes no hints is left alone: at first, and at most, doubled with each failure.
     public var hintBackoff = TimeSpan.milliseconds(500)
     public var hintBackoffMost = TimeSpan.milliseconds(30_000)
+    /// A disk that has finished no read, or no write, for so long is stalled. While its reads are, other owners take the writes.
+    public var diskStalledAfter = TimeSpan.milliseconds(2_000)
+    /// About how many bytes may wait for reads of the disk, and for stalled writes. Beyond, the replica takes no part in requests.
+    public var maxDiskBacklogBytes = 256 << 20
     /// How long stopping waits for the requests under way.
     public var stopTimeout = TimeSpan.milliseconds(5_000)
 
@@ -109,6 +113,7 @@ public struct ReplicationSettings: Hashable, Sendable {
         if foldedEntries < 1 { return "foldedEntries must be 1 or more, not \(foldedEntries)" }
         if markersRemembered < 1 { return "markersRemembered must be 1 or more, not \(markersRemembered)" }
         if maxIndexBytes < 0 { return "maxIndexBytes must be 0 or more, not \(maxIndexBytes)" }
+        if maxDiskBacklogBytes < 1 { return "maxDiskBacklogBytes must be 1 or more, not \(maxDiskBacklogBytes)" }
         if pullsAtOnce < 1 { return "pullsAtOnce must be 1 or more, not \(pullsAtOnce)" }
         if hintInterval < .milliseconds(1) { return "hintInterval must be 1 ms or more, not \(hintInterval)" }
         if hintsAtOnce < 1 { return "hintsAtOnce must be 1 or more, not \(hintsAtOnce)" }

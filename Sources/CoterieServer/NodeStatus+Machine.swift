@@ -10,6 +10,7 @@ extension NodeStatus {
     /// Takes over peers, membership, exchange and what waits.
     mutating func describe(_ status: MachineStatus, names: (MemberNumber) -> String) {
         service = "\(status.service)"
+        disk = status.diskTrouble?.rawValue
         serviceMilliseconds = status.serviceFor.milliseconds
         clockAheadMilliseconds = status.clockAhead?.milliseconds
         let exchanges = Dictionary(uniqueKeysWithValues: status.exchange.peers.map { ($0.member, $0) })

@@ -176,7 +176,7 @@ import Testing
         var rig = Rig.connected { $0.hedgeAfter = nil }
         let owners = Rig.owners("k")
         _ = rig.put(timeout: 60_000)
-        #expect(rig.wait(500) == ["layout? e1 → \(owners[0])"])
+        #expect(rig.wait(500) == ["layout? e1 → \(owners[0])", "check → \(owners[0])"])
         #expect(rig.put() == ["put #2 → \(owners[0])"], "not yet suspect")
         #expect(rig.wait(1_000) == [])
         #expect(rig.put() == ["put #3 → \(owners[1])"], "suspect: the next owner")

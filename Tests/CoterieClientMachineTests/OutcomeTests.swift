@@ -110,7 +110,8 @@ import Testing
     @Test("INV 25: a write that a node calls unknown is asked nowhere else", arguments: ErrorCode.allCases)
     func unknownStays(code: ErrorCode) {
         var rig = sent()
-        #expect(rig.refuses(owners[0], 2, code, .unknown) == ["2 \(code) unknown by \(owners[0])"])
+        let check = code.mayMeanCutOff ? ["check → \(owners[0])"] : []
+        #expect(rig.refuses(owners[0], 2, code, .unknown) == check + ["2 \(code) unknown by \(owners[0])"])
     }
 
     @Test func aWriteThatANodeSurelyDidNotApplyGoesToAnotherOwner() {
@@ -142,7 +143,9 @@ import Testing
         #expect(
             rig.refuses(owners[0], 2, .preconditionFailed) == ["2 precondition_failed notApplied by \(owners[0])"])
         _ = rig.put()
-        #expect(rig.refuses(owners[0], 3, .insufficientReplicas) == ["put #3 → \(owners[1])"], "it may be cut off")
+        #expect(
+            rig.refuses(owners[0], 3, .insufficientReplicas) == ["check → \(owners[0])", "put #3 → \(owners[1])"],
+            "it may be cut off")
     }
 
     @Test func refusalsElsewhereAreBoundedByTheAttempts() {

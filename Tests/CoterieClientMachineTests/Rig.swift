@@ -183,6 +183,7 @@ struct Rig {
 
     private func describe(_ message: Message) -> String {
         switch message {
+        case .request(let request) where request.id == machine.healthCheckID: "check"
         case .request(let request):
             "\(request.request.operation.isWrite ? "put" : "get") #\(Call.sequence(of: request.id))"
         case .layoutRequest(let request): "layout? \(request.epoch)"

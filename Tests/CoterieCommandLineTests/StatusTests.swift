@@ -40,6 +40,15 @@ import Testing
             ])
     }
 
+    @Test func theTableTellsOfABadDiskAndOfUpdates() {
+        var told = status("n1", count: 9)
+        told.disk = "read-only"
+        told.latencies["update"] = LatencySummary(count: 5, p50: 700, p90: 800, p99: 900, p999: 900, max: 900)
+        let table = LocalStatusTable(output: Output(descriptor: 1, isTerminal: false, environment: [:]))
+        let line = table.lines(of: cluster([node("n1", .alive, told)]))[1]
+        #expect(line.contains("alive, disk read-only") && line.contains("700us  900us"))
+    }
+
     @Test func theJSONHasTheShapeThatScriptsRelyOn() throws {
         let text = try JSONText.of(cluster([node("n1", .paused)]))
         let object = try JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any]

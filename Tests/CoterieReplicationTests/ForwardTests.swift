@@ -60,6 +60,16 @@ import Testing
         #expect(minter() == owners[0])
     }
 
+    @Test func readsThatWereLateWarnOfASilentOwnerBeforeAWriteIsLost() throws {
+        let cluster = try TestCluster(nodes: 5)
+        let (stranger, owners) = (cluster.stranger(to: "k"), cluster.owners("k"))
+        _ = cluster.call(stranger, put("k", "v") { $0.w = .all })
+        cluster.swallow { _, from, to in (from, to) == (stranger, owners[0]) }
+        for _ in 0 ..< 3 { _ = cluster.ask(stranger, get("k")) }
+        cluster.pass(ReplicationSettings().hintAfter + .milliseconds(100))
+        #expect(cluster.call(stranger, put("k", "w")).isStored)
+    }
+
     @Test func anOwnerThatComesBackInAnotherLifeLeavesTheOutcomeUnknown() throws {
         let cluster = try TestCluster(nodes: 5)
         let stranger = cluster.stranger(to: "k")

@@ -111,6 +111,22 @@ import Testing
         #expect(cluster[1].machine.counters.hedgedReads == 1)
     }
 
+    /// Behind a slow link answers come all the time. Were it asked for that, what most reads take would grow, and with it their patience.
+    @Test(arguments: [true, false]) func aLateOwnerIsLeftOutThoughItAnswers(isOwner: Bool) throws {
+        let cluster = try cluster(4)
+        _ = cluster.call(1, put("k", "v") { $0.w = .all })
+        let (reader, late) = (isOwner ? cluster.owners("k")[0] : cluster.stranger(to: "k"), cluster.owners("k")[1])
+        let watch = Asked(cluster)
+        watch.silent = [late]
+        for _ in 0 ..< 3 { _ = cluster.ask(reader, get("k")) }
+        cluster.pass(.milliseconds(100))
+        watch.silent = []
+        #expect(cluster.call(reader, get("k") { $0.r = .all }).values == ["v"])
+        watch.members = []
+        for _ in 0 ..< 6 { _ = cluster.call(reader, get("k")) }
+        #expect(!watch.members.contains(late))
+    }
+
     /// More than the budget has hedges for, with much patience and with little, and nobody to stand in.
     @Test(arguments: [true, false], [5, 30, 101, 160, 400, 5_000] as [Int64])
     func noReadFailsForAnOwnerThatItLeftOut(isOwner: Bool, milliseconds: Int64) throws {

@@ -69,7 +69,7 @@ import Testing
         options.changesLayouts = true
         options.lists = false
         options.createsTypes = false
-        options.limitsIndexes = false
+        options.limitsMemory = false
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
@@ -97,7 +97,7 @@ import Testing
         var options = SimulationRun.Options()
         options.changesLayouts = true
         options.createsTypes = false
-        options.limitsIndexes = false
+        options.limitsMemory = false
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
@@ -112,7 +112,7 @@ import Testing
         options.changesLayouts = true
         options.changesMembers = true
         options.createsTypes = false
-        options.limitsIndexes = false
+        options.limitsMemory = false
         options.checkEvery = 64
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
@@ -168,7 +168,7 @@ import Testing
         var options = SimulationRun.Options()
         options.changesLayouts = true
         options.changesMembers = true
-        options.limitsIndexes = false
+        options.limitsMemory = false
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 }

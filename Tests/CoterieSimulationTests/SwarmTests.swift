@@ -37,7 +37,7 @@ import Testing
     func whatWasFoundStaysMended(_ seed: UInt64) throws {
         var options = SimulationRun.Options()
         options.lists = false
-        options.limitsIndexes = false
+        options.limitsMemory = false
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
@@ -119,8 +119,13 @@ import Testing
     /// A write that was held up on its way came between the last read of its key and the last listing of its bucket.
     @Test func aLateWriteIsNoFaultOfAListing() throws {
         var options = SimulationRun.Options()
-        options.limitsIndexes = false
+        options.limitsMemory = false
         expectOK(try SimulationRun(seed: 2_284_635_631_026, options: options).run())
+    }
+
+    /// A client that had nothing more to ask went on checking a node for ever.
+    @Test func healthChecksEndWithTheCalls() throws {
+        expectOK(try SimulationRun(seed: 500_617, options: SimulationRun.Options()).run())
     }
 
     @Test func withoutFaultsEveryRequestSucceeds() throws {

@@ -20,8 +20,9 @@ struct LocalStatusTable {
             var cells = [node.name, state(of: node), node.pid.map { "\($0)" } ?? "-"]
             if let rates { cells.append(rates[node.name].map(Self.rate) ?? "-") }
             let latencies = node.status?.latencies ?? [:]
-            for kind in ["get", "put"] {
-                let summary = latencies[kind].flatMap { $0.count > 0 ? $0 : nil }
+            // All that Redis' clients write are updates.
+            for kinds in [["get"], ["put", "update"]] {
+                let summary = kinds.compactMap { latencies[$0] }.filter { $0.count > 0 }.max { $0.count < $1.count }
                 cells.append(summary.map { Self.microseconds($0.p50) } ?? "-")
                 cells.append(summary.map { Self.microseconds($0.p99) } ?? "-")
             }
@@ -33,12 +34,11 @@ struct LocalStatusTable {
         return columns.lines(on: output)
     }
 
-    /// The state, and what the node does where it does not serve.
+    /// The state, what the node does where it does not serve, and what is wrong with its disk.
     private func state(of node: LocalStatus.Node) -> String {
-        guard node.state == .alive, let service = node.status?.service, service != "serving" else {
-            return styled(node.state)
-        }
-        return styled(.alive) + ", " + output.styled(service, .yellow)
+        guard node.state == .alive, let status = node.status else { return styled(node.state) }
+        let remarks = [status.service == "serving" ? nil : status.service, status.disk.map { "disk \($0)" }]
+        return ([styled(.alive)] + remarks.compactMap { $0.map { output.styled($0, .yellow) } }).joined(separator: ", ")
     }
 
     private func styled(_ state: LocalStatus.State) -> String {

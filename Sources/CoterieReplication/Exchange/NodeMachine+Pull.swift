@@ -18,6 +18,7 @@ extension NodeMachine {
     }
 
     func pull(_ group: Group, from source: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        guard !disk.isBacklogged else { return }  // It is due again at a later tick.
         let wanted = exchanges.wanted.removeValue(forKey: group) ?? []
         let pull = Pull(
             exchange: exchanges.begin(group, from: source, at: now.monotonic), epoch: layout.epoch, group: group,

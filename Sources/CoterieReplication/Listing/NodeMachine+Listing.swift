@@ -57,14 +57,13 @@ extension NodeMachine {
         if owner == me {
             receive(listing.page, from: me, now, &effects)
         } else {
-            asksAlone(owner, now)
+            owesAnswer(owner, now)
             effects.append(.send(.listPage(listing.page), to: owner))
         }
     }
 
     /// An owner's answer.
     func receive(_ listed: ListedPage, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
-        peers[member]?.askedSince = nil
         guard let place = listings.index(forKey: listed.exchange), listings.values[place].owner == member else {
             return
         }

@@ -98,6 +98,8 @@ struct Barriers {
         }
     }
 
+    var areUnderWay: Bool { !taken.isEmpty }
+
     /// How many answers and other things wait for the disk, and since when the first.
     var underWay: (count: Int, since: Instant)? {
         taken.values.map(\.since).min().map { (taken.values.reduce(0) { $0 + $1.waiting.count }, $0) }
@@ -135,6 +137,7 @@ extension NodeMachine {
             barriers.forWritten.removeAll(keepingCapacity: true)
         }
         while let work = engine.nextWork() { effects.append(.disk(work)) }
+        lookAtDisk(now)
         hedgeLateReads(now, &effects)
         scheduleDeadlines(now, &effects)
         scheduleRetries(now, &effects)
@@ -182,13 +185,17 @@ extension NodeMachine {
         for event in events {
             switch event {
             case .barrierCompleted(let ticket):
+                disk.writes.end()
                 guard let taken = barriers.taken.removeValue(forKey: ticket) else { continue }
                 if taken.strength == .durable { knowledge.isDurable(upTo: taken.journalEnd) }
                 for one in taken.waiting { passed(one, taken.strength, now, &effects) }
             case .barrierFailed(let ticket, let failure):
+                disk.writes.end()
                 guard let taken = barriers.taken.removeValue(forKey: ticket) else { continue }
                 for one in taken.waiting { failed(one, failure, now, &effects) }
-            case .loaded(let ticket, let result): loaded(result, ticket, now, &effects)
+            case .loaded(let ticket, let result):
+                disk.reads.end()
+                loaded(result, ticket, now, &effects)
             case .writableChanged(.writable):
                 isReadOnly = false
                 effects.append(.note(.writesAccepted))

@@ -31,6 +31,7 @@ public struct MachineStatus: Equatable, Sendable {
     public var serviceFor: TimeSpan
     /// What does not come about, and why.
     public var waiting: [Waiting]
+    public var diskTrouble: DiskTrouble?
 
     public static func == (a: Self, b: Self) -> Bool {
         a.identity == b.identity && a.epoch == b.epoch && a.service == b.service
@@ -103,7 +104,8 @@ extension NodeMachine {
                 groups: scrub.groupCount, differing: scrub.differing.count),
             reclaim: reclaimStatus(at: now), background: backgroundStatus(at: now), hints: hintStatus(at: now),
             transition: transitionStatus(at: now),
-            serviceFor: watch.serviceSince.map { max(.zero, now - $0) } ?? .zero, waiting: waiting(at: now))
+            serviceFor: watch.serviceSince.map { max(.zero, now - $0) } ?? .zero, waiting: waiting(at: now),
+            diskTrouble: diskTrouble)
     }
 
     /// How the other members are seen, in order of their numbers.

@@ -60,6 +60,14 @@ extension NodeMachine {
                 Waiting(what: "fsync of \(count) acknowledgements", why: "the disk has not answered", span: now - since)
             )
         }
+        if disk.reads.isStalled, let since = disk.reads.since {
+            waiting.append(Waiting(what: "reads", why: "the disk has not answered", span: now - since))
+        }
+        if disk.isBacklogged {
+            let since = [disk.reads.since, disk.writes.since].compactMap(\.self).min() ?? now
+            let why = "too much waits for the disk (maxDiskBacklogBytes=\(settings.maxDiskBacklogBytes))"
+            waiting.append(Waiting(what: "its part in requests", why: why, span: now - since))
+        }
         if !corruptKeys.isEmpty {
             waiting.append(
                 Waiting(

@@ -202,6 +202,8 @@ public final class NodeMachine {
     var isRetrySet = false
     /// The store refuses writes; whether it still does is tried again and again.
     var isReadOnly = false
+    var disk = DiskWatch()
+    var ownPace = WritePace()
     var isStopping = false
     var hasTakenLastBarrier = false
     var hasStopped = false
@@ -345,7 +347,9 @@ public final class NodeMachine {
         case .handoverDone(let done): receive(done, from: member, now, &effects)
         case .transitionReport(let report): receive(report, from: member, now, &effects)
         case .listPage(let page): receive(page, from: member, now, &effects)
-        case .listedPage(let listed): receive(listed, from: member, now, &effects)
+        case .listedPage(let listed):
+            hasAnswered(member, now)
+            receive(listed, from: member, now, &effects)
         case .hello, .refused, .heartbeat: break  // The transport's matter.
         }
     }

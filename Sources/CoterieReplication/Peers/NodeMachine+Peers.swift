@@ -23,15 +23,15 @@ extension NodeMachine {
         return peer.isConnected && peer.isAlive
     }
 
-    /// It is asked something that nobody else is: a write is passed to it, or a page of a listing is wanted.
-    func asksAlone(_ member: MemberNumber, _ now: Now) {
-        if peers[member]?.askedSince == nil { peers[member]?.askedSince = now.monotonic }
+    /// It is asked something that nobody else is, or has let a request wait for others.
+    func owesAnswer(_ member: MemberNumber, _ now: Now) {
+        if peers[member]?.silentSince == nil { peers[member]?.silentSince = now.monotonic }
     }
 
     /// Whether it is well, and has not left this node without any answer for `hintAfter`. The membership alone cannot tell that: behind a
     /// link that passes nothing a member stays alive, since others reach it.
     func isResponsive(_ member: MemberNumber, _ now: Now) -> Bool {
-        isWell(member) && peers[member]?.askedSince.map { now.monotonic - $0 < settings.hintAfter } ?? true
+        isWell(member) && peers[member]?.silentSince.map { now.monotonic - $0 < settings.hintAfter } ?? true
     }
 
     func connected(
@@ -42,7 +42,7 @@ extension NodeMachine {
         peer.nonce = nonce
         peer.version = version
         peer.isConnected = true
-        peer.askedSince = nil
+        peer.silentSince = nil
         peers[member] = peer
         tell(.connected(member), now, &effects)
         greet(member, &effects)

@@ -17,24 +17,33 @@ struct Peer: Equatable {
     var answeredAt: Instant?
     /// A request waited for it in vain, and the membership has not been told yet.
     var hasTimedOut = false
-    /// A read has waited for it and asked others, and it has answered nothing since: until when others are asked first.
+    /// A read has waited for it and asked others: until when others are asked first.
     var lateUntil: Instant?
-    /// When it was first asked something that nobody else is asked, if it has answered nothing since.
-    var askedSince: Instant?
-
-    /// Grows with each write that it held up, shrinks with the others; and until when none counts on it (Haste.swift).
-    var writesHeldUp = 0
-    var slowUntil: Instant?
-    /// When the last write ended that was counted as held up, and the last that was counted at all.
-    var heldUpUntil = Instant(nanoseconds: 0)
-    var lookedAt = Instant(nanoseconds: 0)
+    /// Since when it is known to owe an answer, if it has given none since.
+    var silentSince: Instant?
+    var pace = WritePace()
 
     var isAlive: Bool { status == .alive }
     var isDead: Bool { status == .dead }
 
+    /// Whether writes may count on it.
+    func isQuick(at now: Instant) -> Bool { isConnected && isAlive && pace.isQuick(at: now) }
+
+    /// How a peer has answered reads of late, the best first.
+    enum Promptness: Comparable {
+        case prompt
+        /// That it answers does not make it prompt: one behind a slow link does so all the time.
+        case late(until: Instant)
+        case silent
+    }
+
+    func promptness(at now: Instant) -> Promptness {
+        guard let lateUntil, now < lateUntil else { return .prompt }
+        return silentSince == nil ? .late(until: lateUntil) : .silent
+    }
+
     mutating func answers(at now: Instant) {
         answeredAt = now
-        lateUntil = nil
-        askedSince = nil
+        silentSince = nil
     }
 }

@@ -7,6 +7,7 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieStorage
 import CoterieWire
+import NIOCore
 
 /// Who waits for a read of the own store that goes through the disk.
 enum AwaitedLoad {
@@ -29,6 +30,16 @@ enum AwaitedLoad {
     case listing(ListingWalk)
     /// Somebody looks at the own replica.
     case inspect(ReplyToken)
+
+    /// About what it takes in memory while it waits, here and in the engine.
+    fileprivate var bytes: Int {
+        let own = 1_024
+        return switch self {
+        case .store(let store, _), .scanned(let store, _, _): own + store.object.readableBytes
+        case .offered(let offered): own + (offered.object.object?.readableBytes ?? 0)
+        default: own
+        }
+    }
 }
 
 /// One key of an offer, on its way into the store.
@@ -55,10 +66,15 @@ struct LoadTable {
 
     private var entries: [LoadTicket: Entry] = [:]
     private var tickets: [ObjectKey: [LoadTicket]] = [:]
+    /// About how much memory waits for them.
+    private(set) var bytes = 0
+
+    var isEmpty: Bool { entries.isEmpty }
 
     mutating func insert(_ awaited: AwaitedLoad, _ group: Group, _ key: ObjectKey, _ ticket: LoadTicket) {
         entries[ticket] = Entry(awaited: awaited, group: group, key: key, epoch: epoch)
         tickets[key, default: []].append(ticket)
+        bytes += awaited.bytes
     }
 
     /// Whether an object that nobody waits for, of a scan or a repair, is still to be merged into this group.
@@ -87,6 +103,7 @@ struct LoadTable {
 
     mutating func remove(_ ticket: LoadTicket) -> Entry? {
         guard let entry = entries.removeValue(forKey: ticket) else { return nil }
+        bytes -= entry.awaited.bytes
         if var others = tickets.removeValue(forKey: entry.key), others.count > 1 {
             others.removeAll { $0 == ticket }
             tickets[entry.key] = others

@@ -98,6 +98,7 @@ extension NodeMachine {
     /// The coordinator's own part of a read.
     func ownAnswer(_ group: Group, _ key: ObjectKey, _ effects: inout Effects) -> OwnAnswer {
         guard service == .serving else { return .now(.failed(.notInSync)) }
+        guard !disk.isBacklogged else { return .now(.failed(.overloaded)) }
         let local = load(group, key, &effects)
         if case .pending(let ticket) = local { return .later(ticket) }
         return .now(local.answer)
@@ -184,6 +185,7 @@ extension NodeMachine {
     func receive(_ store: Store, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         if isEarly(store.epoch, .store(store), from: member, now, &effects) { return }
         counters.stores += 1
+        guard !disk.isBacklogged else { return refuse(store, .overloaded, member, &effects) }
         if let target = store.hintFor {
             keep(store, for: target, from: member, now, &effects)
             return
@@ -485,7 +487,8 @@ extension NodeMachine {
         {
             return code
         }
-        return service == .serving ? nil : .notInSync
+        guard service == .serving else { return .notInSync }
+        return disk.isBacklogged ? .overloaded : nil
     }
 
     /// Answers from the stored bytes: the object is not taken apart.

@@ -172,6 +172,8 @@ extension NodeMachine {
             startRead(coordination, slot, coordination.plan.options, .answer, now, &effects)
         } else if !coordination.plan.owners.contains(me) || service != .serving {
             startForward(coordination, slot, now, &effects)
+        } else if avoidDisk(coordination, slot, now, &effects) {
+            return
         } else if coordination.request.operation.needsRead {
             startRead(coordination, slot, coordination.plan.options.readBefore(), .write, now, &effects)
         } else {

@@ -9,7 +9,6 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
-import DequeModule
 import NIOCore
 
 extension NodeMachine {
@@ -20,7 +19,7 @@ extension NodeMachine {
         let asked = plan.options.asked
         guard !request.operation.isWrite, asked.most <= 2, asked.n >= 2, request.options.floor == nil,
             service == .serving, settings.hedgeAfter > .zero, allowsHedge(timeout),
-            now.monotonic >= confirmations.restsUntil,
+            now.monotonic >= confirmations.restsUntil, !disk.isBacklogged,
             confirmations.lingering < settings.maxLingeringReads, plan.owners.contains(me)
         else { return nil }
         return confirmer(plan.owners, now)
@@ -61,18 +60,21 @@ extension NodeMachine {
         }
     }
 
-    /// Who is asked: who is asked in this tick anyway, or whose turn it is. Nil where some owner is not well, or all are late.
+    /// Of the promptest owners who is asked in this tick anyway, or whose turn it is. Nil where some owner is not well, or all are silent.
     private func confirmer(_ owners: [MemberNumber], _ now: Now) -> MemberNumber? {
         var asked: MemberNumber?
+        var best = Peer.Promptness.silent
         let first = confirmations.open.isEmpty ? hedging.next(of: owners.count) : 0
         for place in owners.indices {
             let owner = owners[(first + place) % owners.count]
             guard owner != me else { continue }
             guard let peer = peers[owner], peer.isConnected, peer.isAlive, peer.version >= 2 else { return nil }
-            if let until = peer.lateUntil, now.monotonic < until { continue }
-            if asked == nil || confirmations.open.contains(where: { $0.owner == owner }) { asked = owner }
+            let promptness = peer.promptness(at: now.monotonic)
+            if promptness < best || promptness == best && confirmations.open.contains(where: { $0.owner == owner }) {
+                (asked, best) = (owner, promptness)
+            }
         }
-        return asked
+        return best == .silent ? nil : asked
     }
 
     private func ask(_ owner: MemberNumber, _ read: Confirmations.Read) {

@@ -33,7 +33,7 @@ extension NodeMachine {
         let request = ClientRequest(
             key: coordination.request.key, operation: .update(next.operation, context: nil, id: nil), options: options)
         counters.demands += 1
-        asksAlone(owner, now)
+        owesAnswer(owner, now)
         forwards[id] = slot
         coordination.phase = .demanding(Demanding(id: id, owner: owner, why: why, round: rounds.current))
         requests.put(coordination, at: slot)

@@ -19,6 +19,7 @@ extension NodeMachine {
             return false
         }
         if case .member = coordination.target { return false }
+        if disk.isBacklogged { return false }
         let operation = coordination.request.operation
         return !operation.needsRead && !coordination.plan.rule.needsOwner(operation)
     }

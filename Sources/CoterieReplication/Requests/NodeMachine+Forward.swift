@@ -27,9 +27,10 @@ extension NodeMachine {
         forward(coordination, slot, id: id, avoiding: [me], now, &effects)
     }
 
+    /// `refusal`: of the owner that was asked last.
     private func forward(
         _ coordination: Coordination, _ slot: UInt64, id: RequestID, avoiding unreached: [MemberNumber],
-        _ now: Now, _ effects: inout Effects
+        after refusal: Failure? = nil, _ now: Now, _ effects: inout Effects
     ) {
         // What is sent under a layout is planned under it: while the write was elsewhere this node may have learnt a newer one, in
         // which somebody takes a slot over. A quorum of the old one could do without him, and he answers for the slot later.
@@ -44,6 +45,10 @@ extension NodeMachine {
                 startFallbackWrite(coordination, slot, now, &effects)
                 return
             }
+            // Where all owners have trouble with their disks, that is what their clients are told.
+            if let refusal, refusal.code.isOfDisk {
+                return reject(coordination, slot, refusal, now, &effects)
+            }
             let asked = coordination.plan.options.asked
             let shortfall = WriteQuorum(asked: asked).shortfall
             let failure = Failure(
@@ -52,7 +57,7 @@ extension NodeMachine {
             return
         }
         counters.forwarded += 1
-        asksAlone(owner, now)
+        owesAnswer(owner, now)
         forwards[id] = slot
         effects.append(.send(.request(message(coordination, id, now)), to: owner))
         coordination.phase = .forwarded(
@@ -101,7 +106,7 @@ extension NodeMachine {
         }
         if let failure, failure.outcome == .notApplied, failure.code.isForAnotherOwner {
             let unreached = forwarding.unreached + [member]
-            forward(coordination, slot, id: response.id, avoiding: unreached, now, &effects)
+            forward(coordination, slot, id: response.id, avoiding: unreached, after: failure, now, &effects)
             return
         }
         var receipt = response.reply.receipt
@@ -198,7 +203,7 @@ extension NodeMachine {
             return
         }
         let failure = Failure(
-            .ownerLost, "owner \(forwarding.owner) went away with the write; it may have been applied",
+            .ownerLost, "owner \(forwarding.owner) went away with the write",
             outcome: .unknown)
         answer(
             coordination, .failed(failure), receipt(of: coordination, coordination.plan.options.asked, now), &effects)
@@ -211,7 +216,7 @@ extension NodeMachine {
         case nil:
             guard remembered.mayHaveForgotten(id) else { return false }
             let failure = Failure(
-                .ownerLost, "the request is older than what this node remembers; it may have been applied",
+                .ownerLost, "the request is older than what this node remembers",
                 outcome: .unknown)
             counters.unknown += 1
             let receipt = Receipt(coordinator: me, epoch: layout.epoch)
@@ -233,6 +238,8 @@ extension NodeMachine {
 }
 
 extension ErrorCode {
+    fileprivate var isOfDisk: Bool { self == .diskFull || self == .ioError }
+
     /// Whether an owner that applied nothing for this reason leaves the write to another.
     fileprivate var isForAnotherOwner: Bool {
         switch self {

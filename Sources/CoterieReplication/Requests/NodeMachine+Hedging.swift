@@ -13,7 +13,7 @@ import CoterieWire
 /// Whom reads leave out, and how many hedges may be made at once: each read earns a share of one, so that they add little where
 /// all are slow.
 struct Hedging {
-    /// So long reads do without an owner that was late, if they can; or until it answers something.
+    /// So long reads do without an owner that was late, if they can.
     static let patience = TimeSpan.seconds(1)
     /// A read for which the budget has no hedge waits on, so many times as long.
     static let delayBeyondBudget: Int64 = 3
@@ -48,17 +48,17 @@ extension NodeMachine {
     func leaveOut(_ machine: ReadMachine, _ coordination: Coordination, _ slot: UInt64, _ now: Now) {
         let asked = coordination.plan.options.asked
         let needed = max(asked.quorum, asked.primary, asked.nodeConfirms, 2)
-        guard settings.hedgeAfter > .zero, needed < asked.n, machine.canLeaveOut,
+        guard settings.hedgeAfter > .zero, needed < asked.n, machine.canLeaveOut, !disk.reads.isStalled,
             let due = whenToHedge(after: longForRead, before: coordination.deadline, now)
         else { return }
         var someAreLate = false
         for owner in machine.owners where owner != me {
             guard let peer = peers[owner], peer.isConnected, peer.isAlive else { return }
-            if peer.lateUntil != nil { someAreLate = true }
+            if peer.promptness(at: now.monotonic) != .prompt { someAreLate = true }
         }
         var left = asked.n - needed
         if someAreLate {
-            for owner in machine.owners where left > 0 && isLate(owner, now) && machine.leaveOut(owner) { left -= 1 }
+            for owner in late(among: machine.owners, now) where left > 0 && machine.leaveOut(owner) { left -= 1 }
         }
         hedging.earn()
         let first = hedging.next(of: machine.owners.count)
@@ -89,8 +89,12 @@ extension NodeMachine {
         lateness.explains(waitSince: asked, at: now.monotonic) && !settings.omitted.contains(.shedding)
     }
 
-    private func isLate(_ member: MemberNumber, _ now: Now) -> Bool {
-        peers[member]?.lateUntil.map { now.monotonic < $0 } ?? false
+    /// The worst first.
+    private func late(among owners: [MemberNumber], _ now: Now) -> [MemberNumber] {
+        func promptness(_ owner: MemberNumber) -> Peer.Promptness {
+            peers[owner]?.promptness(at: now.monotonic) ?? .prompt
+        }
+        return owners.filter { promptness($0) != .prompt }.sorted { promptness($0) > promptness($1) }
     }
 
     /// Reads that have waited too long ask the others too. Whatever happens at a node is an occasion to look: a timer of their own
@@ -128,6 +132,7 @@ extension NodeMachine {
         }
         for owner in machine.owners where machine.isWaiting(for: owner) {
             peers[owner]?.lateUntil = now.monotonic + Hedging.patience
+            owesAnswer(owner, now)
         }
         if !machine.isHedgePutOff, !hedging.spend(), let later {
             machine.isHedgePutOff = true

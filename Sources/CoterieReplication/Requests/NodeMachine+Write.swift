@@ -129,7 +129,7 @@ extension NodeMachine {
         let areAllQuick = plan.owners.allSatisfy { $0 == me || peers[$0]?.isQuick(at: now.monotonic) ?? false }
         var isUpdate = false
         if case .update = coordination.request.operation { isUpdate = true }
-        let haste = Haste(plan, at: me, sparesNone: spansZones || !areAllQuick)
+        let haste = Haste(plan, at: me, sparesNone: spansZones || !areAllQuick || !ownPace.isQuick(at: now.monotonic))
         let urgent = Message.store(store)
         func send(to member: MemberNumber, patiently: Bool) {
             guard patiently else { return effects.append(.send(urgent, to: member)) }
@@ -215,7 +215,7 @@ extension NodeMachine {
         progress(coordination, machine, verdict, slot, now, &effects)
         guard answer == .failed, machine.countedOn != 0 else { return }
         // An owner that the write had not needed is needed now: it is told before a fallback's answer makes reads miss the write.
-        peers[member]?.hasRefused(at: now.monotonic)
+        peers[member]?.pace.hasRefused(at: now.monotonic)
         for (place, owner) in machine.owners.enumerated() where owner != me && machine.countedOn & 1 << place == 0 {
             sendWhole(slot, to: owner, &effects)
         }
@@ -231,11 +231,7 @@ extension NodeMachine {
             requests.put(coordination, at: slot)
         case .enough where mustAskAgain(machine): askAgain(machine, of: coordination, slot, now, &effects)
         case .enough:
-            let asked = coordination.asked ?? now.monotonic
-            for place in machine.owners.indices where machine.countedOn & 1 << place != 0 {
-                peers[machine.owners[place]]?.wasCountedOn(
-                    from: asked, to: now.monotonic, hasAnswered: machine.hasAnswered(place))
-            }
+            if machine.countedOn != 0 { notePace(of: machine, asked: coordination.asked ?? now.monotonic, now) }
             let result: ClientResult =
                 coordination.plan.options.returnBody
                 ? .stored(context: machine.object.context, object: coordination.plan.rule.shown(machine.object))
@@ -245,6 +241,19 @@ extension NodeMachine {
         case .failed:
             let failure = Failure(.insufficientReplicas, machine.quorum.shortfall, outcome: .unknown)
             fail(machine, of: coordination, slot, failure, now, &effects)
+        }
+    }
+
+    /// A write that spared some owner has its quorum: who of the others has held it up?
+    private func notePace(of machine: WriteMachine, asked: Instant, _ now: Now) {
+        for place in machine.owners.indices {
+            let (owner, hasAnswered) = (machine.owners[place], machine.hasAnswered(place))
+            if owner == me {
+                ownPace.wasCountedOn(from: asked, to: now.monotonic, hasAnswered: hasAnswered)
+            } else if machine.countedOn & 1 << place != 0 {
+                peers[owner]?.pace.wasCountedOn(from: asked, to: now.monotonic, hasAnswered: hasAnswered)
+                if !hasAnswered { owesAnswer(owner, now) }
+            }
         }
     }
 

@@ -176,6 +176,12 @@ public enum SettingsTable {
         .span(
             "replication.hintAfter", \.replication.hintAfter, .milliseconds(1) ... .seconds(86_400),
             "After so long a fallback keeps a write for an owner that is silent, and writes are passed to others."),
+        .span(
+            "replication.diskStalledAfter", \.replication.diskStalledAfter, .milliseconds(1) ... .seconds(86_400),
+            "A disk that finishes no read, or no write, for so long is stalled."),
+        .count(
+            "replication.maxDiskBacklogBytes", \.replication.maxDiskBacklogBytes, 1 << 20 ... 1 << 40,
+            "Memory that may wait for reads of the disk and for stalled writes; beyond, other replicas serve alone."),
         .count(
             "replication.maxHints", \.replication.maxHints, 0 ... 1_000_000_000,
             "Hints that a node keeps for absent owners; beyond, it takes no new ones."),

@@ -39,8 +39,12 @@ extension RunPlan {
         var disasters = draws.split()
         if options.changesMembers, options.hasDisasters { drawDisaster(&disasters) }
         var indexes = draws.split()
-        if options.limitsIndexes {
+        if options.limitsMemory {
             replication.maxIndexBytes = indexes.weighted([0: 1, 500: 1, replication.maxIndexBytes: 6])
+            if indexes.chance(1, in: 6) {
+                replication.diskStalledAfter = .milliseconds(Int64(indexes.weighted([1: 1, 20: 1])))
+                replication.maxDiskBacklogBytes = indexes.weighted([1_500: 1, 10_000: 1])
+            }
         }
         var ends = draws.split()
         awaitsRest = ends.chance(1, in: 8)

@@ -31,8 +31,8 @@ public struct SimulationRun: Sendable {
         public var createsTypes = true
         /// Whether many members or disks are lost at once, where the seed says so. Seeds that were kept before go without.
         public var hasDisasters = true
-        /// Whether the indexes of events have little room, where the seed says so. Seeds that were kept before go without.
-        public var limitsIndexes = true
+        /// Whether the indexes of events, and what waits for a disk, have little room, where the seed says so. Seeds that were kept before go without.
+        public var limitsMemory = true
 
         public init() {}
     }

@@ -46,6 +46,8 @@ public struct WorkloadPlan: Hashable, Sendable {
     public var sessionsPerClient = 3
     /// Of 1000 sessions so many ask a node's own door instead, as its HTTP clients do.
     public var doorSessions = 100
+    /// They ask only the first so many members.
+    public var doors = Int.max
     /// Requests in all.
     public var operations = 300
     /// No request begins later than this after the first could; nil: only their number counts.

@@ -89,7 +89,7 @@ extension World {
     }
 
     private func askDoor(_ request: ClientRequest, session index: Int, call: UInt64, record: RecordID) {
-        let node = members[workloadDraws.below(members.count)]
+        let node = members[workloadDraws.below(min(members.count, plan.workload.doors))]
         note("ask", node.index, "\(sessions[index].process) \(record) at the door: \(request.line)")
         guard node.state != .down else {
             answered(index, call: call, .failure(Failure(.ownerLost, "connection refused")))

@@ -24,6 +24,7 @@ final class ToyEngine: StorageEngine {
     private(set) var appliedBatches = 0
     /// Of keys and values.
     private(set) var appliedBytes = 0
+    private var writtenBytes = 0
     private(set) var tidyings = 0
     private(set) var isTidyingPutOff = false
     /// That it was advised to read ahead.
@@ -119,6 +120,7 @@ final class ToyEngine: StorageEngine {
             events.append(.loaded(ticket, result))
         }
         for ticket in inFlight.removeValue(forKey: completion.id) ?? [] {
+            writtenBytes = appliedBytes
             if let barrierFailure {
                 events.append(.barrierFailed(ticket, barrierFailure))
             } else {
@@ -153,7 +155,11 @@ final class ToyEngine: StorageEngine {
         reads = []
     }
 
-    var statistics: StorageStatistics { StorageStatistics() }
+    var statistics: StorageStatistics {
+        var figures = StorageStatistics()
+        figures.waitingBytes = appliedBytes - writtenBytes
+        return figures
+    }
     func tidyUp() { (tidyings, isTidyingPutOff) = (tidyings + 1, false) }
     func putOffTidying() { isTidyingPutOff = true }
     func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) { keysAhead += keys.count }
