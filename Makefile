@@ -208,6 +208,7 @@ bench: release
 
 scale: release
 	$(call needs,redis-benchmark,redis-tools)
+	$(call needs,cc,gcc)
 	@python3 Tests/Benchmarks/scale.py --coterie $(COTERIE) $(SCALE_FLAGS)
 
 # Counted, not timed: the same on a busy machine.

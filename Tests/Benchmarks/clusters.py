@@ -39,9 +39,9 @@ def redis_server():
 
 
 @contextlib.contextmanager
-def cluster(coterie, directory, nodes, settings=()):
+def cluster(coterie, directory, nodes, settings=(), environment=None):
     up = [coterie, "local", "up", "--data", directory, "--nodes", str(nodes), "--base-port", "0", "--detach"]
-    told = subprocess.run(up + ["--durability", "fsync", *settings], check=True, capture_output=True, text=True).stdout
+    told = subprocess.run(up + ["--durability", "fsync", *settings], env=environment, check=True, capture_output=True, text=True).stdout
     try:
         # Redis' clients come 1000 ports below the peers. Nodes are told of as they come up, and their ports ascend.
         ports = sorted(int(port) - 1_000 for port in re.findall(r"peer \S+:(\d+)", told))

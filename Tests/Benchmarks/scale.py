@@ -15,9 +15,10 @@ import tempfile
 import time
 from statistics import median
 
-from clusters import cluster, processor_seconds
+from clusters import cluster, processor_seconds, resident_bytes
 from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
 from memory_limit import memory_limit
+from troubled_disk import KINDS, troubled_disks
 
 
 def main():
@@ -50,6 +51,8 @@ def main():
             curves["one counter"] = [redis_row(three, "INCR", 50_000, "INCR counter")]
             curves["fields of one hash"] = large_hashes(three)
         curves["one node or link fails"] = faults(options, f"{scratch}/faults")
+        curves["a node is cut off from the others"] = cut_off(options, f"{scratch}/cut")
+        curves["the disk of the clients' node"] = disks(options, f"{scratch}/disks")
         curves["connections to one node"] = connections(options, f"{scratch}/connections")
         curves["nodes"] = []
         for nodes in options.nodes:
@@ -119,6 +122,32 @@ def faults(options, directory):
                 if fault:
                     subprocess.run([options.coterie, "local", *fault.split(), "--data", target.directory], check=True, capture_output=True)
                 rows += [bench.row(f"{what}, {nodes} nodes, {name}", what, *load, "--no-preload", "") for what in ("get", "put")]
+    return rows
+
+
+def cut_off(options, directory):
+    """The native client, which still reaches it. Its first three seconds do not count."""
+    with cluster(options.coterie, directory, 3, ["--allow-faults"]) as target:
+        bench = Bench(options, target)
+        load = ["--timeout", "1s", "--warmup", "3s", "--no-preload", ""]
+        before = bench.row("put, before", "put", *load)
+        cut = [options.coterie, "local", "fault", "partition", "n1,n3", "n2", "--data", directory]
+        subprocess.run(cut, check=True, capture_output=True)
+        return [before, bench.row("put, n2 is cut off", "put", *load)]
+
+
+def disks(options, directory):
+    """Writes at n1 while its fsyncs are in trouble; and its memory after ten more seconds of larger ones."""
+    rows = []
+    with troubled_disks() as (environment, trouble):
+        for kind in ("well", *KINDS):
+            with cluster(options.coterie, f"{directory}-{kind}", 3, environment=environment) as target, trouble(target.pids[0], kind):
+                bench = Bench(options, target, "redis")
+                load = ["--node", "n1", "--connections", CLIENTS, "--pipeline", 1, "--keys", 10_000, "--no-preload", ""]
+                row = bench.row(f"put, {kind}", "put", *load)
+                bench.run("put", *load, "--value-size", 32 << 10, "--duration", "10s")
+                row["name"] += f"; then {resident_bytes(target.pids[0]) / 1e6:,.0f} MB"
+                rows.append(row)
     return rows
 
 
