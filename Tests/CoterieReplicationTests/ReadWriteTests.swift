@@ -14,6 +14,21 @@ import Testing
         for reader in 1 ... 5 { #expect(cluster.call(reader, get("k")).values == ["v"]) }
     }
 
+    @Test func noOwnerMakesMoreSiblingsThanAreAllowedByReplacingThoseOfOthers() throws {
+        var limits = Limits()
+        (limits.maxSiblings, limits.warnSiblings) = (2, 2)
+        let cluster = try TestCluster(limits: limits)
+        cluster.swallow { message, _, _ in message.isStore }
+        let contexts = [1, 1, 2].map { cluster.call($0, put("k", "v") { $0.w = .one }).context }
+        cluster.onSend = nil
+        let all = cluster.call(1, get("k") { $0.r = .all })
+        cluster.settle()
+        #expect(cluster.held(1, "k")?.siblings.count == 3)
+        #expect(cluster.call(1, put("k", "over n2's", context: contexts[2])).failure?.code == .tooManySiblings)
+        #expect(cluster.call(1, put("k", "over its own", context: contexts[0])).isStored)
+        #expect(cluster.call(1, put("k", "over all", context: all.context)).isStored)
+    }
+
     @Test func aKeyThatWasNeverWrittenIsNotFound() throws {
         let cluster = try TestCluster()
         #expect(cluster.call(1, get("k")).object?.isEmpty == true)

@@ -128,6 +128,11 @@ import Testing
         expectOK(try SimulationRun(seed: 500_617, options: SimulationRun.Options()).run())
     }
 
+    /// Owners replaced the same siblings side by side: none had more for it, and all together did.
+    @Test func siblingsDoNotGrowByBeingReplaced() throws {
+        try expectOK(seed: 704_766, SimulationRun.Options(), with: "operations=266 doors=931 kinds=none usual=engine")
+    }
+
     @Test func withoutFaultsEveryRequestSucceeds() throws {
         for seed in 1 ... 5 as ClosedRange<UInt64> {
             var plan = RunPlan.small(seed: seed)

@@ -191,7 +191,7 @@ extension NodeMachine {
                     + "allowed: read it and write with the context of the answer, or take something away")
         }
         if rule.isTyped { return }
-        if count > limits.maxSiblings, count > local.siblings.count {
+        if count > limits.maxSiblings, addsSibling(object, over: local) {
             throw Failure(
                 .tooManySiblings,
                 "the key would have \(count) siblings; at most \(limits.maxSiblings) are allowed: "
@@ -201,6 +201,13 @@ extension NodeMachine {
             counters.siblingWarnings += 1
             effects.append(.note(.manySiblings(key, count: count)))
         }
+    }
+
+    /// Whether a write leaves more siblings here, or too many of this member's. Two owners that replace the same sibling make two of it:
+    /// only since none has more than `maxSiblings` of its own is there a bound for all together.
+    private func addsSibling(_ object: CausalObject, over local: CausalObject) -> Bool {
+        func own(_ object: CausalObject) -> Int { object.siblings.count { $0.dot.replica.member == me } }
+        return object.siblings.count > local.siblings.count || own(object) > max(limits.maxSiblings, own(local))
     }
 
     /// The latest time among the siblings, which a new write must come after.
