@@ -109,6 +109,11 @@ def large_hashes(target):
     return rows
 
 
+def inflict(options, target, fault):
+    """`fault`: in the words of `coterie local`."""
+    subprocess.run([options.coterie, "local", *fault.split(), "--data", target.directory], check=True, capture_output=True)
+
+
 def faults(options, directory):
     """Reads at one node from the moment of a fault, then writes. What fails is warned of. The time of n2 is left out."""
     rows = []
@@ -120,7 +125,7 @@ def faults(options, directory):
                 load = ["--node", "n1", "--connections", CLIENTS, "--pipeline", 16, "--warmup", "0s"]
                 bench.run("get", *load, "--duration", "100ms")
                 if fault:
-                    subprocess.run([options.coterie, "local", *fault.split(), "--data", target.directory], check=True, capture_output=True)
+                    inflict(options, target, fault)
                 rows += [bench.row(f"{what}, {nodes} nodes, {name}", what, *load, "--no-preload", "") for what in ("get", "put")]
     return rows
 
@@ -131,8 +136,7 @@ def cut_off(options, directory):
         bench = Bench(options, target)
         load = ["--timeout", "1s", "--warmup", "3s", "--no-preload", ""]
         before = bench.row("put, before", "put", *load)
-        cut = [options.coterie, "local", "fault", "partition", "n1,n3", "n2", "--data", directory]
-        subprocess.run(cut, check=True, capture_output=True)
+        inflict(options, target, "fault partition n1,n3 n2")
         return [before, bench.row("put, n2 is cut off", "put", *load)]
 
 

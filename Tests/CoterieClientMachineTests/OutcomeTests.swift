@@ -110,7 +110,7 @@ import Testing
     @Test("INV 25: a write that a node calls unknown is asked nowhere else", arguments: ErrorCode.allCases)
     func unknownStays(code: ErrorCode) {
         var rig = sent()
-        let check = code.mayMeanCutOff ? ["check → \(owners[0])"] : []
+        let check = code == .timeout || code == .insufficientReplicas ? ["check → \(owners[0])"] : []
         #expect(rig.refuses(owners[0], 2, code, .unknown) == check + ["2 \(code) unknown by \(owners[0])"])
     }
 
