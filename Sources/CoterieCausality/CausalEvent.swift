@@ -70,6 +70,11 @@ public struct CausalEvent: Hashable, Sendable {
     /// The counter of the minter's previous event of this key; 0 where it had none.
     public var previous: UInt64 { base[run.replica] }
 
+    /// The same event, whose payloads may be kept for long: without the message in which they came.
+    public var detached: CausalEvent {
+        CausalEvent(run: run, base: base, dropped: dropped, payloads: payloads.map(\.detached), joined: joined)
+    }
+
     /// The context of the object that its minter made.
     public var contextAfter: VersionVector {
         var context = base.merged(with: joined)

@@ -49,6 +49,9 @@ public struct CausalObject: Hashable, Sendable {
         return sum
     }
 
+    /// About what it takes in memory, in bytes. O(siblings).
+    public var memory: Int { payloadBytes + siblings.count * MemoryLayout<Sibling>.stride }
+
     /// Never written, or reclaimed: nothing is live and nothing is known.
     public var isEmpty: Bool { context.isEmpty }
 
@@ -134,12 +137,13 @@ extension CausalObject {
     }
 
     /// A live dot of the replica of `dot` that lies strictly between the replica's previous event of this key and
-    /// `dot`. There is none, unless the minter has forgotten an event of its own (design, section 4, rule 3).
+    /// `dot`. There is none, unless the minter has forgotten an event of its own (design, section 4, rule 3). O(log siblings).
     ///
     /// - Parameter previous: the counter of the minter's previous event of this key; 0 where it has none.
     public func liveDot(forgottenBy dot: Dot, after previous: UInt64) -> Dot? {
-        siblings.first { $0.dot.replica == dot.replica && $0.dot.counter > previous && $0.dot.counter < dot.counter }?
-            .dot
+        guard previous < dot.counter else { return nil }
+        let place = position(of: Dot(dot.replica, previous + 1))
+        return place < siblings.count && siblings[place].dot < dot ? siblings[place].dot : nil
     }
 
     /// Traps, with the values, where the structure is broken.

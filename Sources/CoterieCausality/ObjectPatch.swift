@@ -30,6 +30,12 @@ public struct ObjectPatch: Hashable, Sendable {
             dropped: dropped.isEmpty ? fromBefore : (dropped + fromBefore).sorted())
     }
 
+    /// The same patch, to be kept for long: without the objects that it was made of.
+    public var detached: ObjectPatch {
+        let siblings = added.siblings.map { Sibling(dot: $0.dot, payload: $0.payload.detached) }
+        return ObjectPatch(added: CausalObject(context: added.context, siblings: siblings), dropped: dropped)
+    }
+
     /// The digest afterwards, of a state that had this one before. O(patch + entries).
     public func digest(after digest: UInt64, _ context: VersionVector) -> UInt64 {
         var sum = digest ^ CausalDigest.hash(context) ^ added.digest
@@ -60,6 +66,17 @@ extension CausalObject {
         }
         dropped += old.siblings[i...].lazy.map(\.dot)
         added += siblings[j...]
+        return ObjectPatch(added: CausalObject(context: context, siblings: added), dropped: dropped)
+    }
+
+    /// The same without a look at all siblings, where `event` was performed on `old` to make this state. Nil where more has
+    /// happened than it names. O(event × log siblings).
+    public func patch(since old: CausalObject, by event: CausalEvent) -> ObjectPatch? {
+        let dropped = event.dropped.filter(old.holds)
+        guard !old.context.covers(event.run.first), context == old.context.merged(with: event.contextAfter),
+            siblings.count == old.siblings.count - dropped.count + event.payloads.count
+        else { return nil }
+        let added = event.payloads.indices.map { Sibling(dot: event.run[$0], payload: event.payloads[$0]) }
         return ObjectPatch(added: CausalObject(context: context, siblings: added), dropped: dropped)
     }
 

@@ -63,6 +63,12 @@ extension ByteBuffer {
         if bytes.isEmpty { self.init() } else { self.init(atMost: bytes.count) { $0.raw(bytes) } }
     }
 
+    /// The same bytes, to be kept for long. A slice keeps alive all that it was cut from, such as a socket's whole buffer: where that is much
+    /// more than itself, it is copied.
+    public var detached: ByteBuffer {
+        storageCapacity <= 2 * readableBytes + 64 ? self : withUnsafeReadableBytes(ByteBuffer.init(copying:))
+    }
+
     /// What `body` writes, which is at most so many bytes.
     @inlinable @inline(__always)
     public init(atMost size: Int, _ body: (inout ByteWriter) -> Void) {

@@ -42,6 +42,11 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
         bytes = encoded
     }
 
+    private init(checked bytes: ByteBuffer) { self.bytes = bytes }
+
+    /// The same key, to be kept for long: without the message in which it came.
+    public var detached: ObjectKey { ObjectKey(checked: bytes.detached) }
+
     /// The bytes that every key of a bucket begins with.
     public static func bucketPrefix(type: ByteBuffer, bucket: ByteBuffer) -> ByteBuffer {
         ByteBuffer(atMost: size(type) + size(bucket)) {

@@ -27,8 +27,12 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var reconnectGrace = TimeSpan.milliseconds(1_000)
     /// Reads that are answered and wait for late answers, to repair stale replicas; beyond, late answers are dropped.
     public var maxLingeringReads = 16_384
+    /// About how many bytes their objects may take.
+    public var maxLingeringBytes = 32 << 20
     /// How many answers to forwarded requests an owner remembers, so that a retry counts once (INV 5).
     public var rememberedRequests = 65_536
+    /// About how many bytes the objects in those answers may take. Beyond, a retry of the oldest is told that its outcome is unknown.
+    public var rememberedBytes = 32 << 20
     /// How far this node's wall clock may be from those of most members; beyond, it is followed only so far.
     public var maxClockSkew = TimeSpan.milliseconds(1_000)
     /// How long an operator waits for the decision on a proposed layout, before it is withdrawn where that is possible.
@@ -57,6 +61,8 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var roundInterval = TimeSpan.milliseconds(5_000)
     /// How many markers are remembered that wait to be reclaimed; about 300 bytes each. More are found by a walk.
     public var markersRemembered = 65_536
+    /// Of how many keys it is remembered when they end; about 200 bytes each. More are found by that walk.
+    public var endingsRemembered = 65_536
     /// How many merges are remembered for `coterie explain`, about 300 bytes each; 0 for none.
     public var mergesRemembered = 1_024
     /// Objects of several values with at least so many bytes are kept as a base and patches, and a change of them is sent
@@ -112,6 +118,7 @@ public struct ReplicationSettings: Hashable, Sendable {
         if knownObjectBytes < 0 { return "knownObjectBytes must be 0 or more, not \(knownObjectBytes)" }
         if foldedEntries < 1 { return "foldedEntries must be 1 or more, not \(foldedEntries)" }
         if markersRemembered < 1 { return "markersRemembered must be 1 or more, not \(markersRemembered)" }
+        if endingsRemembered < 1 { return "endingsRemembered must be 1 or more, not \(endingsRemembered)" }
         if maxIndexBytes < 0 { return "maxIndexBytes must be 0 or more, not \(maxIndexBytes)" }
         if maxDiskBacklogBytes < 1 { return "maxDiskBacklogBytes must be 1 or more, not \(maxDiskBacklogBytes)" }
         if pullsAtOnce < 1 { return "pullsAtOnce must be 1 or more, not \(pullsAtOnce)" }

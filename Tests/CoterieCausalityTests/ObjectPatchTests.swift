@@ -55,6 +55,26 @@ import Testing
         }
     }
 
+    @Test(arguments: 0 ..< 20 as Range<UInt64>) func anEventTellsItsPatchUnlessMoreHasHappened(seed: UInt64) {
+        var random = SeededGenerator(seed: seed)
+        for before in states(&random, count: 12) {
+            let count = random.below(4)
+            let run = DotRun(b(1_000), count: max(1, count))
+            // Some of these are gone already.
+            let dropped = before.namedDots.filter { _ in random.chance(1, in: 3) }
+            let event = CausalEvent(
+                run: run, base: before.context, dropped: dropped,
+                payloads: run.dots.prefix(count).map { payload(of: $0) })
+            var after = before
+            after.apply(event)
+            #expect(after.patch(since: before, by: event) == after.patch(since: before), "seed \(seed)")
+            #expect(after.patch(since: after, by: event) == nil, "seed \(seed)")
+            guard let settled = random.pick(after.liveDots) else { continue }
+            after.retain { $0.dot != settled }
+            #expect(after.patch(since: before, by: event) == nil, "seed \(seed)")
+        }
+    }
+
     @Test func whatCameAndWentAgainIsInNeither() throws {
         let empty = object(vector(a(1)), live: [a(1)])
         let added = object(vector(a(2)), live: [a(1), a(2)])

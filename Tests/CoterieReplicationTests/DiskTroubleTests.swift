@@ -6,6 +6,7 @@ import CoterieReplication
 import CoterieRing
 import CoterieStorage
 import CoterieWire
+import NIOCore
 import Testing
 
 @Suite struct DiskTroubleTests {
@@ -88,5 +89,47 @@ import Testing
         cluster[3].diskHangs = false
         cluster.settle()
         #expect(cluster.call(3, get("k") { $0.r = .all }).values == ["new"])
+    }
+
+    @Test(arguments: [false, true]) func whoCannotRecordALayoutSaysSoAtOnce(hangs: Bool) throws {
+        if hangs { cluster[3].diskHangs = true } else { fillDisks(of: [3]) }
+        let types = cluster.layout.bucketTypes + [BucketType(name: "more", n: 3, kind: .siblings)]
+        cluster.decide(try cluster.layout.changing(bucketTypes: types), at: 1)
+        cluster.pass(stall * 2)
+        let failure = cluster.reply(cluster.ask(3, put("k", "v")))?.failure
+        #expect(failure?.code == .notInSync && failure?.outcome == .notApplied)
+        #expect(failure?.message.hasPrefix("n3 cannot record layout 2") == true)
+        guard hangs else { return }
+        cluster[3].diskHangs = false
+        cluster.settle()
+        #expect(cluster.call(3, put("k", "v")).isStored)
+    }
+
+    @Test func whileItsReadsHangAnotherOwnerLists() {
+        _ = cluster.call(1, put("k", "v") { $0.w = .all })
+        (cluster[3].engine.readsAreSlow, cluster[3].diskHangs) = (true, true)
+        _ = cluster.ask(3, get("k"))
+        cluster.pass(stall)
+        let (key, token) = (key("k"), ReplyToken(rawValue: 1 << 40))
+        let page = ListPage(
+            exchange: 0, epoch: Epoch(0), group: cluster.layout.group(for: key, n: 3),
+            question: .buckets(type: key.type),
+            start: ByteBuffer(), maxItems: 10)
+        cluster.feed(.list(token, page), to: MemberNumber(3))
+        cluster.settle()
+        #expect(cluster.listed[token] == .items([ListedPage.Item(name: key.bucket)], next: nil))
+    }
+
+    @Test func aFallbackQueuesOnlySoManyReadsOfHints() throws {
+        let cluster = try TestCluster(nodes: 4, settings: cluster.settings)
+        let (owners, fallback) = (cluster.owners("k"), cluster.stranger(to: "k"))
+        cluster.kill(owners[1])
+        _ = cluster.call(owners[0], put("k", "v"))
+        cluster.settle()
+        (cluster[fallback].engine.readsAreSlow, cluster[fallback].diskHangs) = (true, true)
+        for node in [owners[0], fallback] {
+            for _ in 0 ..< 40 { #expect(cluster.call(node, get("k")).values == ["v"]) }
+        }
+        #expect((1 ..< 15).contains(cluster[fallback].disk.count))
     }
 }

@@ -1,18 +1,80 @@
-// Keys that end in the same second are taken in portions, and none is forgotten.
+// Keys that end are removed, however many they are.
 
+import CoterieCausality
 import CoteriePrimitives
+import CoterieRing
+import CoterieTypes
+import NIOCore
 import Testing
 
 @testable import CoterieReplication
 
 @Suite struct EndingsTests {
-    @Test func noMoreAreTakenThanWereAskedFor() {
-        let group = Group(partition: PartitionIndex(0), n: 3)
-        let keys = (0 ..< 25).map { Folding.Candidate(group: group, key: key("k\($0)")) }
-        var endings = Endings()
+    private func candidate(_ number: Int) -> Folding.Candidate {
+        Folding.Candidate(group: Group(partition: PartitionIndex(0), n: 3), key: key("k\(number)"))
+    }
+
+    @Test func eachIsTakenOnceWhenItsSecondHasCome() {
+        let keys = (0 ..< 2_500).map(candidate)
+        var endings = Endings(limit: keys.count)
         for key in keys { endings.note(key, at: 7) }
-        let portions = (0 ..< 4).map { _ in endings.take(until: WallTime(milliseconds: 7_000), atMost: 10) }
-        #expect(portions.map(\.count) == [10, 10, 5, 0])
-        #expect(Set(portions.joined()) == Set(keys))
+        endings.look(at: WallTime(milliseconds: 6_999))
+        #expect(!endings.hasWork)
+        endings.look(at: WallTime(milliseconds: 7_000))
+        let taken = keys.compactMap { _ in endings.next() }
+        #expect(Set(taken) == Set(keys) && !endings.hasWork)
+    }
+
+    @Test(arguments: [1, 9, 3_600, 86_400_000] as [Int64]) func oneWithoutRoomIsOverdueSoonAfterItsEnd(_ second: Int64)
+    {
+        var endings = Endings(limit: 1)
+        for number in 0 ... 1 { endings.note(candidate(number), at: second) }
+        endings.look(at: WallTime(milliseconds: 1_000 * second - 1))
+        #expect(endings.overdue == 0)
+        endings.look(at: WallTime(milliseconds: 1_125 * second))
+        #expect(endings.overdue == 1)
+    }
+
+    /// Without a scrub, which would find them too.
+    private func cluster(remembering limit: Int, lasting: Int, ending: Int) throws -> TestCluster {
+        var settings = ReplicationSettings()
+        (settings.scrubInterval, settings.endingsRemembered) = (.zero, limit)
+        let cluster = try TestCluster(settings: settings, types: [BucketType(name: "redis", n: 3, kind: .redis)])
+        let writes = (0 ..< lasting + ending).map { number in
+            let end = WallTime(milliseconds: cluster.now.wall.milliseconds + (number < lasting ? 3_600_000 : 5_000))
+            return update(
+                "k\(number)", RedisUnion.self, .assign(ByteBuffer(string: "v"), .until(end)), bucketType: "redis")
+        }
+        _ = cluster.ask(1, writes)
+        cluster.settle()
+        return cluster
+    }
+
+    private func live(_ cluster: TestCluster, of count: Int) -> Int {
+        (0 ..< count).count { cluster.held(1, "k\($0)", type: "redis")?.siblings.isEmpty == false }
+    }
+
+    @Test(arguments: [10, 65_536]) func manyAreSoonRemovedEachByOneOwner(remembered: Int) throws {
+        let cluster = try cluster(remembering: remembered, lasting: 100, ending: 2_000)
+        cluster.pass(.milliseconds(6_900))
+        #expect(live(cluster, of: 2_100) == 100)
+        cluster.pass(.seconds(12))
+        #expect((1 ... 3).reduce(0) { $0 + cluster[$1].machine.counters.endings } == 2_000)
+        #expect(cluster[2].machine.latencies == Latencies(), "no client has asked it")
+    }
+
+    @Test func fewAreNotWorthAWalk() throws {
+        let cluster = try cluster(remembering: 10, lasting: 200, ending: 10)
+        cluster.pass(.seconds(20))
+        #expect(live(cluster, of: 210) == 210)
+    }
+
+    @Test(arguments: [1, 10] as [Int64]) func theyAreFoundAgainAfterARestart(downForSeconds: Int64) throws {
+        let cluster = try cluster(remembering: 1_000, lasting: 10, ending: 50)
+        for node in 1 ... 3 { cluster.kill(node) }
+        cluster.pass(.seconds(downForSeconds))
+        for node in 1 ... 3 { cluster.restart(node) }
+        cluster.pass(.seconds(8))
+        #expect(live(cluster, of: 60) == 10)
     }
 }

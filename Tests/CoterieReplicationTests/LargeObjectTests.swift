@@ -101,6 +101,32 @@ extension TestCluster {
         cluster.expectEqualReplicas(540)
     }
 
+    @Test func whoConfirmsAReadLooksAtItsRecordsAndAtTheDigest() throws {
+        let cluster = try TestCluster()
+        for numbers in [0 ..< 500, 500 ..< 501] { #expect(cluster.call(1, add(numbers, everywhere)).isStored) }
+        func read() -> Int? { cluster.call(1, get("k", type: "sets")).object?.siblings.count }
+        #expect(read() == 501 && cluster[1].machine.counters.confirmedReads == 1)
+        cluster.part(1)
+        #expect(cluster.call(2, add(501 ..< 502)).isStored)
+        cluster.onSend = nil
+        #expect(read() == 502)
+        cluster.settle()
+        for node in 2 ... 3 { cluster[node].engine.corrupt = [key("k", type: "sets").bytes] }
+        #expect(read() == nil)
+    }
+
+    /// Only n2 reaches both others, and each of those lacks what the other has added.
+    @Test func nobodyWaitsForWhatCannotBeOnItsWay() throws {
+        let cluster = try TestCluster()
+        #expect(cluster.call(1, add(0 ..< 500, everywhere)).isStored)
+        cluster.disconnect(MemberNumber(1), MemberNumber(3))
+        for node in [1, 3, 2] {
+            let write = cluster.ask(node, add(500 + node ..< 501 + node))
+            cluster.settle()
+            #expect(cluster.reply(write)?.isStored == true, "n\(node)")
+        }
+    }
+
     @Test func aDeletedSetLeavesNoPatches() throws {
         let cluster = try TestCluster(settings: .fastRounds())
         #expect(cluster.call(1, add(0 ..< 500, everywhere)).isStored)

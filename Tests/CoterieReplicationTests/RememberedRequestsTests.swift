@@ -10,7 +10,7 @@ import Testing
     /// Requests of three senders, of which some overtake others and some come again.
     @Test(arguments: [1, 7, 300]) func theLatestAreRemembered(limit: Int) {
         var generator = SeededGenerator(seed: UInt64(limit))
-        var remembered = RememberedRequests(limit: limit)
+        var remembered = RememberedRequests(limit: limit, bytes: 0)
         var (list, gone): ([(id: RequestID, slot: UInt64)], [UInt64: UInt64]) = ([], [:])
         for step in 0 ..< 2_000 as Range<UInt64> {
             func draw() -> RequestID {

@@ -10,7 +10,7 @@ public enum BackgroundKind: Int, Hashable, Sendable, CaseIterable {
     case exchange
     /// Whole groups for replicas that are refilled.
     case refill
-    /// Markers that are looked for and removed.
+    /// Markers, and keys that have ended, which are looked for and removed.
     case reclaim
     /// Ranges that are read and compared.
     case scrub

@@ -1,6 +1,7 @@
-// Which keys end, and when.
+// Which keys end, and when. Only so many are remembered; the others are counted, which tells when a walk over the store is worth its reads.
 
 import CoteriePrimitives
+import DequeModule
 
 /// Keys whose objects say until when they are there, by the second in which they are to be looked at.
 struct Endings {
@@ -8,13 +9,44 @@ struct Endings {
     /// A key may stand in several; the last one that was noted counts.
     private var due: [Int64: [Folding.Candidate]] = [:]
     private var earliest = Int64.max
+    /// Those whose time has come.
+    private var ready: Deque<Folding.Candidate> = []
+    /// How many have found no room since the last walk began, by a second at which they have ended.
+    private var missed: [Int64: Int] = [:]
+    /// How many of those have ended by now. One that was written often counts as often.
+    private(set) var overdue = 0
+    private var present: Int64 = 0
+    /// Slots of removals; some are over.
+    var underWay: [UInt64] = []
+    private let limit: Int
 
-    /// More are not remembered: the scrub finds them.
-    static let limit = 65_536
+    init(limit: Int) { self.limit = limit }
+
+    var hasWork: Bool { !ready.isEmpty || earliest <= present }
+
+    /// Tells the time.
+    mutating func look(at now: WallTime) {
+        guard present != now.milliseconds / 1_000 else { return }
+        present = now.milliseconds / 1_000
+        for second in missed.keys where second <= present { overdue += missed.removeValue(forKey: second) ?? 0 }
+    }
+
+    /// A walk begins, which meets all again.
+    mutating func forgetMissed() { (missed, overdue) = ([:], 0) }
+
+    /// One that has ended.
+    mutating func add(_ key: Folding.Candidate) {
+        if ready.count < max(limit, Self.portion) { ready.append(key) } else { overdue += 1 }
+    }
 
     mutating func note(_ key: Folding.Candidate, at second: Int64) {
         let known = seconds[key]
-        guard known != nil || seconds.count < Self.limit else { return }
+        guard known != nil || seconds.count < limit else {
+            // Later by up to an eighth of the time that is left: so there are a few hundred counts at most.
+            let lowBits = Int64.max >> (max(0, second - present) / 8).leadingZeroBitCount
+            missed[second | lowBits, default: 0] += 1
+            return
+        }
         seconds[key] = second
         // One that ends later than it did stays where it is, and is put further when that second comes.
         if known.map({ second < $0 }) ?? true { put(key, at: second) }
@@ -25,20 +57,25 @@ struct Endings {
         earliest = min(earliest, second)
     }
 
-    /// Takes out those whose second has come, the earliest first. O(seconds that are noted) where there are any.
-    mutating func take(until now: WallTime, atMost count: Int) -> [Folding.Candidate] {
-        let present = now.milliseconds / 1_000
-        guard earliest <= present else { return [] }
-        var taken: [Folding.Candidate] = []
+    /// Takes out one whose time has come.
+    mutating func next() -> Folding.Candidate? {
+        if ready.isEmpty, earliest <= present { makeReady() }
+        return ready.popFirst()
+    }
+
+    private static let portion = 1_024
+
+    /// A portion of those whose second has come, the earliest first. O(seconds that are noted).
+    private mutating func makeReady() {
         for second in due.keys.filter({ $0 <= present }).sorted() {
             var keys = due.removeValue(forKey: second) ?? []
-            while taken.count < count, let key = keys.popLast() {
+            while ready.count < Self.portion, let key = keys.popLast() {
                 guard let noted = seconds[key] else { continue }
                 if noted > second {
                     put(key, at: noted)
                 } else {
                     seconds[key] = nil
-                    taken.append(key)
+                    ready.append(key)
                 }
             }
             guard keys.isEmpty else {
@@ -47,6 +84,5 @@ struct Endings {
             }
         }
         earliest = due.keys.min() ?? .max
-        return taken
     }
 }

@@ -4,7 +4,8 @@
 // others: a quorum is read, what it found is taken in, and only then the type looks whether the key has ended. It leaves a
 // marker as every removal does, so that nothing comes back.
 //
-// The first owner of a key does it; each further one waits a little longer, and mostly finds that it was done.
+// The first owner of a key does it; each further one waits a little longer, and mostly finds that it was done. It is a part of
+// reclaiming, with its steps, its budget and its walk (NodeMachine+Reclaim.swift).
 
 import CoterieCausality
 import CoteriePrimitives
@@ -13,12 +14,14 @@ import CoterieTypes
 import CoterieWire
 
 extension NodeMachine {
-    /// So many keys are ended at one tick of anti-entropy.
-    private static let endingsPerTick = 512
+    /// So many removals are under way at once.
+    private static let endingsAtOnce = 64
+    /// The store is walked when one of so many keys has ended without being remembered.
+    private static let keysPerOverdue = 8
     /// Seconds between one owner's turn and the next one's.
     private static let turn: Int64 = 5
 
-    /// An object is stored, or was read by the scrub.
+    /// An object is stored.
     func noteEnd(of object: CausalObject, _ rule: TypeRule, _ group: Group, _ key: ObjectKey) {
         guard let end = rule.end(of: object),
             let place = layout.preferenceList(for: group).primaries.firstIndex(of: me)
@@ -27,16 +30,44 @@ extension NodeMachine {
             Folding.Candidate(group: group, key: key), at: end.milliseconds / 1_000 + 1 + Int64(place) * Self.turn)
     }
 
-    /// The tick.
-    func endKeys(_ now: Now, _ effects: inout Effects) {
-        guard service == .serving, !isReadOnly, !isStopping, mayBegin(.reclaim, now) else { return }
-        for key in endings.take(until: now.wall, atMost: Self.endingsPerTick) { end(key, now, &effects) }
+    /// The walk or the scrub has read an object. Of one that has ended long ago all owners' turns are past: the first that is well does it.
+    func findEnd(of object: CausalObject, _ group: Group, _ key: ObjectKey, _ now: Now) {
+        let rule = rule(of: key)
+        guard let end = rule.end(of: object) else { return }
+        if now.wall < end {
+            noteEnd(of: object, rule, group, key)
+        } else if layout.preferenceList(for: group).primaries.first(where: { $0 == me || isWell($0) }) == me {
+            endings.add(Folding.Candidate(group: group, key: key))
+        }
+    }
+
+    /// Whether so many keys have ended that are not remembered that the store is to be walked. O(groups) where there are any.
+    var areManyOverdue: Bool {
+        endings.overdue > 0
+            && endings.overdue * Self.keysPerOverdue >= engine.groups.reduce(0) { $0 + engine.count(in: $1) }
+    }
+
+    /// A step of reclaiming: looks at so many keys whose time has come.
+    func endKeys(atMost count: Int, _ now: Now, _ effects: inout Effects) {
+        endings.underWay.removeAll { !requests.contains($0) }
+        for _ in 0 ..< count {
+            guard service == .serving, diskTakesMore, endings.underWay.count < Self.endingsAtOnce,
+                background.hasCredit(.reclaim), let key = endings.next()
+            else { return }
+            end(key, now, &effects)
+        }
     }
 
     private func end(_ candidate: Folding.Candidate, _ now: Now, _ effects: inout Effects) {
         guard layout.isOwner(me, of: candidate.group), case .typed(let type) = rule(of: candidate.key),
             let operation = type.ending
         else { return }
+        switch load(candidate.group, candidate.key, &effects) {
+        case .object(let object) where type.end(of: object) != nil:
+            background.spend(.reclaim, bytes: object.payloadBytes)
+        case .pending: background.spend(.reclaim, bytes: 0)
+        case .object, .absent, .corrupt: return
+        }
         let request = ClientRequest(key: candidate.key, operation: .update(operation, context: nil, id: nil))
         // Where it cannot be done now the scrub finds the key again.
         guard let plan = try? plan(request) else { return }
@@ -45,6 +76,7 @@ extension NodeMachine {
             deadline: now.monotonic + plan.options.timeout)
         coordination.hasReadMajority = true
         let slot = reserve(for: coordination)
+        endings.underWay.append(slot)
         counters.endings += 1
         startRead(coordination, slot, plan.options.readBefore(), .write, now, &effects)
     }

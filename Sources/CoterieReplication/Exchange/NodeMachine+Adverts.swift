@@ -43,7 +43,6 @@ extension NodeMachine {
         lookForLacking(now, &effects)
         tendMarkers(now, &effects)
         fold(now, &effects)
-        endKeys(now, &effects)
         watchExchange(now)
     }
 

@@ -67,7 +67,7 @@ extension RememberedMerge {
         of key: ObjectKey, at now: Instant, from member: MemberNumber?, event: Dot?, own: CausalObject,
         incoming: CausalObject, joined: CausalObject, settled: CausalObject
     ) {
-        self.key = key
+        self.key = key.detached
         at = now
         from = member
         self.event = event
@@ -79,7 +79,7 @@ extension RememberedMerge {
 
     /// A write that was minted here over `own`.
     init(of key: ObjectKey, at now: Instant, event: Dot, own: CausalObject, written: CausalObject) {
-        self.key = key
+        self.key = key.detached
         at = now
         from = nil
         self.event = event

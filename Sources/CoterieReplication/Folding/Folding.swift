@@ -10,6 +10,8 @@ struct Folding {
     struct Candidate: Hashable {
         let group: Group
         let key: ObjectKey
+
+        init(group: Group, key: ObjectKey) { (self.group, self.key) = (group, key.detached) }
     }
 
     /// In the order in which they came, each once.
@@ -31,8 +33,7 @@ struct Folding {
     ) {
         guard candidates.count < Self.limit, rule.isWorthFolding(object, by: minter, entries: settings.foldedEntries)
         else { return }
-        let candidate = Candidate(group: group, key: key)
-        if known.insert(candidate).inserted { candidates.append(candidate) }
+        putBack(Candidate(group: group, key: key))
     }
 
     /// An object was taken in from another owner.

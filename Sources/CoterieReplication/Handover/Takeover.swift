@@ -42,7 +42,7 @@ struct Takeover: Equatable {
         mutating func advance(behind batch: Batch) {
             keys += batch.keys
             bytes += batch.bytes
-            if let next = batch.next { start = ByteBuffer(bytes: next.readableBytesView) } else { isComplete = true }
+            if let next = batch.next { start = next.detached } else { isComplete = true }
         }
 
         /// Forgets all that was told.
@@ -173,7 +173,7 @@ extension Takeover.Scan {
         self.isComplete = isComplete != 0
         self.keys = Int(clamping: keys)
         self.bytes = Int(clamping: size)
-        self.start = ByteBuffer(bytes: start.readableBytesView)
+        self.start = start.detached
         if clock.readableBytes > 0 {
             guard let handled = try? PartitionClock(decoding: &clock) else { return nil }
             self.clock = handled

@@ -4,6 +4,7 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieStorage
 import CoterieWire
+import NIOCore
 
 /// What goes on with a hint that was read.
 enum HintPurpose {
@@ -13,6 +14,12 @@ enum HintPurpose {
     case collect(HintCollection)
     /// It is sent to its target.
     case deliver
+
+    /// About what it takes in memory while it waits.
+    fileprivate var bytes: Int {
+        guard case .keep(let store, _) = self else { return LoadTable.bytesOfEach }
+        return LoadTable.bytesOfEach + store.object.readableBytes
+    }
 }
 
 /// All hints of one key that this node keeps, on the way to being merged.
@@ -54,15 +61,20 @@ struct HintLoads {
     }
 
     private var entries: [LoadTicket: Entry] = [:]
+    /// About how much memory waits for them.
+    private(set) var bytes = 0
 
     mutating func insert(
         _ purpose: HintPurpose, _ partition: PartitionIndex, _ name: HintKey, _ ticket: LoadTicket
     ) {
         entries[ticket] = Entry(purpose: purpose, partition: partition, name: name)
+        bytes += purpose.bytes
     }
 
     mutating func remove(_ ticket: LoadTicket) -> Entry? {
-        entries.isEmpty ? nil : entries.removeValue(forKey: ticket)
+        guard !entries.isEmpty, let entry = entries.removeValue(forKey: ticket) else { return nil }
+        bytes -= entry.purpose.bytes
+        return entry
     }
 
     /// A hint of the key was stored over or removed. O(reads under way).

@@ -17,6 +17,7 @@ extension NodeMachine {
             answer(fetch, .refused(objection), member, &effects)
             return
         }
+        guard !disk.isBacklogged else { return answer(fetch, .refused(.overloaded), member, &effects) }
         collect(
             HintCollection(
                 reader: .fetch(fetch, from: member), group: fetch.group, key: fetch.key,

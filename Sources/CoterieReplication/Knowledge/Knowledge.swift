@@ -326,7 +326,7 @@ private struct ReplayedNotes {
         case .handledAbsent(let dots):
             groups[group, default: GroupKnowledge()].handleAbsent(dots)
         case .gone(let context):
-            let key = ByteBuffer(bytes: own.readableBytesView)
+            let key = own.detached
             gone[group, default: []].append((key, context))
         }
     }

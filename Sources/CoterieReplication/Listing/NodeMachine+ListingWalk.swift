@@ -58,8 +58,8 @@ extension NodeMachine {
             || !layout.isOwner(me, of: page.group) && !isAskedTooEarly(page)
         {
             answer(page, .refused(.notOwner), member, now, &effects)
-        } else if service != .serving {
-            answer(page, .refused(.notInSync), member, now, &effects)
+        } else if let code = objectionToReading ?? (disk.reads.isStalled ? .overloaded : nil) {
+            answer(page, .refused(code), member, now, &effects)
         } else {
             var walk = ListingWalk(page, from: member, asked: now)
             go(&walk, now, &effects)

@@ -105,7 +105,7 @@ public final class NodeMachine {
     /// Slots of requests that wait for owners to be connected.
     var parked: [UInt64] = []
     /// Requests that are answered and kept for late answers.
-    var lingering = 0
+    var lingering = Lingering()
     var hedging = Hedging()
     var confirmations: Confirmations
     var deadlines = DeadlineQueue()
@@ -114,7 +114,7 @@ public final class NodeMachine {
     var loads = LoadTable()
     var earlyEvents = EarlyEvents()
     var folding = Folding()
-    var endings = Endings()
+    var endings: Endings
     var barriers = Barriers()
     /// Empty; kept for its memory.
     var spareEvents: [StorageEvent] = []
@@ -172,13 +172,14 @@ public final class NodeMachine {
     var isHandoverSet = false
     /// The newest epoch whose layout is on its way to the disk.
     var learning = Epoch(0)
+    /// The newest that was to be recorded, whether the disk took it or not.
+    var newestTold = Epoch(0)
     /// The layout that was read last from a message.
     var lastRead: Layout?
     /// Members that were told of this epoch, and asked for a newer one, since the last tick of anti-entropy.
     var layoutsTold: Set<MemberNumber> = []
     var layoutsAsked: Set<MemberNumber> = []
-    /// Messages of an epoch that is not known here yet.
-    var early: [(message: Message, member: MemberNumber, since: Instant)] = []
+    var early = EarlyMessages()
     /// Messages of this node to itself: a hint that it keeps for a slot that it has got.
     var toItself: [Message] = []
     var watch = SyncWatch()
@@ -240,7 +241,8 @@ public final class NodeMachine {
         }
         fallbackMinter = FallbackMinter(member: birth.member, nonce: birth.nonce)
         hints = HintTable(countedIn: engine)
-        remembered = RememberedRequests(limit: birth.settings.rememberedRequests)
+        remembered = RememberedRequests(limit: birth.settings.rememberedRequests, bytes: birth.settings.rememberedBytes)
+        endings = Endings(limit: birth.settings.endingsRemembered)
         mergeMemory = MergeMemory(limit: birth.settings.mergesRemembered)
         background = BackgroundBudget(birth.settings.background)
         membership = MembershipMachine(
@@ -263,7 +265,7 @@ public final class NodeMachine {
     }
 
     /// Requests that wait for their answer.
-    public var underWay: Int { requests.count - lingering + confirmations.waiting }
+    public var underWay: Int { requests.count - lingering.count + confirmations.waiting }
 
     /// Takes one input; appends what it wants done.
     public func handle(_ input: Input, at now: Now, into effects: inout Effects) {

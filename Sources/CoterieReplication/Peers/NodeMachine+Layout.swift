@@ -6,6 +6,7 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
 import CoterieWire
+import DequeModule
 import NIOCore
 
 extension NodeMachine {
@@ -64,6 +65,7 @@ extension NodeMachine {
             effects.append(.note(.layoutRefused(newer.epoch, reason: objection)))
             return
         }
+        newestTold = max(newestTold, newer.epoch)
         do throws(StorageFailure) {
             let change = MetadataChange(name: MetadataName.layout, value: newer.encoded())
             try engine.apply(Batch(metadata: [change]))
@@ -123,24 +125,19 @@ extension NodeMachine {
 
 // Messages of an epoch that is not known here yet wait until it is.
 extension NodeMachine {
-    /// So many wait at most; others are refused, as those of an older epoch.
-    private static let mostEarly = 16_384
-
-    /// Whether the message waits; false where there is no room.
+    /// Whether the message waits; false where there is no room: it is refused then, as one of an older epoch.
     func isEarly(
         _ epoch: Epoch, _ message: @autoclosure () -> Message, from member: MemberNumber, _ now: Now,
         _ effects: inout Effects
     ) -> Bool {
         guard epoch > layout.epoch else { return false }
         askForLayout(of: member, epoch, &effects)
-        guard early.count < Self.mostEarly else { return false }
-        early.append((message(), member, now.monotonic))
-        return true
+        return early.add(message(), from: member, at: now.monotonic, mostBytes: settings.maxDiskBacklogBytes)
     }
 
     private func receiveEarly(_ now: Now, _ effects: inout Effects) {
-        let waiting = early
-        early = []
+        let waiting = early.waiting
+        early = EarlyMessages()
         for (message, member, _) in waiting { receive(message, from: member, now, &effects) }
     }
 
@@ -149,6 +146,6 @@ extension NodeMachine {
         layoutsTold = []
         layoutsAsked = []
         forgetOldQuestions(now)
-        if !early.isEmpty { early.removeAll { now.monotonic - $0.since > settings.repairTimeout } }
+        early.forget(olderThan: settings.repairTimeout, at: now.monotonic)
     }
 }

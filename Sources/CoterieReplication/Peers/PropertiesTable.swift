@@ -45,6 +45,8 @@ struct PropertiesTable {
         {
             return false
         }
+        var update = update
+        update.bucket = update.bucket.detached
         byBucket[update.bucket] = update
         return true
     }

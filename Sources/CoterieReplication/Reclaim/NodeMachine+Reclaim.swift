@@ -27,7 +27,7 @@ extension NodeMachine {
     /// An object was stored: where it is a marker, it is remembered.
     func noteStored(_ object: CausalObject, _ group: Group, _ key: ByteBuffer) {
         guard object.isMarker else { return }
-        markers.add(Marker(group: group, key: ByteBuffer(bytes: key.readableBytesView), context: object.context))
+        markers.add(Marker(group: group, key: key.detached, context: object.context))
     }
 
     /// At each tick of anti-entropy, and when a round is reached.
@@ -35,7 +35,9 @@ extension NodeMachine {
         guard service == .serving, rounds.current > 0, !hasStopped else { return }
         layToRest(&effects)
         markers.walkAgainIfNeeded()
-        if !isReclaimScheduled, hasMarkerWork { scheduleReclaim(now, &effects) }
+        endings.look(at: now.wall)
+        if markers.walk == nil, areManyOverdue { markers.walk = MarkerWalk() }
+        if !isReclaimScheduled, hasMarkerWork || endings.hasWork { scheduleReclaim(now, &effects) }
     }
 
     private var restOfMarkers: UInt64 { settings.omitted.contains(.rest) ? 0 : Markers.rest }
@@ -63,7 +65,9 @@ extension NodeMachine {
             left -= 1
             reclaim(marker, &effects)
         }
-        walk(atMost: left, &effects)
+        endKeys(atMost: may ? Self.step : 0, now, &effects)
+        // It would only find more of them.
+        if service == .serving, !endings.hasWork { walk(atMost: left, now, &effects) }
         tendMarkers(now, &effects)
     }
 
@@ -134,10 +138,11 @@ extension NodeMachine {
 
     // MARK: Finding
 
-    /// Looks at the next keys of the store.
-    private func walk(atMost count: Int, _ effects: inout Effects) {
+    /// Looks at the next keys of the store, for markers and for keys that end.
+    private func walk(atMost count: Int, _ now: Now, _ effects: inout Effects) {
         var left = count
         while left > 0, markers.hasRoom, var walk = markers.walk, !walk.isReading {
+            if walk.groups == nil { endings.forgetMissed() }
             var groups = walk.groups ?? ArraySlice(engine.groups.filter { $0.n > 0 })
             guard let group = groups.first else {
                 markers.walk = nil
@@ -146,10 +151,10 @@ extension NodeMachine {
             let keys = engine.keys(in: group, from: walk.start, limit: left)
             for (place, bytes) in keys.enumerated() {
                 guard background.hasCredit(.reclaim) else {
-                    markers.walk = MarkerWalk(groups: groups, start: ByteBuffer(bytes: bytes.readableBytesView))
+                    markers.walk = MarkerWalk(groups: groups, start: bytes.detached)
                     return
                 }
-                guard look(at: bytes, of: group, &effects) else {
+                guard look(at: bytes, of: group, now, &effects) else {
                     markers.walk = MarkerWalk(
                         groups: groups, start: bytes.next, isReading: true, left: left - place - 1)
                     return
@@ -163,21 +168,22 @@ extension NodeMachine {
     }
 
     /// Looks at one key; false where its record is read from disk first.
-    private func look(at bytes: ByteBuffer, of group: Group, _ effects: inout Effects) -> Bool {
+    private func look(at bytes: ByteBuffer, of group: Group, _ now: Now, _ effects: inout Effects) -> Bool {
         guard let key = ObjectKey(encoded: bytes) else { preconditionFailure("a stored key is encoded") }
         switch engine.get(group, bytes) {
         case .pending(let ticket):
             loads.insert(.walk, group, key, ticket)
             return false
         case let result:
-            look(at: result, of: key, group, &effects)
+            look(at: result, of: key, group, now, &effects)
             return true
         }
     }
 
-    private func look(at result: ReadResult, of key: ObjectKey, _ group: Group, _ effects: inout Effects) {
+    private func look(at result: ReadResult, of key: ObjectKey, _ group: Group, _ now: Now, _ effects: inout Effects) {
         background.spend(.reclaim, bytes: result.size)
-        guard let object = markedObject(result, key, &effects), object.isMarker else { return }
+        guard let object = markedObject(result, key, &effects) else { return }
+        guard object.isMarker else { return findEnd(of: object, group, key, now) }
         if layout.handover(in: group) == nil {
             noteStored(object, group, key.bytes)
             if layout.isOwner(me, of: group) { vouch(for: object, of: key, group, &effects) }
@@ -208,10 +214,10 @@ extension NodeMachine {
     func walkLoaded(
         _ result: ReadResult, of key: ObjectKey, _ group: Group, _ now: Now, _ effects: inout Effects
     ) {
-        look(at: result, of: key, group, &effects)
+        look(at: result, of: key, group, now, &effects)
         guard let left = markers.walk?.left, markers.walk?.isReading == true else { return }
         markers.walk?.isReading = false
-        if service == .serving { walk(atMost: left, &effects) }
+        if service == .serving { walk(atMost: left, now, &effects) }
         tendMarkers(now, &effects)
     }
 }

@@ -33,7 +33,7 @@ enum AwaitedLoad {
 
     /// About what it takes in memory while it waits, here and in the engine.
     fileprivate var bytes: Int {
-        let own = 1_024
+        let own = LoadTable.bytesOfEach
         return switch self {
         case .store(let store, _), .scanned(let store, _, _): own + store.object.readableBytes
         case .offered(let offered): own + (offered.object.object?.readableBytes ?? 0)
@@ -61,6 +61,9 @@ struct LoadTable {
         var isCurrent = true
     }
 
+    /// About what a read takes in memory while it waits, without an object that waits with it.
+    static let bytesOfEach = 1_024
+
     /// The layout's.
     var epoch = Epoch(0)
 
@@ -68,8 +71,6 @@ struct LoadTable {
     private var tickets: [ObjectKey: [LoadTicket]] = [:]
     /// About how much memory waits for them.
     private(set) var bytes = 0
-
-    var isEmpty: Bool { entries.isEmpty }
 
     mutating func insert(_ awaited: AwaitedLoad, _ group: Group, _ key: ObjectKey, _ ticket: LoadTicket) {
         entries[ticket] = Entry(awaited: awaited, group: group, key: key, epoch: epoch)

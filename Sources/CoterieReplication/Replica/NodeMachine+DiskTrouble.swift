@@ -5,6 +5,7 @@
 // dot (INV 5); and what is refused here comes later, by hints and anti-entropy. No safety rests on these times.
 
 import CoteriePrimitives
+import CoterieRing
 import CoterieStorage
 import CoterieWire
 
@@ -48,17 +49,29 @@ extension NodeMachine {
         return disk.reads.isStalled || disk.writes.isStalled ? .stalled : nil
     }
 
+    var diskTakesMore: Bool { !isReadOnly && !disk.isBacklogged }
+
     /// The end of a tick. Writes of any size may wait for a disk that gets on, since it takes all of them at once; reads it does not.
     func lookAtDisk(_ now: Now) {
-        disk.reads.look(isAwaited: !loads.isEmpty, at: now.monotonic, patience: settings.diskStalledAfter)
+        let unread = loads.bytes + hintLoads.bytes
+        disk.reads.look(isAwaited: unread > 0, at: now.monotonic, patience: settings.diskStalledAfter)
         disk.writes.look(isAwaited: barriers.areUnderWay, at: now.monotonic, patience: settings.diskStalledAfter)
         let unwritten = disk.writes.isStalled ? engine.statistics.waitingBytes : 0
-        disk.isBacklogged = loads.bytes + unwritten >= settings.maxDiskBacklogBytes
+        disk.isBacklogged = unread + unwritten >= settings.maxDiskBacklogBytes
+    }
+
+    /// The others refuse what is asked under an older layout: while the disk does not take the newer one, a request could only time out.
+    func checkDiskForLayout() throws(Failure) {
+        guard isReadOnly || disk.writes.isStalled, let diskTrouble else { return }
+        throw Failure(
+            .notInSync,
+            "\(name(of: me)) cannot record layout \(newestTold.rawValue), for its disk is \(diskTrouble.rawValue): ask another node"
+        )
     }
 
     /// Passes on or refuses a write that the own disk stands in the way of. False where it is to be tried here.
     func avoidDisk(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) -> Bool {
-        guard isReadOnly || disk.isBacklogged || disk.reads.isStalled else { return false }
+        guard !diskTakesMore || disk.reads.isStalled else { return false }
         let othersWillDo = coordination.plan.owners.count(where: isWell) >= coordination.plan.options.asked.most
         switch coordination.target {
         case .door where othersWillDo, .connection where othersWillDo:

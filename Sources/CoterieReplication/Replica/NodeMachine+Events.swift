@@ -40,7 +40,7 @@ extension NodeMachine {
         _ store: Store, _ digest: UInt64, over local: LocalObject, _ member: MemberNumber, _ now: Now,
         _ effects: inout Effects
     ) -> Taken {
-        guard let event = try? CausalEvent(decoding: store.object) else {
+        guard let event = try? CausalEvent(decoding: store.object).detached else {
             faulty(store, member, "its event cannot be read", &effects)
             return .over
         }
@@ -71,9 +71,14 @@ extension NodeMachine {
         if own.context.covers(event.run.last) { return own.showsAll(of: event) ? .applied : .lacking }
         guard own.context.descends(event.base) || settings.omitted.contains(.base) else {
             // What a successor lacks comes with the scan, and may take long.
-            return takesOver(store.group) ? .lacking : .early
+            return takesOver(store.group) || !isOnItsWay(event.base, beyond: own, now) ? .lacking : .early
         }
         return apply(event, digest, to: own, store, member, &effects)
+    }
+
+    /// Whether all who wrote what is lacking here are heard from. Else it would come with anti-entropy, and each write would wait for that.
+    private func isOnItsWay(_ base: VersionVector, beyond own: CausalObject, _ now: Now) -> Bool {
+        base.lastDots.allSatisfy { own.holdsOrCovers($0) || isResponsive($0.replica.member, now) }
     }
 
     /// Rules 3 and 5, and rule 1: the own store went back, the minter's did, or this replica has minted what it does not know.
@@ -111,14 +116,15 @@ extension NodeMachine {
         noteArrival(of: merged, rule, store)
         if merged.context == event.contextAfter, !settings.omitted.contains(.base) {
             let before = engine.digest(of: own, store.group, store.key.bytes)
-            guard merged.patch(since: own)?.digest(after: before, own.context) == digest else {
+            let patch = merged.patch(since: own, by: event) ?? merged.patch(since: own)
+            guard patch?.digest(after: before, own.context) == digest else {
                 counters.eventsDiffering += 1
                 return .lacking
             }
         }
         let fresh = knowledge.unhandled(event.run.dots + merged.context.lastDots, in: store.group)
         do throws(StorageFailure) {
-            try apply(merged, merged.encoded(), fresh, store.group, store.key)
+            try apply(merged, merged.encoded(), by: event, fresh, store.group, store.key)
         } catch {
             refuse(store, error.code, member, &effects)
             return .over

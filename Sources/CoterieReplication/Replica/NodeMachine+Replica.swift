@@ -52,7 +52,7 @@ extension NodeMachine {
         if let group { engine.forget(group, key.bytes) }
         guard corruptKeys[key] == nil else { return }
         losses += 1
-        corruptKeys[key] = losses
+        corruptKeys[key.detached] = losses
         counters.faults += 1
         if let group { knowledge.recordLost(in: group) }
         withdrawFromWrites(of: key)
@@ -69,16 +69,17 @@ extension NodeMachine {
     }
 
     /// Stores an object. The record names the events beside it that are handled with it, none of which was.
-    /// - Parameter encoded: made only where the whole is written.
+    /// `encoded` and `event` are those of `ObjectStore.put`.
     func apply(
-        _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, _ fresh: [Dot], _ group: Group,
+        _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, by event: CausalEvent? = nil, _ fresh: [Dot],
+        _ group: Group,
         _ key: ObjectKey
     ) throws(StorageFailure) {
         if !corruptKeys.isEmpty, corruptKeys[key] != nil {
             try engine.apply(Batch(metadata: knowledge.losses(in: group)))
         }
         let note = fresh.isEmpty ? ByteBuffer() : knowledge.note(.handled(fresh), in: group)
-        try engine.put(object, encoded(), note: note, group, key.bytes)
+        try engine.put(object, encoded(), by: event, note: note, group, key.bytes)
         knowledge.handle(fresh, of: key.bytes, in: group)
         noteReturn(of: fresh, in: group)
         loads.changed(key)
@@ -97,8 +98,7 @@ extension NodeMachine {
 
     /// The coordinator's own part of a read.
     func ownAnswer(_ group: Group, _ key: ObjectKey, _ effects: inout Effects) -> OwnAnswer {
-        guard service == .serving else { return .now(.failed(.notInSync)) }
-        guard !disk.isBacklogged else { return .now(.failed(.overloaded)) }
+        if let code = objectionToReading { return .now(.failed(code)) }
         let local = load(group, key, &effects)
         if case .pending(let ticket) = local { return .later(ticket) }
         return .now(local.answer)
@@ -475,6 +475,10 @@ extension NodeMachine {
         if let code = objection(toReading: group, key.key, epoch: epoch, from: member, &effects) {
             return .refused(code)
         }
+        if engine.holds(digest: key.digest, group, key.key.bytes) {
+            counters.digestHits += 1
+            return .same
+        }
         let status = status(of: engine.get(group, key.key.bytes), key.key, comparedWith: key.digest, &effects)
         return status == .absent && key.digest == 0 ? .same : status
     }
@@ -487,6 +491,11 @@ extension NodeMachine {
         {
             return code
         }
+        return objectionToReading
+    }
+
+    /// Why this replica is not read now, whatever the key.
+    var objectionToReading: ErrorCode? {
         guard service == .serving else { return .notInSync }
         return disk.isBacklogged ? .overloaded : nil
     }

@@ -160,7 +160,7 @@ struct Refill {
         }
         if let clock { open[part]?.clock = clock }
         for item in items {
-            let key = ByteBuffer(bytes: item.key.bytes.readableBytesView)
+            let key = item.key.bytes.detached
             if item.object == nil { open[part]?.unreadable.insert(key) }
             open[part]?.seen.insert(key)
         }
@@ -174,7 +174,7 @@ struct Refill {
         guard let scanning = open[part] ?? gathered[part] else { return }
         let lacking = own.liveDots.filter { scanning.hasHandled($0) && !other.holdsOrCovers($0) }
         guard !lacking.isEmpty else { return }
-        let own = ByteBuffer(bytes: key.bytes.readableBytesView)
+        let own = key.bytes.detached
         if open[part] != nil { open[part]?.lacking[own] = lacking } else { gathered[part]?.lacking[own] = lacking }
     }
 

@@ -61,6 +61,7 @@ extension NodeMachine {
         if storeIsDoubtful { effects.append(.note(.quarantined)) }
         properties = PropertiesTable(restoring: engine.metadata(MetadataName.propertiesIndex))
         staging = StagingTable(restoring: engine.metadata(MetadataName.staging))
+        endings.look(at: now.wall)
         func begin(_ timer: TimerName, every interval: TimeSpan) {
             let first = TimeSpan(nanoseconds: interval.nanoseconds - interval.nanoseconds / 1_000 * Int64(phase))
             effects.append(.setTimer(timer, at: now.monotonic + first))

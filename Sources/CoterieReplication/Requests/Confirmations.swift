@@ -71,11 +71,10 @@ struct Confirmations {
         /// One frame has to hold them, and what differs of them comes back in another.
         var isFull: Bool { entries.count >= 1_024 || keyBytes >= 64 << 10 }
 
-        mutating func add(_ read: Read) {
+        mutating func add(_ read: Read, digest: UInt64) {
             keyBytes += read.request.key.bytes.readableBytes
             earliest = min(earliest, read.deadline)
             deadline = max(deadline, read.deadline)
-            let digest = read.object.digest
             keys.append(Confirm.Key(partition: read.plan.group.partition, key: read.request.key, digest: digest))
             entries.append(.read(read))
         }
@@ -88,7 +87,7 @@ struct Confirmations {
     var late = DeadlineQueue()
     /// Reads that wait for their answer; reads that are answered.
     var waiting = 0
-    var lingering = 0
+    var lingering = Lingering()
     /// Until then reads go the usual way.
     private(set) var restsUntil = Instant(nanoseconds: 0)
     /// Grows while more than a fifth of the records that are read lie on disk.
@@ -103,8 +102,13 @@ struct Confirmations {
 
     mutating func foundInMemory() { misses = max(0, misses - 1) }
 
+    /// It belongs to a question from now on.
+    mutating func count(_ read: Read) {
+        if read.target == .none { lingering.add(bytes: read.object.memory) } else { waiting += 1 }
+    }
+
     /// It belongs to no question any more.
     mutating func forget(_ read: Read) {
-        if read.target == .none { lingering -= 1 } else { waiting -= 1 }
+        if read.target == .none { lingering.remove(bytes: read.object.memory) } else { waiting -= 1 }
     }
 }

@@ -97,8 +97,8 @@ final class Coordination {
     var asked: Instant?
     /// Whether the answer has left.
     var isAnswered = false
-    /// Whether it is kept for late answers only.
-    var isLingering = false
+    /// What its object takes, once it is kept for late answers only.
+    var lingeringBytes: Int?
 
     init(target: ReplyTarget, request: ClientRequest, plan: RequestPlan, started: Instant, deadline: Instant) {
         self.target = target

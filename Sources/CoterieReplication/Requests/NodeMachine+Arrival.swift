@@ -89,6 +89,7 @@ extension NodeMachine {
                 .overloaded, "\(underWay) requests are under way (maxRequestsInFlight=\(limits.maxRequestsInFlight))"
             )
         }
+        if newestTold > layout.epoch { try checkDiskForLayout() }
         try checkSizes(request)
         guard let place = layout.typeIndex(of: request.key) else {
             let known = layout.bucketTypes.map(\.name).joined(separator: ", ")
@@ -213,19 +214,23 @@ extension NodeMachine {
         coordination.isAnswered = true
         if coordination.isInDoubt { result = result.inDoubt }
         let operation = coordination.request.operation
-        if let failure = result.failure {
-            counters.failures[failure.code, default: 0] += 1
-            if failure.outcome == .unknown { counters.unknown += 1 }
-            if failure.code == .timeout {
-                background.foreground.record(receipt.duration, isWrite: operation.isWrite)
-            }
-        } else {
-            latencies.record(receipt.duration, of: operation)
-            background.foreground.record(receipt.duration, isWrite: operation.isWrite)
-        }
+        if coordination.target != .none { count(result.failure, of: operation, after: receipt.duration) }
         let reply = ClientReply(result: result, receipt: receipt)
         if operation.isWrite, let id = coordination.target.requestID { remembered.finish(id, with: reply) }
         deliver(reply, to: coordination.target, &effects)
+    }
+
+    /// What a client has got. What a node does of its own accord is background work, which would else yield to itself.
+    @inline(__always)
+    private func count(_ failure: Failure?, of operation: Operation, after duration: TimeSpan) {
+        if let failure {
+            counters.failures[failure.code, default: 0] += 1
+            if failure.outcome == .unknown { counters.unknown += 1 }
+            guard failure.code == .timeout else { return }
+        } else {
+            latencies.record(duration, of: operation)
+        }
+        background.foreground.record(duration, isWrite: operation.isWrite)
     }
 
     func deliver(_ reply: consuming ClientReply, to target: ReplyTarget, _ effects: inout Effects) {

@@ -18,9 +18,9 @@ extension NodeMachine {
     ) -> MemberNumber? {
         let asked = plan.options.asked
         guard !request.operation.isWrite, asked.most <= 2, asked.n >= 2, request.options.floor == nil,
-            service == .serving, settings.hedgeAfter > .zero, allowsHedge(timeout),
-            now.monotonic >= confirmations.restsUntil, !disk.isBacklogged,
-            confirmations.lingering < settings.maxLingeringReads, plan.owners.contains(me)
+            objectionToReading == nil, settings.hedgeAfter > .zero, allowsHedge(timeout),
+            now.monotonic >= confirmations.restsUntil,
+            confirmations.lingering.hasRoom(settings), plan.owners.contains(me)
         else { return nil }
         return confirmer(plan.owners, now)
     }
@@ -78,12 +78,13 @@ extension NodeMachine {
     }
 
     private func ask(_ owner: MemberNumber, _ read: Confirmations.Read) {
-        if read.target == .none { confirmations.lingering += 1 } else { confirmations.waiting += 1 }
+        confirmations.count(read)
+        let digest = engine.digest(of: read.object, read.plan.group, read.request.key.bytes)
         if let place = confirmations.open.lastIndex(where: { $0.owner == owner && !$0.isFull }) {
-            confirmations.open[place].add(read)
+            confirmations.open[place].add(read, digest: digest)
         } else {
             var question = Confirmations.Question(to: owner, round: rounds.current, losses: losses)
-            question.add(read)
+            question.add(read, digest: digest)
             confirmations.open.append(question)
         }
     }
@@ -202,7 +203,7 @@ extension NodeMachine {
         if isAnswered {
             coordination.isAnswered = true
             machine.decide()
-            _ = linger(coordination)
+            _ = linger(coordination, machine)
         }
         coordination.phase = .reading(machine, .answer)
         requests.put(coordination, at: slot)

@@ -213,8 +213,8 @@ extension NodeMachine {
     /// Answers a retry of a write from memory, or lets it wait for the first one's answer. True where that was it.
     func replay(_ id: RequestID, for target: ReplyTarget, _ effects: inout Effects) -> Bool {
         switch remembered[id] {
-        case nil:
-            guard remembered.mayHaveForgotten(id) else { return false }
+        case nil where !remembered.mayHaveForgotten(id): return false
+        case nil, .forgotten:
             let failure = Failure(
                 .ownerLost, "the request is older than what this node remembers",
                 outcome: .unknown)

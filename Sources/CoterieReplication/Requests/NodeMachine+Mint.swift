@@ -141,7 +141,7 @@ extension NodeMachine {
     ) throws(Failure) -> Performed {
         guard case .typed(let type) = rule else { preconditionFailure("an update of a key of the type \(rule.name)") }
         do throws(TypeFault) {
-            guard let event = try type.event(of: operation, on: local, first: first, occasion) else {
+            guard var event = try type.event(of: operation, on: local, first: first, occasion) else {
                 return .other(.repeated)
             }
             guard event.run.count <= limits.maxUpdateEntries else {
@@ -149,6 +149,7 @@ extension NodeMachine {
                     "the update writes \(event.run.count) entries; at most \(limits.maxUpdateEntries) are allowed: make "
                         + "several updates of it")
             }
+            if engine.isLarge(local) { event = event.detached }
             var object = local
             let arrival = object.apply(event)
             precondition(arrival == .applied, "the event of \(event.run) does not fit the object it was made of")

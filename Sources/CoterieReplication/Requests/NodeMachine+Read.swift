@@ -156,7 +156,7 @@ extension NodeMachine {
             }
         }
         if machine.needsLeftOut { askLeftOut(machine, coordination, slot, now, &effects) }
-        if machine.waiting == 0 || !linger(coordination) {
+        if machine.waiting == 0 || !linger(coordination, machine) {
             endRead(machine, coordination, then, slot, now, &effects)
         } else {
             coordination.phase = .reading(machine, then)
@@ -166,17 +166,18 @@ extension NodeMachine {
     }
 
     /// Whether a request that is answered may stay for late answers; one that is not answered stays anyway.
-    func linger(_ coordination: Coordination) -> Bool {
-        guard coordination.isAnswered, !coordination.isLingering else { return true }
-        guard lingering < settings.maxLingeringReads else { return false }
-        lingering += 1
-        coordination.isLingering = true
+    func linger(_ coordination: Coordination, _ machine: ReadMachine) -> Bool {
+        guard coordination.isAnswered, coordination.lingeringBytes == nil else { return true }
+        guard lingering.hasRoom(settings) else { return false }
+        let bytes = machine.merged.memory
+        lingering.add(bytes: bytes)
+        coordination.lingeringBytes = bytes
         return true
     }
 
     /// Gives up a request's slot.
     func end(_ slot: UInt64, _ coordination: Coordination) {
-        if coordination.isLingering { lingering -= 1 }
+        if let bytes = coordination.lingeringBytes { lingering.remove(bytes: bytes) }
         requests.release(slot)
     }
 

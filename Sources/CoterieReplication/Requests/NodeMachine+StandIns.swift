@@ -105,7 +105,7 @@ extension NodeMachine {
 
     /// Whether this node is a fallback that may have hints of the request's partition, and may answer with them.
     func mayKeepHints(_ plan: RequestPlan, _ options: ResolvedOptions) -> Bool {
-        options.sloppy && !hints.isEmpty && !plan.owners.contains(me)
+        options.sloppy && !hints.isEmpty && !disk.isBacklogged && !plan.owners.contains(me)
             && hintTargets(of: plan.group).contains { hints.has($0, in: plan.group.partition) }
     }
 

@@ -72,7 +72,7 @@ extension NodeMachine {
                 try store(object, encoded, event, coordination)
                 spread(coordination, object, encoded, event, keptFor: nil, slot, now, &effects)
             case .event(let object, let event, let alone?):
-                try store(object, object.encoded(), event, coordination)
+                try store(object, object.encoded(), by: alone, event, coordination)
                 let digest = engine.digest(of: object, coordination.plan.group, coordination.request.key.bytes)
                 spread(coordination, object, alone.encoded(), digest: digest, event, keptFor: nil, slot, now, &effects)
             case .repeated:
@@ -87,7 +87,8 @@ extension NodeMachine {
     }
 
     private func store(
-        _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, _ event: Store.Event,
+        _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, by alone: CausalEvent? = nil,
+        _ event: Store.Event,
         _ coordination: Coordination
     ) throws(Failure) {
         // What a delete covers is everywhere before its marker goes: also what only its client had seen.
@@ -96,7 +97,7 @@ extension NodeMachine {
             object.isMarker
             ? knowledge.unhandled(minted + object.namedDots, in: coordination.plan.group) : minted
         do throws(StorageFailure) {
-            try apply(object, encoded(), fresh, coordination.plan.group, coordination.request.key)
+            try apply(object, encoded(), by: alone, fresh, coordination.plan.group, coordination.request.key)
         } catch {
             throw Failure(error.code, "nothing was written: \(error)")
         }

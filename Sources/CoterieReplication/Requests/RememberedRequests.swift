@@ -1,6 +1,7 @@
 // What this owner answered to the writes that came to it with a request id: one client write gets one dot, whatever
-// is retried on the way (INV 5). Bounded; what falls out can no longer be retried here and its sender says `unknown`.
+// is retried on the way (INV 5). Bounded in number and bytes; what falls out can no longer be retried here and its sender says `unknown`.
 
+import CoterieCausality
 import CoteriePrimitives
 import CoterieWire
 import DequeModule
@@ -11,6 +12,8 @@ struct RememberedRequests {
         /// Under way, in this slot.
         case underWay(UInt64)
         case answered(ClientReply)
+        /// It was answered with an object, for which there is no room any more.
+        case forgotten
     }
 
     private struct Entry {
@@ -25,10 +28,14 @@ struct RememberedRequests {
     private static let pieceCount = 256
     private var begun = 0
     private var origins: [UInt64: Origin] = [:]
+    /// Those that were answered with an object, the oldest first, and how many more bytes they may take.
+    private var objects: Deque<(id: RequestID, bytes: Int)> = []
+    private var room: Int
 
-    init(limit: Int) {
+    init(limit: Int, bytes: Int) {
         precondition(limit > 0, "\(limit) requests cannot be remembered")
         self.limit = limit
+        room = bytes
     }
 
     subscript(id: RequestID) -> Memory? {
@@ -46,8 +53,20 @@ struct RememberedRequests {
     /// Remembers its answer, if the request itself still is remembered. A refusal too: whoever hears that nothing was
     /// applied believes it, and a copy of the request that is still on its way must not be carried then.
     mutating func finish(_ id: RequestID, with reply: ClientReply) {
+        replace(id, by: .answered(reply))
+        guard case .stored(_, let object?) = reply.result else { return }
+        let bytes = object.memory
+        objects.append((id, bytes))
+        room -= bytes
+        while room < 0 || objects.count > limit, let oldest = objects.popFirst() {
+            room += oldest.bytes
+            replace(oldest.id, by: .forgotten)
+        }
+    }
+
+    private mutating func replace(_ id: RequestID, by memory: Memory) {
         guard let place = place(of: id) else { return }
-        pieces[place / Self.pieceCount][place % Self.pieceCount].memory = .answered(reply)
+        pieces[place / Self.pieceCount][place % Self.pieceCount].memory = memory
     }
 
     private mutating func remember(_ id: RequestID, _ memory: Memory) {

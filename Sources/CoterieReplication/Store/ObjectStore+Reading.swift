@@ -88,6 +88,13 @@ extension ObjectStore {
         return .pending(ticket)
     }
 
+    /// Whether all its records are at hand and sound. Then it stays known for longer.
+    func isReadBack(_ known: KnownObject, _ group: Group, _ key: ByteBuffer) -> Bool {
+        guard Self.reading(group, key, patchNumbers(group, key), engine.get).isOf(known) else { return false }
+        remember(known, group, key)
+        return true
+    }
+
     private static func reading(
         _ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], _ get: (Group, ByteBuffer) -> ReadResult
     ) -> ReadingsOfParts.Reading {

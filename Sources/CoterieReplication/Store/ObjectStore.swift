@@ -50,26 +50,36 @@ final class ObjectStore {
 
     /// The digest of an object that is stored under the key. O(1) where it is known.
     func digest(of object: CausalObject, _ group: Group, _ key: ByteBuffer) -> UInt64 {
-        known[group, key]?.digest ?? object.digest
+        object.siblings.count > 1 ? known[group, key]?.digest ?? object.digest : object.digest
+    }
+
+    /// Whether a large object is known to have this digest. Its records are read, so that rot is found, but not put together.
+    @inline(__always)
+    func holds(digest: UInt64, _ group: Group, _ key: ByteBuffer) -> Bool {
+        guard !known.isEmpty, let object = known[group, key], object.digest == digest else { return false }
+        return isReadBack(object, group, key)
     }
 
     /// Stores an object: the whole, or of a large one what has changed.
     ///
     /// - Parameters:
     ///   - encoded: its bytes, made only where they are needed.
+    ///   - event: what has made it of the stored state, where that is known; `detached`.
     ///   - note: what the record tells beside it (`KnowledgeNote`).
     func put(
-        _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, note: ByteBuffer, _ group: Group,
+        _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, by event: CausalEvent? = nil,
+        note: ByteBuffer, _ group: Group,
         _ key: ByteBuffer
     ) throws(StorageFailure) {
         guard isLarge(object) else {
             try apply(Change(group: group, key: key, action: .put(encoded()), note: note))
             return
         }
-        if let before = known[group, key], try patch(before, to: object, note, group, key) { return }
+        if let before = known[group, key], try patch(before, to: object, by: event, note, group, key) { return }
         let whole = encoded()
         try apply(Change(group: group, key: key, action: .put(whole), note: note))
-        remember(KnownObject(object: object, digest: object.digest, baseBytes: whole.readableBytes), group, key)
+        guard let kept = try? CausalObject(decoding: whole.detached) else { return }
+        remember(KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes), group, key)
     }
 
     private func apply(_ change: consuming Change) throws(StorageFailure) {
@@ -82,16 +92,21 @@ final class ObjectStore {
 
     /// Writes what has changed; false where the whole should be written instead.
     private func patch(
-        _ before: KnownObject, to object: CausalObject, _ note: ByteBuffer, _ group: Group, _ key: ByteBuffer
+        _ before: KnownObject, to object: CausalObject, by event: CausalEvent?, _ note: ByteBuffer, _ group: Group,
+        _ key: ByteBuffer
     ) throws(StorageFailure) -> Bool {
-        guard let patches = PatchKey.group(of: group), var content = object.patch(since: before.object) else {
+        let told = event.flatMap { object.patch(since: before.object, by: $0) }
+        guard let patches = PatchKey.group(of: group),
+            var content = told ?? object.patch(since: before.object)?.detached
+        else {
             return false
         }
         var after = before
         var encoded = content.encoded()
         guard before.patchBytes + encoded.readableBytes < before.baseBytes else { return false }
         after.digest = content.digest(after: before.digest, before.object.context)
-        after.object = object
+        // What a merge has made lies in the message that brought it.
+        if told == nil { after.object.apply(content) } else { after.object = object }
         let joined = Self.joined(before.patches.map(\.bytes), with: encoded.readableBytes)
         let replaced = after.patches.suffix(joined)
         after.patches.removeLast(joined)
@@ -132,7 +147,7 @@ final class ObjectStore {
     private static func rank(_ bytes: Int) -> Int { (Int.bitWidth - bytes.leadingZeroBitCount) / 4 }
 
     func remember(_ object: KnownObject, _ group: Group, _ key: ByteBuffer) {
-        known.put(object, group, key.withUnsafeReadableBytes(ByteBuffer.init(copying:)))
+        known.put(object, group, key.detached)
     }
 
     /// What is stored under the key is not what was known of it.

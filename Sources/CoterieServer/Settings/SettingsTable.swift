@@ -126,8 +126,14 @@ public enum SettingsTable {
             "replication.maxLingeringReads", \.replication.maxLingeringReads, 0 ... 16_777_216,
             "Reads that are answered and still wait for late answers, to repair stale replicas."),
         .count(
+            "replication.maxLingeringBytes", \.replication.maxLingeringBytes, 0 ... 1 << 40,
+            "Memory for the objects of reads that are answered and still wait."),
+        .count(
             "replication.rememberedRequests", \.replication.rememberedRequests, 1 ... 16_777_216,
             "Answers to forwarded requests that an owner remembers, so that a retry counts once."),
+        .count(
+            "replication.rememberedBytes", \.replication.rememberedBytes, 0 ... 1 << 40,
+            "Memory for the objects in remembered answers; beyond, a retry of the oldest has an unknown outcome."),
         .span(
             "replication.exchangeInterval", \.replication.exchangeInterval, .milliseconds(10) ... .seconds(3_600),
             "How often owners tell each other what they have handled, and look for what they lack."),
@@ -155,6 +161,9 @@ public enum SettingsTable {
         .span(
             "replication.roundInterval", \.replication.roundInterval, .zero ... .seconds(3_600),
             "The least time between two rounds, while deletes are reclaimed. For economy: nothing rests on it."),
+        .count(
+            "replication.endingsRemembered", \.replication.endingsRemembered, 1 ... 16_777_216,
+            "Keys of which it is remembered when they expire; more are found by a walk over the store."),
         .count(
             "replication.markersRemembered", \.replication.markersRemembered, 1 ... 16_777_216,
             "How many markers of deletes are remembered that wait to be reclaimed, about 300 bytes each."),

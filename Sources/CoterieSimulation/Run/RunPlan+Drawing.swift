@@ -45,6 +45,11 @@ extension RunPlan {
                 replication.diskStalledAfter = .milliseconds(Int64(indexes.weighted([1: 1, 20: 1])))
                 replication.maxDiskBacklogBytes = indexes.weighted([1_500: 1, 10_000: 1])
             }
+            if indexes.chance(1, in: 6) {
+                replication.rememberedBytes = indexes.weighted([0: 1, 1_000: 1])
+                replication.maxLingeringBytes = 500
+                replication.endingsRemembered = 1
+            }
         }
         var ends = draws.split()
         awaitsRest = ends.chance(1, in: 8)

@@ -65,6 +65,16 @@ extension RedisEntry {
         sibling.payload.getInteger(at: sibling.payload.readerIndex + 1)
     }
 
+    /// Whether some payload is of such a kind. Counts no references: each write asks it of all entries.
+    @inline(__always)
+    static func has(_ object: CausalObject, kind isWanted: (UInt8) -> Bool) -> Bool {
+        for place in object.siblings.indices
+        where object.siblings[place].payload.withUnsafeReadableBytes({ $0.count > 1 && isWanted($0[1]) }) {
+            return true
+        }
+        return false
+    }
+
     /// Which field or member a payload is of, without decoding it; nil of other payloads, and of one that is cut off.
     static func name(in payload: UnsafeRawBufferPointer) -> (family: RedisFamily, name: UnsafeRawBufferPointer)? {
         guard payload.count >= 3, payload[0] == 1 else { return nil }

@@ -18,7 +18,8 @@ extension RedisUnion {
 
     /// Whether there is a note that the minter has to discharge.
     public static func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool {
-        object.siblings.contains { sibling in
+        guard RedisEntry.has(object, kind: { $0 == RedisEntry.takenKind }) else { return false }
+        return object.siblings.contains { sibling in
             guard RedisEntry.kind(of: sibling) == RedisEntry.takenKind,
                 case .taken(let parts) = try? RedisEntry(sibling)
             else { return false }

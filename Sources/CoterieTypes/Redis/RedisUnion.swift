@@ -90,10 +90,7 @@ public enum RedisUnion: ReplicatedType {
     }
 
     public static func end(of object: CausalObject) -> WallTime? {
-        let mayEnd = object.siblings.contains {
-            let kind = RedisEntry.kind(of: $0)
-            return kind == RedisEntry.endingKind || kind == RedisEntry.lifetimeKind
-        }
+        let mayEnd = RedisEntry.has(object) { $0 == RedisEntry.endingKind || $0 == RedisEntry.lifetimeKind }
         guard mayEnd, let state = try? RedisState(object, .outline), state.family != nil else { return nil }
         return state.until
     }
@@ -130,7 +127,7 @@ public enum RedisUnion: ReplicatedType {
     /// Drops lifetimes of strings that are gone: they cannot come back.
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
-        guard object.siblings.contains(where: { RedisEntry.kind(of: $0) == RedisEntry.lifetimeKind }) else { return 0 }
+        guard RedisEntry.has(object, kind: { $0 == RedisEntry.lifetimeKind }) else { return 0 }
         let before = object
         object.retain { sibling in
             guard RedisEntry.kind(of: sibling) == RedisEntry.lifetimeKind,

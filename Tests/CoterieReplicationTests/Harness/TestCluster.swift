@@ -73,6 +73,8 @@ final class TestCluster {
     var version = Hello.versions.upperBound
     /// The test decides on layouts: the chain's messages get lost.
     var decidesByHand = false
+    /// Each message arrives in a buffer of at least so many bytes, as it would from a socket.
+    var socketBytes = 0
     /// Lets a test look at, change or swallow what is sent.
     var onSend: ((Message, MemberNumber, MemberNumber) -> Bool)?
 
@@ -340,7 +342,7 @@ final class TestCluster {
 
     /// Through the production codec and back.
     private func coded(_ message: Message) -> Message {
-        var bytes = ByteBuffer()
+        var bytes = ByteBuffer(capacity: socketBytes)
         message.encode(into: &bytes)
         var decoder = FrameDecoder(maxFrameBytes: 1 << 26)
         decoder.append(bytes)
