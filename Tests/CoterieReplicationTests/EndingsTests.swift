@@ -10,8 +10,8 @@ import Testing
 @testable import CoterieReplication
 
 @Suite struct EndingsTests {
-    private func candidate(_ number: Int) -> Folding.Candidate {
-        Folding.Candidate(group: Group(partition: PartitionIndex(0), n: 3), key: key("k\(number)"))
+    private func candidate(_ number: Int) -> KeptKey {
+        KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key("k\(number)"))
     }
 
     @Test func eachIsTakenOnceWhenItsSecondHasCome() {

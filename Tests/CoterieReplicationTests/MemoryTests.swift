@@ -19,6 +19,8 @@ import Testing
     init() throws {
         var settings = ReplicationSettings()
         (settings.rememberedBytes, settings.maxLingeringBytes, settings.maxDiskBacklogBytes) = (4_000, 4_000, 4_000)
+        // It would read large objects anew.
+        settings.scrubInterval = .zero
         cluster = try TestCluster(settings: settings)
         cluster.socketBytes = 1 << 16
     }

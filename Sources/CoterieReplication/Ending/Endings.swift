@@ -5,12 +5,12 @@ import DequeModule
 
 /// Keys whose objects say until when they are there, by the second in which they are to be looked at.
 struct Endings {
-    private var seconds: [Folding.Candidate: Int64] = [:]
+    private var seconds: [KeptKey: Int64] = [:]
     /// A key may stand in several; the last one that was noted counts.
-    private var due: [Int64: [Folding.Candidate]] = [:]
+    private var due: [Int64: [KeptKey]] = [:]
     private var earliest = Int64.max
     /// Those whose time has come.
-    private var ready: Deque<Folding.Candidate> = []
+    private var ready: Deque<KeptKey> = []
     /// How many have found no room since the last walk began, by a second at which they have ended.
     private var missed: [Int64: Int] = [:]
     /// How many of those have ended by now. One that was written often counts as often.
@@ -35,11 +35,11 @@ struct Endings {
     mutating func forgetMissed() { (missed, overdue) = ([:], 0) }
 
     /// One that has ended.
-    mutating func add(_ key: Folding.Candidate) {
+    mutating func add(_ key: KeptKey) {
         if ready.count < max(limit, Self.portion) { ready.append(key) } else { overdue += 1 }
     }
 
-    mutating func note(_ key: Folding.Candidate, at second: Int64) {
+    mutating func note(_ key: KeptKey, at second: Int64) {
         let known = seconds[key]
         guard known != nil || seconds.count < limit else {
             // Later by up to an eighth of the time that is left: so there are a few hundred counts at most.
@@ -52,13 +52,13 @@ struct Endings {
         if known.map({ second < $0 }) ?? true { put(key, at: second) }
     }
 
-    private mutating func put(_ key: Folding.Candidate, at second: Int64) {
+    private mutating func put(_ key: KeptKey, at second: Int64) {
         due[second, default: []].append(key)
         earliest = min(earliest, second)
     }
 
     /// Takes out one whose time has come.
-    mutating func next() -> Folding.Candidate? {
+    mutating func next() -> KeptKey? {
         if ready.isEmpty, earliest <= present { makeReady() }
         return ready.popFirst()
     }

@@ -27,7 +27,7 @@ extension NodeMachine {
             let place = layout.preferenceList(for: group).primaries.firstIndex(of: me)
         else { return }
         endings.note(
-            Folding.Candidate(group: group, key: key), at: end.milliseconds / 1_000 + 1 + Int64(place) * Self.turn)
+            KeptKey(group: group, key: key), at: end.milliseconds / 1_000 + 1 + Int64(place) * Self.turn)
     }
 
     /// The walk or the scrub has read an object. Of one that has ended long ago all owners' turns are past: the first that is well does it.
@@ -37,7 +37,7 @@ extension NodeMachine {
         if now.wall < end {
             noteEnd(of: object, rule, group, key)
         } else if layout.preferenceList(for: group).primaries.first(where: { $0 == me || isWell($0) }) == me {
-            endings.add(Folding.Candidate(group: group, key: key))
+            endings.add(KeptKey(group: group, key: key))
         }
     }
 
@@ -58,7 +58,7 @@ extension NodeMachine {
         }
     }
 
-    private func end(_ candidate: Folding.Candidate, _ now: Now, _ effects: inout Effects) {
+    private func end(_ candidate: KeptKey, _ now: Now, _ effects: inout Effects) {
         guard layout.isOwner(me, of: candidate.group), case .typed(let type) = rule(of: candidate.key),
             let operation = type.ending
         else { return }

@@ -7,16 +7,9 @@ import CoterieWire
 
 /// What a node remembers of folding. Lost with a restart: the next update of a key brings it back.
 struct Folding {
-    struct Candidate: Hashable {
-        let group: Group
-        let key: ObjectKey
-
-        init(group: Group, key: ObjectKey) { (self.group, self.key) = (group, key.detached) }
-    }
-
     /// In the order in which they came, each once.
-    private var candidates: [Candidate] = []
-    private var known: Set<Candidate> = []
+    private var candidates: [KeptKey] = []
+    private var known: Set<KeptKey> = []
     /// The identity that the node had at the last tick, and its round when that began.
     private var identity: ReplicaID?
     private(set) var since: UInt64 = 0
@@ -33,7 +26,7 @@ struct Folding {
     ) {
         guard candidates.count < Self.limit, rule.isWorthFolding(object, by: minter, entries: settings.foldedEntries)
         else { return }
-        putBack(Candidate(group: group, key: key))
+        putBack(KeptKey(group: group, key: key))
     }
 
     /// An object was taken in from another owner.
@@ -41,18 +34,18 @@ struct Folding {
         _ object: CausalObject, _ rule: TypeRule, _ minter: ReplicaID, _ group: Group, _ key: ObjectKey
     ) {
         guard candidates.count < Self.limit, rule.isHandedBack(object, to: minter) else { return }
-        putBack(Candidate(group: group, key: key))
+        putBack(KeptKey(group: group, key: key))
     }
 
     /// Takes out the next ones; those that are not done yet are put back.
-    mutating func take(atMost count: Int) -> [Candidate] {
+    mutating func take(atMost count: Int) -> [KeptKey] {
         let taken = Array(candidates.prefix(count))
         candidates.removeFirst(taken.count)
         known.subtract(taken)
         return taken
     }
 
-    mutating func putBack(_ candidate: Candidate) {
+    mutating func putBack(_ candidate: KeptKey) {
         if known.insert(candidate).inserted { candidates.append(candidate) }
     }
 

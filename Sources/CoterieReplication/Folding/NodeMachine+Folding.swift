@@ -43,7 +43,7 @@ extension NodeMachine {
     }
 
     /// Whether the key is to be looked at again.
-    private func look(at candidate: Folding.Candidate, _ now: Now, _ effects: inout Effects) -> Bool {
+    private func look(at candidate: KeptKey, _ now: Now, _ effects: inout Effects) -> Bool {
         guard case .typed(let type) = rule(of: candidate.key) else { return false }
         // What lies on disk was not updated lately; it is read with the next update.
         guard case .object(let object) = load(candidate.group, candidate.key, &effects),
@@ -80,7 +80,7 @@ extension NodeMachine {
     /// Writes the change as an event of this node's own, and tells the other owners. Who does not hear it gets it by
     /// anti-entropy.
     private func write(
-        _ change: TypeChange, over object: CausalObject, _ type: AnyReplicatedType, _ candidate: Folding.Candidate,
+        _ change: TypeChange, over object: CausalObject, _ type: AnyReplicatedType, _ candidate: KeptKey,
         _ effects: inout Effects
     ) -> Bool {
         let (group, key) = (candidate.group, candidate.key)

@@ -72,8 +72,7 @@ extension NodeMachine {
     /// `encoded` and `event` are those of `ObjectStore.put`.
     func apply(
         _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, by event: CausalEvent? = nil, _ fresh: [Dot],
-        _ group: Group,
-        _ key: ObjectKey
+        _ group: Group, _ key: ObjectKey
     ) throws(StorageFailure) {
         if !corruptKeys.isEmpty, corruptKeys[key] != nil {
             try engine.apply(Batch(metadata: knowledge.losses(in: group)))

@@ -88,8 +88,7 @@ extension NodeMachine {
 
     private func store(
         _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, by alone: CausalEvent? = nil,
-        _ event: Store.Event,
-        _ coordination: Coordination
+        _ event: Store.Event, _ coordination: Coordination
     ) throws(Failure) {
         // What a delete covers is everywhere before its marker goes: also what only its client had seen.
         let minted = settings.omitted.contains(.wholeRuns) ? [event.dot] : event.run.dots

@@ -68,8 +68,7 @@ final class ObjectStore {
     ///   - note: what the record tells beside it (`KnowledgeNote`).
     func put(
         _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, by event: CausalEvent? = nil,
-        note: ByteBuffer, _ group: Group,
-        _ key: ByteBuffer
+        note: ByteBuffer, _ group: Group, _ key: ByteBuffer
     ) throws(StorageFailure) {
         guard isLarge(object) else {
             try apply(Change(group: group, key: key, action: .put(encoded()), note: note))
@@ -98,9 +97,7 @@ final class ObjectStore {
         let told = event.flatMap { object.patch(since: before.object, by: $0) }
         guard let patches = PatchKey.group(of: group),
             var content = told ?? object.patch(since: before.object)?.detached
-        else {
-            return false
-        }
+        else { return false }
         var after = before
         var encoded = content.encoded()
         guard before.patchBytes + encoded.readableBytes < before.baseBytes else { return false }
