@@ -51,6 +51,11 @@ def cluster(coterie, directory, nodes, settings=(), environment=None):
         subprocess.run([coterie, "local", "down", "--data", directory], check=True, stdout=subprocess.DEVNULL)
 
 
+def inflict(options, target, fault):
+    """`fault`: in the words of `coterie local`."""
+    subprocess.run([options.coterie, "local", *fault.split(), "--data", target.directory], check=True, capture_output=True)
+
+
 def processor_seconds(pid):
     """Of all threads, in user and system mode: fields 14 and 15 of proc_pid_stat(5)."""
     with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
@@ -61,6 +66,11 @@ def processor_seconds(pid):
 def resident_bytes(pid):
     with open(f"/proc/{pid}/statm", encoding="utf-8") as file:
         return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+
+
+def peak_resident_bytes(pid):
+    with open(f"/proc/{pid}/status", encoding="utf-8") as file:
+        return int(re.search(r"VmHWM:\s*(\d+) kB", file.read()).group(1)) << 10
 
 
 def machine():

@@ -46,6 +46,27 @@ def run_load(target, command, pipeline, count):
     }
 
 
+def redis_row(target, name, count, words):
+    """Fifty clients, unless the words begin with other flags, that give one command."""
+    before = sum(map(processor_seconds, target.pids))
+    began = time.monotonic()
+    command = ["redis-benchmark", "-p", str(target.ports[0]), "-n", str(count), "--csv", *words.split()]
+    line = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip().splitlines()[-1]
+    seconds = time.monotonic() - began
+    return {
+        "name": name,
+        "perSecond": round(count / seconds),
+        "p99Milliseconds": float(line.split(",")[6].strip('"')),
+        "processorMicroseconds": round(1e6 * (sum(map(processor_seconds, target.pids)) - before) / count, 1),
+    }
+
+
+def fill_hash(target, name, size):
+    """With fields that are named as `redis-benchmark` draws them."""
+    pairs = [word for field in range(size) for word in (f"{field:012}", "v")]
+    subprocess.run(["redis-cli", "-e", "-p", str(target.ports[0]), "HSET", name, *pairs], check=True, stdout=subprocess.DEVNULL)
+
+
 class Bench:
     """`coterie bench` on one target. Flags come in pairs; one that has no value is followed by an empty one."""
 

@@ -10,13 +10,12 @@ import argparse
 import contextlib
 import json
 import pathlib
-import subprocess
 import tempfile
-import time
 from statistics import median
 
-from clusters import cluster, processor_seconds, resident_bytes
-from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
+import leavings
+from clusters import cluster, inflict, resident_bytes
+from loads import CLIENTS, KEYS, LOADS, Bench, fill_hash, many_keys, redis_row, run_load
 from memory_limit import memory_limit
 from troubled_disk import KINDS, troubled_disks
 
@@ -53,6 +52,8 @@ def main():
         curves["one node or link fails"] = faults(options, f"{scratch}/faults")
         curves["a node is cut off from the others"] = cut_off(options, f"{scratch}/cut")
         curves["the disk of the clients' node"] = disks(options, f"{scratch}/disks")
+        curves["the most memory of a node"] = leavings.memory(options, f"{scratch}/memory")
+        curves["keys that expire"] = leavings.expiry(options, f"{scratch}/expiry")
         curves["connections to one node"] = connections(options, f"{scratch}/connections")
         curves["nodes"] = []
         for nodes in options.nodes:
@@ -101,17 +102,10 @@ def large_hashes(target):
     """Commands about one field."""
     rows = []
     for size in (100, 1_000, 10_000):
-        pairs = [word for field in range(size) for word in (f"{field:012}", "v")]
-        fill = ["redis-cli", "-e", "-p", str(target.ports[0]), "HSET", f"hash{size}", *pairs]
-        subprocess.run(fill, check=True, stdout=subprocess.DEVNULL)
+        fill_hash(target, f"hash{size}", size)
         for command, value in ("HSET", "w"), ("HGET", ""):
             rows.append(redis_row(target, f"{command}, {size:,}", 2_000, f"-r {size} {command} hash{size} __rand_int__ {value}"))
     return rows
-
-
-def inflict(options, target, fault):
-    """`fault`: in the words of `coterie local`."""
-    subprocess.run([options.coterie, "local", *fault.split(), "--data", target.directory], check=True, capture_output=True)
 
 
 def faults(options, directory):
@@ -153,21 +147,6 @@ def disks(options, directory):
                 row["name"] += f"; then {resident_bytes(target.pids[0]) / 1e6:,.0f} MB"
                 rows.append(row)
     return rows
-
-
-def redis_row(target, name, count, words):
-    """Fifty clients that give one command."""
-    before = sum(map(processor_seconds, target.pids))
-    began = time.monotonic()
-    command = ["redis-benchmark", "-p", str(target.ports[0]), "-n", str(count), "--csv", *words.split()]
-    line = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip().splitlines()[-1]
-    seconds = time.monotonic() - began
-    return {
-        "name": name,
-        "perSecond": round(count / seconds),
-        "p99Milliseconds": float(line.split(",")[6].strip('"')),
-        "processorMicroseconds": round(1e6 * (sum(map(processor_seconds, target.pids)) - before) / count, 1),
-    }
 
 
 def event_loops(options, directory):
