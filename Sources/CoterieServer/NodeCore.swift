@@ -29,6 +29,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private let lanes: DiskLanes
     /// How long a part of a listing is tried again for a native client.
     private let listingPatience: TimeAmount
+    /// What goes on without waiting for anybody: pages of a listing of the own store, batches that members have asked for.
+    private let longWork: YieldQueue
     /// Nil where nobody traces.
     private let spans: RequestSpans?
     private let logger: Logger
@@ -78,6 +80,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         self.network = network
         self.lanes = lanes
         listingPatience = .nanoseconds(limits.defaultTimeout.nanoseconds)
+        longWork = YieldQueue(on: eventLoop)
         self.seeds = seeds
         self.spans = spans
         self.logger = logger
@@ -199,8 +202,10 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             }
             eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(50)) { self.list(page, until: deadline, done) }
         }
-        feed(.list(ReplyToken(rawValue: token), page))
-        network.touch()
+        longWork.run { [self] in
+            feed(.list(ReplyToken(rawValue: token), page))
+            network.touch()
+        }
     }
 
     func rememberedMerges(of key: ObjectKey) -> [RememberedMerge] { machine.rememberedMerges(of: key) }
@@ -385,10 +390,14 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         timers.removeValue(forKey: name)?.cancel()
         let deadline = NIODeadline.uptimeNanoseconds(UInt64(max(0, instant.nanoseconds)))
         timers[name] = eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { [unowned self] in
-            timers[name] = nil
-            feed(.timer(name))
-            network.touch()
+            if name == .background { longWork.run { [self] in fire(name) } } else { fire(name) }
         }
+    }
+
+    private func fire(_ name: TimerName) {
+        guard timers.removeValue(forKey: name) != nil else { return }
+        feed(.timer(name))
+        network.touch()
     }
 
     /// The last thing: nothing fires any more.

@@ -1,6 +1,7 @@
 // What is on its way to somebody on the same event loop: the machine's answers, above all. They are handed over outside of it, all of
 // a tick at once, since whoever takes one may ask again.
 
+import CoterieTransport
 import CoterieWire
 import DequeModule
 import NIOCore
@@ -26,10 +27,14 @@ enum Answer: Parcel {
 /// Delivers in order, and in turns with the event loop's other work. Confined to the loop.
 final class Outbox<Item: Parcel>: @unchecked Sendable {
     private let eventLoop: any EventLoop
+    private let later: YieldQueue
     private var items = UniqueDeque<Item>()
     private var isSet = false
 
-    init(on eventLoop: any EventLoop) { self.eventLoop = eventLoop }
+    init(on eventLoop: any EventLoop) {
+        self.eventLoop = eventLoop
+        later = YieldQueue(on: eventLoop)
+    }
 
     /// Delivers it behind all that this tick brings.
     func add(_ item: consuming Item) {
@@ -50,9 +55,9 @@ final class Outbox<Item: Parcel>: @unchecked Sendable {
     /// So long items are handed over at once: a large value takes its receiver milliseconds.
     private static var turn: TimeAmount { .milliseconds(10) }
 
-    private func handOver() {
-        let end = eventLoop.now + Self.turn
-        // Those that come meanwhile belong to the next tick.
+    private func handOver(until end: NIODeadline? = nil) {
+        let end = end ?? eventLoop.now + Self.turn
+        // Those that come meanwhile belong to the next tick, and to the same turn: no socket is read between the two.
         var left = items.count
         while left > 0, eventLoop.now < end {
             items.removeFirst().deliver()
@@ -60,9 +65,9 @@ final class Outbox<Item: Parcel>: @unchecked Sendable {
         }
         isSet = !items.isEmpty
         if left > 0 {
-            _ = eventLoop.scheduleTask(in: .milliseconds(1)) { self.handOver() }
+            later.runLater { self.handOver() }
         } else if isSet {
-            eventLoop.execute { self.handOver() }
+            eventLoop.execute { self.handOver(until: end) }
         }
     }
 }

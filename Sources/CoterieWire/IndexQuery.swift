@@ -1,6 +1,6 @@
 // The result of a question to an index: in order, each entry once, page by page.
 //
-// Every partition is asked, and what they have is put in order here. Where only a page is wanted, no more than that is kept.
+// Every partition is asked, and what they have is put in order here. Where only a page is wanted, no run is longer than that.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -12,9 +12,9 @@ public struct IndexQuery: Sendable {
     /// So many entries make a page; nil: all.
     public let maxResults: Int?
     /// The entry behind which the page begins.
-    private let after: ListedPage.Item?
-    private var found: [ListedPage.Item] = []
-    private var isCut = false
+    private let after: Entry?
+    /// Each in order, and less than half as long as the one before: so no long sort is left for the end, on an event loop.
+    private var runs: [[Entry]] = []
 
     /// - Parameter continuation: what the page before said; nil where the text is none.
     public init?(_ range: IndexRange, maxResults: Int? = nil, continuation: String? = nil) {
@@ -27,35 +27,50 @@ public struct IndexQuery: Sendable {
         guard var bytes = try? Base64URL.decode(continuation),
             let term = bytes.readLengthPrefixedSlice(as: UInt32.self), bytes.readableBytes > 0
         else { return nil }
-        after = ListedPage.Item(name: bytes, term: term)
+        after = Entry(term: range.term(term), key: bytes)
     }
 
+    /// What owners are asked for: the range, without the terms of earlier pages.
+    public var rest: IndexRange {
+        guard let after, range.term(range.least) < after.term else { return range }
+        return IndexRange(index: range.index, least: after.term.bytes, greatest: range.greatest)
+    }
+
+    /// Amortised O(log of all) for each item, also where a copy of the query is kept.
     public mutating func add(_ items: [ListedPage.Item]) {
-        found += after.map { after in items.filter { precedes(after, $0) } } ?? items
-        if let maxResults, found.count / 4 - 256 > maxResults { cut(maxResults) }
+        var run = items.map { Entry(term: range.term($0.term ?? ByteBuffer()), key: $0.name) }
+        if let after { run.removeAll { $0 <= after } }
+        guard !run.isEmpty else { return }
+        run.sort()
+        while let count = runs.last?.count, count <= 2 * run.count { run = merged(runs.removeLast(), run) }
+        runs.append(run)
     }
 
-    /// The page, and what leads to the next one.
-    public mutating func result() -> (items: [ListedPage.Item], continuation: String?) {
-        cut(maxResults ?? .max)
-        guard isCut, let last = found.last, let term = last.term else { return (found, nil) }
-        var continuation = ByteBuffer()
-        continuation.writeInteger(UInt32(term.readableBytes))
-        continuation.writeImmutableBuffer(term)
-        continuation.writeImmutableBuffer(last.name)
-        return (found, Base64URL.encode(continuation))
-    }
-
-    private mutating func cut(_ count: Int) {
-        found.sort(by: precedes)
+    /// The page, and what leads to the next one. O(entries).
+    public func result() -> (items: [ListedPage.Item], continuation: String?) {
+        let found = runs.reversed().reduce([], merged)
+        let items = found.map { ListedPage.Item(name: $0.key, term: $0.term.bytes) }
         // A page that is just full is told to have a next one, as in Riak: it may be empty.
-        if found.count >= count { isCut = true }
-        if found.count > count { found.removeSubrange(count...) }
+        guard found.count == maxResults, let last = found.last else { return (items, nil) }
+        var continuation = ByteBuffer()
+        continuation.writeInteger(UInt32(last.term.bytes.readableBytes))
+        continuation.writeImmutableBuffer(last.term.bytes)
+        continuation.writeImmutableBuffer(last.key)
+        return (items, Base64URL.encode(continuation))
     }
 
-    /// By term, then by key.
-    private func precedes(_ a: ListedPage.Item, _ b: ListedPage.Item) -> Bool {
-        let (x, y) = (a.term ?? ByteBuffer(), b.term ?? ByteBuffer())
-        return x == y ? a.name.isOrderedBefore(b.name) : range.precedes(x, y)
+    /// The standard library's sort finds the two runs, and only merges them.
+    private func merged(_ a: [Entry], _ b: [Entry]) -> [Entry] {
+        var all = a + b
+        all.sort()
+        if let maxResults, all.count > maxResults { all.removeSubrange(maxResults...) }
+        return all
+    }
+
+    private struct Entry: Comparable {
+        let term: IndexRange.Term
+        let key: ByteBuffer
+
+        static func < (a: Self, b: Self) -> Bool { a.term == b.term ? a.key.isOrderedBefore(b.key) : a.term < b.term }
     }
 }

@@ -30,16 +30,28 @@ extension IndexRange {
 
     public func contains(_ term: ByteBuffer) -> Bool { !precedes(term, least) && !precedes(greatest, term) }
 
-    /// The order of this index's terms. What is no number sorts by its bytes, behind all numbers.
-    public func precedes(_ a: ByteBuffer, _ b: ByteBuffer) -> Bool {
-        guard isNumeric else { return a.isOrderedBefore(b) }
-        switch (Int64(String(buffer: a)), Int64(String(buffer: b))) {
-        case (let x?, let y?): return x < y
-        case (_?, nil): return true
-        case (nil, _?): return false
-        case (nil, nil): return a.isOrderedBefore(b)
+    /// A term, in the order of its index. What is no number sorts by its bytes, behind all numbers; "07" and "7" are the same term.
+    struct Term: Comparable {
+        let bytes: ByteBuffer
+        fileprivate let number: Int64?
+
+        static func == (a: Self, b: Self) -> Bool { a.number == b.number && (a.number != nil || a.bytes == b.bytes) }
+
+        static func < (a: Self, b: Self) -> Bool {
+            switch (a.number, b.number) {
+            case (let x?, let y?): x < y
+            case (_?, nil): true
+            case (nil, _?): false
+            case (nil, nil): a.bytes.isOrderedBefore(b.bytes)
+            }
         }
     }
+
+    func term(_ bytes: ByteBuffer) -> Term {
+        Term(bytes: bytes, number: isNumeric ? Int64(String(buffer: bytes)) : nil)
+    }
+
+    private func precedes(_ a: ByteBuffer, _ b: ByteBuffer) -> Bool { term(a) < term(b) }
 
     /// Sorted, each once.
     public func ordered(_ terms: [ByteBuffer]) -> [ByteBuffer] {

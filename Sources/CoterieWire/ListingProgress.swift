@@ -50,7 +50,10 @@ public struct ListingProgress: Sendable {
                 start = ByteBuffer()
             }
             guard case .buckets = question else { return items }
-            return items.filter { buckets.insert($0.name).inserted }
+            return items.compactMap { item in
+                buckets.contains(item.name)
+                    ? nil : ListedPage.Item(name: buckets.insert(item.name.detached).memberAfterInsert)
+            }
         }
     }
 }

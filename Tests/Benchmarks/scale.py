@@ -14,6 +14,7 @@ import tempfile
 from statistics import median
 
 import leavings
+import neighbours
 from clusters import cluster, inflict, resident_bytes
 from loads import CLIENTS, KEYS, LOADS, Bench, fill_hash, many_keys, redis_row, run_load
 from memory_limit import memory_limit
@@ -54,6 +55,7 @@ def main():
         curves["the disk of the clients' node"] = disks(options, f"{scratch}/disks")
         curves["the most memory of a node"] = leavings.memory(options, f"{scratch}/memory")
         curves["keys that expire"] = leavings.expiry(options, f"{scratch}/expiry")
+        curves["a GET beside long commands"] = neighbours.long_commands(options, f"{scratch}/neighbours")
         curves["connections to one node"] = connections(options, f"{scratch}/connections")
         curves["nodes"] = []
         for nodes in options.nodes:

@@ -86,7 +86,8 @@ final class Conversation {
         _ change: (inout RESPDoor.Settings) -> Void = { _ in }
     ) throws {
         self.node = node
-        roster = other?.roster ?? Roster(before: node)
+        let loop = other?.channel.embeddedEventLoop ?? EmbeddedEventLoop()
+        roster = other?.roster ?? Roster(before: node, on: loop)
         var settings = RESPDoor.Settings()
         change(&settings)
         // What is drawn is always the first.
@@ -95,7 +96,7 @@ final class Conversation {
             handler: RESPSession(
                 client, roster: roster, settings: settings, held: ByteBudget(limit: node.limits.maxHeldBytes),
                 logger: Logger(label: "test")),
-            loop: other?.channel.embeddedEventLoop ?? EmbeddedEventLoop())
+            loop: loop)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }
 

@@ -52,6 +52,27 @@ import Testing
         }
     }
 
+    @Test func fewCommandsAboutALargeCollectionAreUnderWay() throws {
+        let client = try Conversation()
+        _ = try client.say(Conversation.command(["SADD", "s"] + (0 ..< 1_000).map { "\($0)" }))
+        for _ in 0 ..< 8 { #expect(try client.say("SCARD s\r\n") == ":1000\r\n") }
+        let before = client.node.fake.requests.count
+        client.node.change { $0.isHeld = true }
+        _ = try client.say(String(repeating: "SCARD s\r\n", count: 100))
+        #expect(client.node.fake.requests.count - before == 32)
+    }
+
+    @Test func keysThatAreTooManyForOneAnswerCanBeCountedAndScanned() throws {
+        var limits = Limits()
+        limits.maxHeldBytes = 10_000
+        let client = try Conversation(NodeBehindDoor(limits: limits))
+        for number in 0 ..< 100 { _ = try client.say("SET k\(number) v\r\n") }
+        #expect(try client.say("KEYS *\r\n").hasPrefix("-ERR too many keys for one answer: use SCAN"))
+        #expect(try client.say("KEYS k1*\r\n").hasPrefix("*11\r\n"))
+        #expect(try client.say("DBSIZE\r\n") == ":100\r\n")
+        #expect(try client.say("SCAN 0\r\n").hasPrefix("*2\r\n"))
+    }
+
     @Test func noMoreIsBegunThanMayBeUnderWay() throws {
         let client = try Conversation { $0.maxPipelined = 3 }
         client.node.change { $0.isHeld = true }

@@ -113,6 +113,19 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
         #expect(try answer(handover.cluster) == Array(names.dropFirst(5)))
     }
 
+    /// Those beside it cannot be read here, which would end the listing.
+    @Test func ofARangeOfKeysNoOtherRecordIsRead() throws {
+        let (handover, names) = try partitionWithKeys()
+        let cluster = handover.cluster
+        for node in cluster.nodes.values { node.engine.corrupt = [key(names[0]).bytes, key(names[4]).bytes] }
+        var page = page(handover)
+        let range = IndexRange(
+            index: IndexRange.keys, least: ByteBuffer(string: names[1]), greatest: ByteBuffer(string: names[3]))
+        page.question = .terms(bucket: bucket, range)
+        cluster.feed(.list(token, page), to: MemberNumber(UInt32(handover.owner)))
+        #expect(try answer(cluster) == Array(names[1 ... 3]))
+    }
+
     // MARK: One partition
 
     private let token = ReplyToken(rawValue: 1 << 40)

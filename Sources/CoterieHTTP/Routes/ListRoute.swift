@@ -86,7 +86,7 @@ extension Routes {
         }
         let deadline = try deadline(query)
         let bucket = ObjectKey.bucketPrefix(type: path.path.type, bucket: path.path.bucket)
-        var progress = ListingProgress(.terms(bucket: bucket, range), of: type, in: gateway.layout)
+        var progress = ListingProgress(.terms(bucket: bucket, answer.rest), of: type, in: gateway.layout)
         while let items = try await next(&progress, deadline) { answer.add(items) }
         let withTerms =
             try RequestParameters.boolean(query, "return_terms") == true && path.greatest != nil && range.tellsTerms

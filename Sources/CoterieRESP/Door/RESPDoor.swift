@@ -51,7 +51,7 @@ public struct RESPDoor: Sendable {
         let held = ByteBudget(limit: limits.maxHeldBytes)
         let figures = DoorFigures { [listener] in listener.count }
         try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
-            let roster = Roster(before: node(loop))
+            let roster = Roster(before: node(loop), on: loop)
             return { channel in
                 let id = figures.accepted.add(1, ordering: .relaxed).newValue
                 let address = channel.remoteAddress.map { "\($0.ipAddress ?? ""):\($0.port ?? 0)" } ?? ""

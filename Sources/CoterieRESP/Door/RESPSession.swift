@@ -29,6 +29,8 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var reader: CommandReader
     private var answers = AnswerQueue()
     private var window: PipelineWindow
+    /// Fields and members of the objects that commands have looked at since answers were last written.
+    private var entries = 0
     /// Commands that were read, and whose turn has not come.
     private var ahead = UniqueDeque<Turn>()
     private var context: ChannelHandlerContext?
@@ -147,9 +149,9 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
 
     /// The same at the end of this tick.
     private func beginSoon() {
-        guard !isDue, let context else { return }
+        guard !isDue, context != nil else { return }
         isDue = true
-        roster.add(self, on: context.eventLoop)
+        roster.add(self)
     }
 
     /// What `beginSoon` has asked for.
@@ -199,7 +201,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
 
     private func rest() {
         isResting = true
-        context?.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(1)) {
+        roster.resting.runLater {
             self.isResting = false
             self.begin()
         }
@@ -255,6 +257,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     ) -> Bool {
         client.node.perform(request) { reply in
             self.client.lastReceipt = reply.receipt
+            self.entries += reply.result.entries
             self.goOn(ticket) { () throws(RESPError) in try then(reply) }
         }
     }
@@ -285,6 +288,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         _ whenAll: @escaping @Sendable ([ClientReply], Receipt) -> Void
     ) {
         _ = client.node.perform(requests[place]) { reply in
+            self.entries += reply.result.entries
             let next = place + Self.askedAtOnce
             let replies = gathered.take(reply, at: place)
             if next < requests.count, self.context != nil { self.ask(requests, from: next, gathered, whenAll) }
@@ -320,9 +324,12 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
             bytes += outbound.readableBytes - before
             if outbound.readableBytes >= Self.pieceBytes { flush() }
         }
-        window.sent(count, bytes: bytes)
+        window.sent(count, bytes: bytes + Self.bytesOfEntry * exchange(&entries, with: 0))
         return true
     }
+
+    /// A short answer about a large collection takes as much memory and time as a long one.
+    private static let bytesOfEntry = 256
 
     private static let tooLong = RESPValue.error(
         .bad("the answer would be too long: ask for less (limits.maxHeldBytes)"))
@@ -392,6 +399,15 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         if isDue { beginCommands() }
         stopReading()
         closeIfDone()
+    }
+}
+
+extension ClientResult {
+    fileprivate var entries: Int {
+        switch self {
+        case .object(let object), .stored(_, let object?): object.siblings.count
+        case .stored, .failed: 0
+        }
     }
 }
 

@@ -2,19 +2,27 @@
 // their keys side by side.
 
 import CoteriePrimitives
+import CoterieTransport
 import NIOCore
 
 /// The connections of one event loop that have something to do behind all that this tick brings. Confined to that loop.
 final class Roster: @unchecked Sendable {
     let node: any RESPNode
+    /// Where those wait that have had the event loop for long enough.
+    let resting: YieldQueue
+    private let eventLoop: any EventLoop
     private var due: [RESPSession] = []
     /// Of commands that were read, and of which the node has not been told.
     private var expected: [ExpectedKey] = []
 
-    init(before node: any RESPNode) { self.node = node }
+    init(before node: any RESPNode, on eventLoop: any EventLoop) {
+        self.node = node
+        self.eventLoop = eventLoop
+        resting = YieldQueue(on: eventLoop)
+    }
 
     /// Has the session served behind all that this tick brings; to be called once until then.
-    func add(_ session: RESPSession, on eventLoop: any EventLoop) {
+    func add(_ session: RESPSession) {
         due.append(session)
         if due.count == 1 { eventLoop.execute { self.serve() } }
     }

@@ -19,7 +19,9 @@ struct ListingWalk {
     /// When it was asked for: what has ended by then is left out.
     let asked: Now
     /// What all keys of the listing begin with.
-    let prefix: ByteBuffer
+    private let prefix: ByteBuffer
+    /// The last key that can be in it, where a range of keys is asked for.
+    private var last: ByteBuffer?
     var items: [ListedPage.Item] = []
     /// Those to be read next, in order.
     var keys: ArraySlice<ByteBuffer> = []
@@ -36,14 +38,25 @@ struct ListingWalk {
             case .buckets(let type): ObjectKey.typePrefix(type)
             case .keys(let bucket), .terms(let bucket, _): bucket
             }
-        position = page.start.isOrderedBefore(prefix) ? prefix : page.start
+        var first = prefix
+        if case .terms(let bucket, let range) = page.question, range.index == IndexRange.keys {
+            first = ObjectKey(in: bucket, key: range.least).bytes
+            last = ObjectKey(in: bucket, key: range.greatest).bytes
+        }
+        position = page.start.isOrderedBefore(first) ? first : page.start
     }
 
-    static let keysPerPage = 4_096
+    /// Of a key from `position` on: whether the listing goes so far.
+    func reaches(_ key: ByteBuffer) -> Bool { key.starts(with: prefix) && last?.isOrderedBefore(key) != true }
+
+    /// So many are taken from the index at once. Of a bucket mostly the first is enough.
+    var keysAtOnce: Int { if case .buckets = page.question { 2 } else { 64 } }
+
+    /// Requests wait while a page is read, some microseconds for each key. A page for another member has to be worth its way.
+    static let keysPerPage = (own: 250, others: 1_000)
     static let bytesPerPage = 4 << 20
     /// A page ends after so long too: whoever asked does not wait for ever.
     static let longest = TimeSpan.seconds(1)
-    static let keysAtOnce = 256
 }
 
 extension NodeMachine {
@@ -67,12 +80,12 @@ extension NodeMachine {
     }
 
     private func go(_ walk: inout ListingWalk, _ now: Now, _ effects: inout Effects) {
-        let prefix = walk.prefix
+        let most = walk.from == me ? ListingWalk.keysPerPage.own : ListingWalk.keysPerPage.others
         let isLate = now.monotonic - walk.asked.monotonic >= ListingWalk.longest
         while true {
             if walk.keys.isEmpty {
-                let keys = engine.keys(in: walk.page.group, from: walk.position, limit: ListingWalk.keysAtOnce)
-                walk.keys = keys.prefix { $0.starts(with: prefix) }
+                let keys = engine.keys(in: walk.page.group, from: walk.position, limit: walk.keysAtOnce)
+                walk.keys = keys.prefix(while: walk.reaches)
                 if walk.keys.isEmpty {
                     return answer(walk.page, .items(walk.items, next: nil), walk.from, now, &effects)
                 }
@@ -80,7 +93,7 @@ extension NodeMachine {
             guard let bytes = walk.keys.first, let key = ObjectKey(encoded: bytes) else {
                 preconditionFailure("a stored key is encoded")
             }
-            if walk.items.count >= Int(walk.page.maxItems) || walk.read >= ListingWalk.keysPerPage
+            if walk.items.count >= Int(walk.page.maxItems) || walk.read >= most
                 || walk.bytes >= ListingWalk.bytesPerPage || isLate
             {
                 return answer(walk.page, .items(walk.items, next: bytes), walk.from, now, &effects)

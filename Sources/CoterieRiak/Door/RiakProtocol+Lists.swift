@@ -69,6 +69,32 @@ struct ListRequest: Sendable {
     }
 }
 
+/// The way of one request through all groups. Confined to the event loop.
+private final class Walk: @unchecked Sendable {
+    private var progress: ListingProgress
+    let deadline: NIODeadline
+    /// What was listed so far, where all of it makes one frame.
+    var gathered: [ListedPage.Item] = []
+
+    init(_ progress: ListingProgress, until deadline: NIODeadline) {
+        self.progress = progress
+        self.deadline = deadline
+    }
+
+    var next: ListPage? { progress.next }
+
+    func take(_ status: ListedPage.Status) throws(RiakError) -> [ListedPage.Item] {
+        guard NIODeadline.now() < deadline else {
+            throw RiakError(.timeout, "request timed out: the listing is not complete")
+        }
+        do throws(Failure) {
+            return try progress.take(status)
+        } catch {
+            throw RiakError(error.code, error.message)
+        }
+    }
+}
+
 extension RiakProtocol {
     func list(_ code: RequestCode, _ body: ByteBuffer) throws(RiakError) -> Step {
         let request = try Self.decoded(code) { () throws(ProtobufError) in
@@ -80,7 +106,7 @@ extension RiakProtocol {
             ? .keys(bucket: ObjectKey.bucketPrefix(type: request.bucket.type, bucket: try request.bucket.named()))
             : .buckets(type: request.bucket.type)
         let progress = ListingProgress(question, of: type, in: node.layout)
-        return Self.listing(progress, code, deadline(request), gathered: request.isStream ? nil : [])
+        return Self.listing(Walk(progress, until: deadline(request)), code, isStream: request.isStream)
     }
 
     /// A whole listing ends by then, or is an error.
@@ -88,38 +114,21 @@ extension RiakProtocol {
         .now() + .nanoseconds(min(request.timeout ?? node.limits.defaultTimeout, node.limits.maxTimeout).nanoseconds)
     }
 
-    /// `gathered`: what was listed so far, where all of it makes one frame.
-    private static func listing(
-        _ progress: ListingProgress, _ code: RequestCode, _ deadline: NIODeadline, gathered: [ListedPage.Item]?
-    ) -> Step {
-        guard let page = progress.next else {
+    private static func listing(_ walk: Walk, _ code: RequestCode, isStream: Bool) -> Step {
+        guard let page = walk.next else {
             return .answer(code) { out in
-                for item in gathered ?? [] { out.writeField(1, bytes: item.name) }
-                if gathered == nil { out.writePresent(2, bool: true) }
+                for item in walk.gathered { out.writeField(1, bytes: item.name) }
+                if isStream { out.writePresent(2, bool: true) }
             }
         }
-        return .list(page, until: deadline) { (status) throws(RiakError) in
-            var progress = progress
-            let items = try listed(&progress, status, deadline)
-            if let gathered { return listing(progress, code, deadline, gathered: gathered + items) }
-            let goOn: @Sendable () -> Step = { [progress] in listing(progress, code, deadline, gathered: nil) }
-            guard !items.isEmpty else { return goOn() }
+        return .list(page, until: walk.deadline) { (status) throws(RiakError) in
+            let items = try walk.take(status)
+            if !isStream { walk.gathered += items }
+            let goOn: @Sendable () -> Step = { listing(walk, code, isStream: isStream) }
+            guard isStream, !items.isEmpty else { return goOn() }
             var frame = ByteBuffer()
             frame.writeFrame(code.answer) { out in for item in items { out.writeField(1, bytes: item.name) } }
             return .part(frame, then: goOn)
-        }
-    }
-
-    private static func listed(
-        _ progress: inout ListingProgress, _ status: ListedPage.Status, _ deadline: NIODeadline
-    ) throws(RiakError) -> [ListedPage.Item] {
-        guard NIODeadline.now() < deadline else {
-            throw RiakError(.timeout, "request timed out: the listing is not complete")
-        }
-        do throws(Failure) {
-            return try progress.take(status)
-        } catch {
-            throw RiakError(error.code, error.message)
         }
     }
 
@@ -134,8 +143,8 @@ extension RiakProtocol {
         guard let query = IndexQuery(range, maxResults: request.maxResults, continuation: request.continuation) else {
             throw .bad("the continuation is not one that an answer had")
         }
-        let progress = ListingProgress(.terms(bucket: bucket, range), of: type, in: node.layout)
-        return Self.asking(query, progress, request, deadline(request))
+        let progress = ListingProgress(.terms(bucket: bucket, query.rest), of: type, in: node.layout)
+        return Self.asking(query, Walk(progress, until: deadline(request)), request)
     }
 
     private func range(_ request: ListRequest) throws(RiakError) -> IndexRange {
@@ -155,18 +164,15 @@ extension RiakProtocol {
         return range
     }
 
-    private static func asking(
-        _ query: IndexQuery, _ progress: ListingProgress, _ request: ListRequest, _ deadline: NIODeadline
-    ) -> Step {
-        guard let page = progress.next else {
-            var query = query
+    private static func asking(_ query: IndexQuery, _ walk: Walk, _ request: ListRequest) -> Step {
+        guard let page = walk.next else {
             let (items, continuation) = query.result()
             return .answer(frames(items, continuation, request, withTerms: request.isRange && query.range.tellsTerms))
         }
-        return .list(page, until: deadline) { (status) throws(RiakError) in
-            var (query, progress) = (query, progress)
-            query.add(try listed(&progress, status, deadline))
-            return asking(query, progress, request, deadline)
+        return .list(page, until: walk.deadline) { (status) throws(RiakError) in
+            var query = query
+            query.add(try walk.take(status))
+            return asking(query, walk, request)
         }
     }
 
