@@ -43,10 +43,13 @@ extension NodeMachine {
             .insufficientReplicas, "\(text) (\(owners) of \(asked.n) owners\(fallbacks) reachable, nothing written)")
     }
 
-    /// How many fallbacks could stand in for owners that cannot be reached.
+    /// How many fallbacks could stand in for owners that cannot be reached. One that is about to go keeps no hints.
     private func standInsInReach(_ plan: RequestPlan) -> Int {
         let missing = plan.owners.count { $0 != me && !isReachable($0) }
-        let inReach = fallbacks(for: plan.group, plan.options).count { $0 == me ? service == .serving : isWell($0) }
+        let departed = layout.departed
+        let inReach = fallbacks(for: plan.group, plan.options).count {
+            !departed.contains($0) && ($0 == me ? service == .serving : isWell($0))
+        }
         return min(missing, inReach)
     }
 

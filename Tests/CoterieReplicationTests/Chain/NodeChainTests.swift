@@ -271,6 +271,21 @@ import Testing
         }
     }
 
+    /// It would refuse the hint, and the write would end as unknown.
+    @Test func aWriteWaitsForAnOwnerRatherThanCountOnAMemberThatGoes() throws {
+        let cluster = try TestCluster(nodes: 4)
+        let layout = cluster[1].machine.layout
+        let members = try layout.members(after: [StagedChange(node: "n4", standing: .leaving)])
+        propose(try Plan(of: layout, members: members).next, at: 1, cluster, token: 900)
+        for _ in 0 ..< 100_000 where cluster[1].machine.layout.departed.isEmpty { cluster.step() }
+        for other: UInt32 in [2, 3] { cluster.disconnect(MemberNumber(1), MemberNumber(other)) }
+        let token = cluster.ask(1, put("k", "v"))
+        cluster.settle()
+        cluster.connect(MemberNumber(1), MemberNumber(2))
+        cluster.pass(.seconds(1))
+        #expect(cluster.reply(token)?.isStored == true)
+    }
+
     /// It decides on its dismissal with one other, which alone learns that, and loses its disk.
     @Test func aMemberStaysUntilItsDismissalWouldOutliveADisk() throws {
         let cluster = try TestCluster(replicas: 1)
