@@ -59,8 +59,8 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var scrubKeys = 64
     /// The least time between two rounds, while there are deletes to be reclaimed. For economy: nothing rests on it.
     public var roundInterval = TimeSpan.milliseconds(5_000)
-    /// How many markers are remembered that wait to be reclaimed; about 300 bytes each. More are found by a walk.
-    public var markersRemembered = 65_536
+    /// How many markers are remembered that wait to be reclaimed; 64 bytes each, long keys count as several. More are found by a walk.
+    public var markersRemembered = 524_288
     /// Of how many keys it is remembered when they end; about 200 bytes each. More are found by that walk.
     public var endingsRemembered = 65_536
     /// How many merges are remembered for `coterie explain`, about 300 bytes each; 0 for none.

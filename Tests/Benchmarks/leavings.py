@@ -2,11 +2,12 @@
 
 import json
 import shutil
+import socket
 import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from clusters import cluster, inflict, peak_resident_bytes
+from clusters import cluster, inflict, peak_resident_bytes, processor_seconds
 from loads import fill_hash, redis_row
 
 LARGE = "v" * 100_000
@@ -48,15 +49,45 @@ def memory(options, directory):
     return rows
 
 
-def expiry(options, directory, count=200_000, seconds=120):
-    """Keys that live for a second, and how many of them n1 still stores after so long, as values or as markers."""
-    with cluster(options.coterie, directory, 3) as target:
-        row = redis_row(target, f"{count:,} × SET EX 1", count, "-P 16 -r 2000000000 SET __rand_int__ v EX 1")
-        began = time.monotonic()
-        while (left := stored_keys(target)) and time.monotonic() < began + seconds:
-            time.sleep(1)
-        row["name"] += f": {left:,} left after {time.monotonic() - began:.0f} s"
-        return [row]
+def expiry(options, directory):
+    """Keys that live for a second, and how many of them n1 stores, as values or as markers."""
+    rows = []
+    for load in at_once, all_the_time:
+        with cluster(options.coterie, directory, 3) as target:
+            rows.append(load(target))
+        shutil.rmtree(directory)
+    return rows
+
+
+def at_once(target, count=200_000, seconds=120):
+    row = redis_row(target, f"{count:,} × SET EX 1", count, "-P 16 -r 2000000000 SET __rand_int__ v EX 1")
+    began = time.monotonic()
+    while (left := stored_keys(target)) and time.monotonic() < began + seconds:
+        time.sleep(1)
+    row["name"] += f": {left:,} left after {time.monotonic() - began:.0f} s"
+    return row
+
+
+def all_the_time(target, rate=5_000, seconds=120):
+    """In pipelines of fifty; a latency is that of one of them, from when it was due."""
+    count, stored, waits = rate * seconds, [], []
+    before, began = sum(map(processor_seconds, target.pids)), time.monotonic()
+    with socket.create_connection(("127.0.0.1", target.ports[0])) as client, client.makefile("rb") as answers:
+        for first in range(0, count, 50):
+            due = began + first / rate
+            time.sleep(max(0, due - time.monotonic()))
+            client.sendall(b"".join(b"SET %d v EX 1\r\n" % number for number in range(first, first + 50)))
+            if (heard := {answers.readline() for _ in range(50)}) != {b"+OK\r\n"}:
+                raise SystemExit(f"SET EX was answered {heard}")
+            waits.append(1_000 * (time.monotonic() - due))
+            if (first + 50) % (count // 3) == 0:
+                stored.append(f"{stored_keys(target):,}")
+    return {
+        "name": f"all the time, each {seconds // 3} s: {' → '.join(stored)}",
+        "perSecond": round(count / (time.monotonic() - began)),
+        "p99Milliseconds": sorted(waits)[len(waits) * 99 // 100],
+        "processorMicroseconds": round(1e6 * (sum(map(processor_seconds, target.pids)) - before) / count, 1),
+    }
 
 
 def stored_keys(target):

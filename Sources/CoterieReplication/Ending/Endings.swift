@@ -15,14 +15,19 @@ struct Endings {
     private var missed: [Int64: Int] = [:]
     /// How many of those have ended by now. One that was written often counts as often.
     private(set) var overdue = 0
-    private var present: Int64 = 0
+    /// The second that it was told last.
+    private(set) var present: Int64 = 0
     /// Slots of removals; some are over.
     var underWay: [UInt64] = []
+    var prepaid = Prepaid()
     private let limit: Int
 
     init(limit: Int) { self.limit = limit }
 
     var hasWork: Bool { !ready.isEmpty || earliest <= present }
+
+    /// Whether a walk has to wait: it would only find more of them.
+    var isCrowded: Bool { ready.count > Self.portion / 2 }
 
     /// Tells the time.
     mutating func look(at now: WallTime) {

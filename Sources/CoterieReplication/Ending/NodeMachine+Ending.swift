@@ -23,19 +23,27 @@ extension NodeMachine {
 
     /// An object is stored.
     func noteEnd(of object: CausalObject, _ rule: TypeRule, _ group: Group, _ key: ObjectKey) {
-        guard let end = rule.end(of: object),
-            let place = layout.preferenceList(for: group).primaries.firstIndex(of: me)
-        else { return }
+        guard let end = rule.end(of: object) else { return }
+        note(end, group, key)
+        // One that has ended is taken in once more by its own removal.
+        guard isReclaiming, end.milliseconds / 1_000 >= endings.present else { return }
+        let bytes = object.payloadBytes
+        endings.prepaid.pay(bytes: bytes)
+        // The walk may have to find it.
+        markers.prepaid.pay(bytes: bytes)
+    }
+
+    private func note(_ end: WallTime, _ group: Group, _ key: ObjectKey) {
+        guard let place = layout.preferenceList(for: group).primaries.firstIndex(of: me) else { return }
         endings.note(
             KeptKey(group: group, key: key), at: end.milliseconds / 1_000 + 1 + Int64(place) * Self.turn)
     }
 
     /// The walk or the scrub has read an object. Of one that has ended long ago all owners' turns are past: the first that is well does it.
     func findEnd(of object: CausalObject, _ group: Group, _ key: ObjectKey, _ now: Now) {
-        let rule = rule(of: key)
-        guard let end = rule.end(of: object) else { return }
+        guard let end = rule(of: key).end(of: object) else { return }
         if now.wall < end {
-            noteEnd(of: object, rule, group, key)
+            note(end, group, key)
         } else if layout.preferenceList(for: group).primaries.first(where: { $0 == me || isWell($0) }) == me {
             endings.add(KeptKey(group: group, key: key))
         }
@@ -49,10 +57,11 @@ extension NodeMachine {
 
     /// A step of reclaiming: looks at so many keys whose time has come.
     func endKeys(atMost count: Int, _ now: Now, _ effects: inout Effects) {
+        endings.look(at: now.wall)
         endings.underWay.removeAll { !requests.contains($0) }
         for _ in 0 ..< count {
             guard service == .serving, diskTakesMore, endings.underWay.count < Self.endingsAtOnce,
-                background.hasCredit(.reclaim), let key = endings.next()
+                endings.prepaid.hasCredit || background.hasCredit(.reclaim), let key = endings.next()
             else { return }
             end(key, now, &effects)
         }
@@ -64,8 +73,8 @@ extension NodeMachine {
         else { return }
         switch load(candidate.group, candidate.key, &effects) {
         case .object(let object) where type.end(of: object) != nil:
-            background.spend(.reclaim, bytes: object.payloadBytes)
-        case .pending: background.spend(.reclaim, bytes: 0)
+            endings.prepaid.spend(bytes: object.payloadBytes, or: &background)
+        case .pending: endings.prepaid.spend(bytes: 0, or: &background)
         case .object, .absent, .corrupt: return
         }
         let request = ClientRequest(key: candidate.key, operation: .update(operation, context: nil, id: nil))

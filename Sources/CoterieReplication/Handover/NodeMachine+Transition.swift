@@ -127,7 +127,7 @@ extension NodeMachine {
         }
         for takeover in transition.takeovers.values.sorted(by: { $0.move < $1.move }) { note(takeover) }
         if !corruptKeys.isEmpty { corruptKeys = corruptKeys.filter { !left.contains(layout.partition(for: $0.key)) } }
-        markers.forget { group in left.contains(group.partition) }
+        if !left.isEmpty { markers.forget { group in left.contains(group.partition) } }
     }
 
     private func enter(_ move: SlotMove, isCleared: Bool, _ now: Now) {

@@ -4,22 +4,15 @@
 // 9). Only so many are remembered; those that found no room are met again by a walk over the store, which also finds
 // those that an earlier life has left.
 
-import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
 import DequeModule
 import NIOCore
 
-/// A marker, and exactly what it was when it was looked at.
-struct Marker: Equatable {
-    let group: Group
-    /// `ObjectKey.bytes`, in memory of its own.
-    let key: ByteBuffer
-    let context: VersionVector
-}
-
 /// Where a walk over the store's keys has come to.
 struct MarkerWalk: Equatable {
+    /// False: it looks for keys that end alone. It would queue each marker once more.
+    var findsMarkers = true
     /// Those that are left, the one that it is in first; nil: it has not begun. Groups that come later hold nothing that
     /// was not remembered when it was stored.
     var groups: ArraySlice<Group>?
@@ -36,9 +29,11 @@ struct Markers {
     static let rest: UInt64 = 5
 
     /// Some owner may lack an event of theirs.
-    private(set) var waiting: Deque<Marker> = []
+    private(set) var waiting = MarkerQueue()
     /// All owners have everything; with the round in which that was seen. Ascending.
-    private(set) var resting: Deque<(round: UInt64, marker: Marker)> = []
+    private var resting: Deque<(round: UInt64, markers: MarkerQueue)> = []
+    /// So many of those that wait are still to be looked at before the next tick, and so many more of them may be put back.
+    private var looks = (left: 0, inVain: 0)
     /// Nil: every marker of the store is in the queue, or on its way out.
     var walk: MarkerWalk? = MarkerWalk()
     /// Some found no room since the walk began.
@@ -49,12 +44,29 @@ struct Markers {
     private var someAreLeft = false
     /// Since when the budget for background work has no room for the next step.
     var waitsSince: Instant?
+    /// For their removal, and for the walk.
+    var prepaid = Prepaid()
     private let limit: Int
 
     init(limit: Int) { self.limit = limit }
 
-    var count: Int { waiting.count + resting.count }
-    var hasRoom: Bool { count < limit }
+    /// What one takes with a short key. Long ones count as several, once they take a megabyte.
+    private static let usualBytes = 64
+    /// While an owner is away all wait in vain: so many are looked at in a tick.
+    private static let looksInVain = 4_096
+
+    var restingCount: Int { resting.reduce(0) { $0 + $1.markers.count } }
+
+    /// How much of the limit is taken. O(rounds in which some rest).
+    private var taken: Int {
+        let bytes = resting.reduce(waiting.bytes) { $0 + $1.markers.bytes }
+        return max(waiting.count + restingCount, (bytes - (1 << 20)) / Self.usualBytes)
+    }
+
+    var hasRoom: Bool { taken < limit }
+
+    /// Whether there is a walk that can go on now.
+    var canWalk: Bool { walk.map { !$0.isReading && (!$0.findsMarkers || hasRoom) } ?? false }
 
     /// The round until which those that rest want all to move; 0: none does.
     var wantedRound: UInt64 { resting.last.map { $0.round + Self.rest } ?? 0 }
@@ -63,18 +75,43 @@ struct Markers {
         if hasRoom { waiting.append(marker) } else { isIncomplete = true }
     }
 
-    mutating func popWaiting() -> Marker? { waiting.popFirst() }
-    mutating func putBack(_ marker: Marker) { waiting.append(marker) }
+    /// The walk has met it. It is old, and need not wait for the next tick.
+    mutating func found(_ marker: Marker) {
+        add(marker)
+        looks.left += 1
+    }
+
+    /// Owners may have told more since those that wait were looked at.
+    mutating func lookAgain() { looks = (waiting.count, Self.looksInVain) }
+
+    var hasLooksLeft: Bool { looks.left > 0 && looks.inVain > 0 && !waiting.isEmpty }
+
+    /// The next one that is to be looked at.
+    mutating func popWaiting() -> Marker? {
+        guard hasLooksLeft else { return nil }
+        looks.left -= 1
+        return waiting.popFirst()
+    }
+
+    mutating func putBack(_ marker: Marker) {
+        looks.inVain -= 1
+        waiting.append(marker)
+    }
 
     /// One that nothing can help before the next version of the layout takes no room from others.
     mutating func leaveToNextVersion() { someAreLeft = true }
 
-    mutating func rest(_ marker: Marker, since round: UInt64) { resting.append((round, marker)) }
+    mutating func rest(_ marker: Marker, since round: UInt64) {
+        if resting.last?.round != round { resting.append((round, MarkerQueue())) }
+        resting[resting.count - 1].markers.append(marker)
+    }
 
     /// The next one whose rest is over.
     mutating func popRested(at round: UInt64, rest: UInt64 = Markers.rest) -> Marker? {
-        guard let first = resting.first, first.round + rest <= round else { return nil }
-        return resting.removeFirst().marker
+        guard isRested(at: round, rest: rest) else { return nil }
+        let marker = resting[0].markers.popFirst()
+        if resting[0].markers.isEmpty { resting.removeFirst() }
+        return marker
     }
 
     func isRested(at round: UInt64, rest: UInt64 = Markers.rest) -> Bool {
@@ -83,7 +120,7 @@ struct Markers {
 
     /// Begins a walk where markers had found no room and most of the queue is empty again.
     mutating func walkAgainIfNeeded() {
-        guard walk == nil, isIncomplete, count <= limit / 4 else { return }
+        guard walk == nil, isIncomplete, taken <= limit / 4 else { return }
         isIncomplete = false
         walk = MarkerWalk()
     }
@@ -92,14 +129,14 @@ struct Markers {
 
     /// The scrub has passed: what could not be read then is looked at once more.
     mutating func walkForUnread() {
-        guard walk == nil, someAreUnread else { return }
+        guard walk?.findsMarkers != true, someAreUnread else { return }
         someAreUnread = false
-        walk = MarkerWalk()
+        if walk == nil { walk = MarkerWalk() } else { isIncomplete = true }
     }
 
     /// In a new epoch others may own what rests: it begins to rest anew.
     mutating func disturb() {
-        for (_, marker) in resting { waiting.append(marker) }
+        for (_, markers) in resting { waiting.append(contentsOf: markers) }
         resting.removeAll()
         if someAreLeft { isIncomplete = true }
         someAreLeft = false
@@ -107,17 +144,18 @@ struct Markers {
 
     /// Those of lost groups are of no interest any more.
     mutating func forget(_ isLost: (Group) -> Bool) {
-        waiting.removeAll { isLost($0.group) }
-        resting.removeAll { isLost($0.marker.group) }
+        waiting.removeAll { group, _ in isLost(group) }
+        for place in resting.indices { resting[place].markers.removeAll { group, _ in isLost(group) } }
+        resting.removeAll { $0.markers.isEmpty }
     }
 
     /// The key's record is lost. What only that record had reaches no other owner: its marker would wait, and take room, for ever.
     /// O(waiting).
-    mutating func forget(_ key: ByteBuffer) { waiting.removeAll { $0.key == key } }
+    mutating func forget(_ key: ByteBuffer) { waiting.removeAll { $1 == key } }
 
     /// What was known of the store is given up: everything is looked at anew.
     mutating func restart() {
-        waiting.removeAll()
+        waiting = MarkerQueue()
         resting.removeAll()
         isIncomplete = false
         someAreLeft = false

@@ -7,7 +7,7 @@
 // left of the key, and its absence means nothing.
 //
 // It is done in small steps with pauses between them, as far as the budget for background work goes, so that requests do
-// not wait. Each record that is read for it is counted there.
+// not wait. Each record that is read for it is counted there, unless writes have paid for it (`Prepaid`).
 
 import CoterieCausality
 import CoteriePrimitives
@@ -19,63 +19,78 @@ import NIOCore
 extension NodeMachine {
     /// So many markers or keys are looked at in one step.
     private static let step = 256
-    /// So many that wait are looked at again at each tick.
-    private static let looks = 4_096
-    /// Between two steps.
-    private static let pause = TimeSpan.milliseconds(20)
+    /// So many that wait are looked at in one step, which reads no record.
+    private static let looks = 1_024
+    /// Between two steps, and where the budget is used up.
+    private static let pause = (usual: TimeSpan.milliseconds(5), long: TimeSpan.milliseconds(20))
 
     /// An object was stored: where it is a marker, it is remembered.
     func noteStored(_ object: CausalObject, _ group: Group, _ key: ByteBuffer) {
         guard object.isMarker else { return }
-        markers.add(Marker(group: group, key: key.detached, context: object.context))
+        markers.add(Marker(group: group, key: key, context: object.context))
+        if isReclaiming { markers.prepaid.pay(bytes: 0) }
     }
+
+    /// Only then do writes pay: nothing is saved up.
+    var isReclaiming: Bool { isReclaimScheduled || markers.walk?.isReading == true }
+
+    /// Whether another marker may be removed, or another key be looked at by the walk.
+    private var hasCredit: Bool { markers.prepaid.hasCredit || background.hasCredit(.reclaim) }
 
     /// At each tick of anti-entropy, and when a round is reached.
     func tendMarkers(_ now: Now, _ effects: inout Effects) {
         guard service == .serving, rounds.current > 0, !hasStopped else { return }
-        layToRest(&effects)
+        markers.lookAgain()
+        layToRest()
         markers.walkAgainIfNeeded()
         endings.look(at: now.wall)
-        if markers.walk == nil, areManyOverdue { markers.walk = MarkerWalk() }
-        if !isReclaimScheduled, hasMarkerWork || endings.hasWork { scheduleReclaim(now, &effects) }
+        if markers.walk == nil, areManyOverdue { markers.walk = MarkerWalk(findsMarkers: false) }
+        scheduleReclaim(now, &effects)
     }
 
     private var restOfMarkers: UInt64 { settings.omitted.contains(.rest) ? 0 : Markers.rest }
 
-    private var hasMarkerWork: Bool {
-        if markers.isRested(at: rounds.current, rest: restOfMarkers) { return true }
-        return markers.walk.map { !$0.isReading && markers.hasRoom } ?? false
-    }
-
     private func scheduleReclaim(_ now: Now, _ effects: inout Effects) {
-        isReclaimScheduled = true
-        effects.append(.setTimer(.reclaim, at: now.monotonic + Self.pause))
+        guard !isReclaimScheduled, service == .serving, !hasStopped else { return }
+        let removes = markers.isRested(at: rounds.current, rest: restOfMarkers) || endings.hasWork
+        isReclaimScheduled = removes || markers.hasLooksLeft || markers.canWalk
+        if isReclaimScheduled {
+            // Who is told to wait makes the budget grow. A walk that finds nothing is not worth that.
+            let goesOn = removes ? mayBegin(.reclaim, now) : background.hasCredit(.reclaim)
+            let pause =
+                goesOn || markers.prepaid.hasCredit || endings.prepaid.hasCredit ? Self.pause.usual : Self.pause.long
+            effects.append(.setTimer(.reclaim, at: now.monotonic + pause))
+        } else if !isReclaiming {
+            (markers.prepaid, endings.prepaid) = (Prepaid(), Prepaid())
+        }
     }
 
     /// The timer: one step.
     func reclaim(_ now: Now, _ effects: inout Effects) {
         isReclaimScheduled = false
         guard service == .serving, !hasStopped, !isReadOnly else { return }
-        let may = mayBegin(.reclaim, now)
+        let may = mayBegin(.reclaim, now) || markers.prepaid.hasCredit
         markers.waitsSince = may ? nil : markers.waitsSince ?? now.monotonic
         var left = may ? Self.step : 0
-        while left > 0, background.hasCredit(.reclaim),
+        while left > 0, loads.reclaims < Self.step, hasCredit,
             let marker = markers.popRested(at: rounds.current, rest: restOfMarkers)
         {
             left -= 1
             reclaim(marker, &effects)
         }
-        endKeys(atMost: may ? Self.step : 0, now, &effects)
-        // It would only find more of them.
-        if service == .serving, !endings.hasWork { walk(atMost: left, now, &effects) }
-        tendMarkers(now, &effects)
+        endKeys(atMost: Self.step, now, &effects)
+        guard service == .serving else { return }
+        layToRest()
+        markers.walkAgainIfNeeded()
+        if !endings.isCrowded { walk(atMost: left, now, &effects) }
+        scheduleReclaim(now, &effects)
     }
 
     /// Those whose events every owner has begin to rest.
-    private func layToRest(_ effects: inout Effects) {
+    private func layToRest() {
         let othersWait = !markers.hasRoom || markers.isIncomplete
-        for _ in 0 ..< min(markers.waiting.count, Self.looks) {
-            guard let marker = markers.popWaiting() else { return }
+        for _ in 0 ..< Self.looks {
+            guard rounds.current > 0, let marker = markers.popWaiting() else { return }
             // What the walk has met of lost partitions is removed anyway.
             if !layout.isOwner(me, of: marker.group), !takesOver(marker.group) { continue }
             if layout.handover(in: marker.group) != nil {
@@ -107,7 +122,7 @@ extension NodeMachine {
 
     /// The record is known: it goes if it is exactly what it was.
     func reclaim(_ marker: Marker, _ key: ObjectKey, _ result: ReadResult, _ effects: inout Effects) {
-        background.spend(.reclaim, bytes: result.size)
+        markers.prepaid.spend(bytes: result.size, or: &background)
         guard service == .serving, let object = markedObject(result, key, &effects) else { return }
         let isTheSame = object.isMarker && object.context == marker.context
         guard isTheSame || settings.omitted.contains(.exactState) else { return }
@@ -141,28 +156,29 @@ extension NodeMachine {
     /// Looks at the next keys of the store, for markers and for keys that end.
     private func walk(atMost count: Int, _ now: Now, _ effects: inout Effects) {
         var left = count
-        while left > 0, markers.hasRoom, var walk = markers.walk, !walk.isReading {
-            if walk.groups == nil { endings.forgetMissed() }
-            var groups = walk.groups ?? ArraySlice(engine.groups.filter { $0.n > 0 })
-            guard let group = groups.first else {
+        while left > 0, markers.canWalk, var walk = markers.walk {
+            if walk.groups == nil {
+                endings.forgetMissed()
+                walk.groups = ArraySlice(engine.groups.filter { $0.n > 0 })
+            }
+            guard let group = walk.groups?.first else {
                 markers.walk = nil
                 return
             }
+            defer { markers.walk = walk }
             let keys = engine.keys(in: group, from: walk.start, limit: left)
             for (place, bytes) in keys.enumerated() {
-                guard background.hasCredit(.reclaim) else {
-                    markers.walk = MarkerWalk(groups: groups, start: bytes.detached)
+                guard hasCredit else {
+                    walk.start = bytes.detached
                     return
                 }
                 guard look(at: bytes, of: group, now, &effects) else {
-                    markers.walk = MarkerWalk(
-                        groups: groups, start: bytes.next, isReading: true, left: left - place - 1)
+                    (walk.start, walk.isReading, walk.left) = (bytes.next, true, left - place - 1)
                     return
                 }
             }
-            if keys.count < left { groups.removeFirst() }
-            walk = MarkerWalk(groups: groups, start: keys.count < left ? ByteBuffer() : keys.last?.next ?? ByteBuffer())
-            markers.walk = walk
+            if keys.count < left { walk.groups?.removeFirst() }
+            walk.start = keys.count < left ? ByteBuffer() : keys.last?.next ?? ByteBuffer()
             left -= max(keys.count, 1)
         }
     }
@@ -181,11 +197,12 @@ extension NodeMachine {
     }
 
     private func look(at result: ReadResult, of key: ObjectKey, _ group: Group, _ now: Now, _ effects: inout Effects) {
-        background.spend(.reclaim, bytes: result.size)
+        markers.prepaid.spend(bytes: result.size, or: &background)
         guard let object = markedObject(result, key, &effects) else { return }
         guard object.isMarker else { return findEnd(of: object, group, key, now) }
+        guard markers.walk?.findsMarkers == true else { return }
         if layout.handover(in: group) == nil {
-            noteStored(object, group, key.bytes)
+            markers.found(Marker(group: group, key: key.bytes, context: object.context))
             if layout.isOwner(me, of: group) { vouch(for: object, of: key, group, &effects) }
         } else {
             markers.leaveToNextVersion()
@@ -218,6 +235,6 @@ extension NodeMachine {
         guard let left = markers.walk?.left, markers.walk?.isReading == true else { return }
         markers.walk?.isReading = false
         if service == .serving { walk(atMost: left, now, &effects) }
-        tendMarkers(now, &effects)
+        scheduleReclaim(now, &effects)
     }
 }

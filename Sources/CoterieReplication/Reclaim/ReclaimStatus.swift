@@ -32,7 +32,7 @@ extension NodeMachine {
         status.round = rounds.current
         status.wantedRound = rounds.wanted
         status.waiting = markers.waiting.count
-        status.resting = markers.resting.count
+        status.resting = markers.restingCount
         status.isWalking = markers.walk != nil
         status.since = rounds.since.map { now - $0 }
         if rounds.wanted > rounds.current { status.behind = rounds.behind(of: otherMembers) }

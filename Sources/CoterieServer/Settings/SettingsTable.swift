@@ -166,7 +166,7 @@ public enum SettingsTable {
             "Keys of which it is remembered when they expire; more are found by a walk over the store."),
         .count(
             "replication.markersRemembered", \.replication.markersRemembered, 1 ... 16_777_216,
-            "How many markers of deletes are remembered that wait to be reclaimed, about 300 bytes each."),
+            "How many markers of deletes are remembered that wait to be reclaimed, about 64 bytes each."),
         .count(
             "replication.mergesRemembered", \.replication.mergesRemembered, 0 ... 1_048_576,
             "How many merges `coterie explain` can tell of, about 300 bytes each; 0: none."),

@@ -1,0 +1,56 @@
+// Markers as bytes are the markers that they were.
+
+import CoterieCausality
+import CoteriePrimitives
+import NIOCore
+import Testing
+
+@testable import CoterieReplication
+
+@Suite struct MarkerQueueTests {
+    private func marker(_ random: inout SeededGenerator) -> Marker {
+        let dots = (0 ... random.below(4)).map {
+            Dot(
+                ReplicaID(member: MemberNumber(UInt32($0 + 1)), incarnation: Incarnation(nonce: random.next())),
+                UInt64(1 + random.below(1 << 20))
+            )
+        }
+        return Marker(
+            group: Group(partition: PartitionIndex(UInt16(random.below(4_096))), n: UInt8(1 + random.below(5))),
+            key: ByteBuffer(repeating: UInt8(random.below(256)), count: random.below(1_000)),
+            context: VersionVector(dots))
+    }
+
+    @Test(arguments: 1 ... 5 as ClosedRange<UInt64>) func itDoesWhatAnArrayDoes(seed: UInt64) {
+        var random = SeededGenerator(seed: seed)
+        var (queue, model) = (MarkerQueue(), [Marker]())
+        for _ in 0 ..< 300 {
+            let fresh = (0 ..< random.below(40)).map { _ in marker(&random) }
+            switch random.below(4) {
+            case 0:
+                for marker in fresh { queue.append(marker) }
+                model += fresh
+            case 1:
+                queue.append(contentsOf: fresh.reduce(into: MarkerQueue()) { $0.append($1) })
+                model += fresh
+            case 2:
+                #expect(fresh.compactMap { _ in queue.popFirst() } == Array(model.prefix(fresh.count)))
+                model = Array(model.dropFirst(fresh.count))
+            default:
+                let n = 1 + random.below(5)
+                queue.removeAll { group, _ in group.n == n }
+                model.removeAll { $0.group.n == n }
+            }
+            #expect(queue.prefix(.max) == model && queue.count == model.count)
+        }
+        while queue.popFirst() != nil {}
+        #expect(queue.bytes == 0)
+    }
+
+    @Test func longKeysCountAsSeveral() {
+        var random = SeededGenerator(seed: 1)
+        var markers = Markers(limit: 16_384)
+        while markers.hasRoom { markers.add(marker(&random)) }
+        #expect((2_000_000 ... 2_100_000).contains(markers.waiting.bytes))
+    }
+}
