@@ -7,7 +7,8 @@ import Testing
 
 @testable import CoterieServer
 
-@Suite struct YieldingTests {
+/// One at a time: they share event loops, and the work of one would fill the pauses of another.
+@Suite(.serialized) struct YieldingTests {
     /// Work in pieces, beside a socket of the same loop that has something to read from the first piece on.
     private final class Work: ChannelInboundHandler, @unchecked Sendable {
         typealias InboundIn = AddressedEnvelope<ByteBuffer>
