@@ -79,7 +79,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         self.machine = machine
         self.network = network
         self.lanes = lanes
-        listingPatience = .nanoseconds(limits.defaultTimeout.nanoseconds)
+        listingPatience = limits.defaultTimeout.timeAmount
         longWork = YieldQueue(on: eventLoop)
         self.seeds = seeds
         self.spans = spans

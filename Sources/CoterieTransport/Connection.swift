@@ -69,6 +69,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     /// Nil: reading goes on whatever the other end reads.
     private var pauseBytes: Int?
     private var isPaused = false
+    /// A client that is paused until others have had their turn.
+    private var isResting = false
     /// Of a client: what it makes this node hold, beyond its own bounds.
     var hold: ClientHold?
     /// Of a client: how long it may take for a frame.
@@ -304,6 +306,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     private func decodeFrames() {
         guard let owner else { return }
+        let end = pauseBytes.map { _ in tick.eventLoop.now + YieldQueue.clientsTurn }
         while isOpen, !isPaused {
             let message: Message
             do {
@@ -315,6 +318,17 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             }
             traffic.framesIn += 1
             owner.connection(self, received: message)
+            if let end, traffic.framesIn.isMultiple(of: 8), tick.eventLoop.now >= end { rest() }
+        }
+    }
+
+    private func rest() {
+        guard isOpen, !isResting else { return }
+        isResting = true
+        pauseReading()
+        tick.resting.runLater { [self] in
+            isResting = false
+            resumeWhereDrained()
         }
     }
 
@@ -336,7 +350,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     private func resumeWhereDrained() {
-        guard isPaused, backlogBytes <= (pauseBytes ?? 0) / 2 else { return }
+        guard isPaused, !isResting, backlogBytes <= (pauseBytes ?? 0) / 2 else { return }
         resumeReading()
         decode()
     }

@@ -13,6 +13,8 @@ public final class EndOfTick: @unchecked Sendable {
     public let eventLoop: any EventLoop
     /// Called once at the end of each tick in which `touch` was called, before the flush.
     var whenTouched: (() -> Void)?
+    /// Where clients wait that have had the event loop for long enough.
+    let resting: YieldQueue
     private var dirty: [Connection] = []
     /// They have something to say that may wait. Some have said it meanwhile.
     private var patient: [Connection] = []
@@ -21,6 +23,7 @@ public final class EndOfTick: @unchecked Sendable {
 
     public init(eventLoop: any EventLoop) {
         self.eventLoop = eventLoop
+        resting = YieldQueue(on: eventLoop)
         dirty.reserveCapacity(64)
     }
 

@@ -74,5 +74,5 @@ public enum ConnectionSide: Hashable, Sendable {
 }
 
 extension TimeSpan {
-    var timeAmount: TimeAmount { .nanoseconds(nanoseconds) }
+    package var timeAmount: TimeAmount { .nanoseconds(nanoseconds) }
 }

@@ -4,6 +4,7 @@ import CoterieFakeNode
 import CoteriePrimitives
 import NIOCore
 import NIOEmbedded
+import Synchronization
 import Testing
 
 @testable import CoterieRiak
@@ -36,6 +37,21 @@ struct ConnectionTests {
         #expect(client.node.fake.requests.count == 2)
         client.node.release()
         #expect(try client.heard().map(\.code) == [10, 10, 8])
+    }
+
+    @Test func aLongPipelineRestsAndIsAnsweredThoughItsClientHasEnded() throws {
+        let client = try Conversation()
+        let loop = client.channel.embeddedEventLoop
+        let bound = NIOLoopBound(loop, eventLoop: loop)
+        client.node.whenAsked.withLock { $0 = { bound.value.advanceTime(by: .milliseconds(10)) } }
+        var burst = get("a")
+        for key in ["b", "c"] { burst.writeImmutableBuffer(get(key)) }
+        try client.channel.writeInbound(burst)
+        client.channel.pipeline.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
+        loop.advanceTime(by: .zero)
+        #expect(client.node.fake.requests.count == 1)
+        loop.advanceTime(by: .milliseconds(1))
+        #expect(try client.heard().map(\.code) == [10, 10, 10])
     }
 
     @Test func aRequestWaitsForAnEarlierOneOfItsKey() throws {

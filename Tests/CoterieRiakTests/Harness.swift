@@ -18,6 +18,8 @@ import Testing
 final class NodeBehindDoor: RiakNode {
     let fake = FakeNode()
     private let held = Mutex<[@Sendable () -> Void]?>(nil)
+    /// Called with the next request.
+    let whenAsked = Mutex<(@Sendable () -> Void)?>(nil)
     private let overrides = Mutex<[ByteBuffer: BucketProperties]>([:])
 
     var name: String { "n1" }
@@ -26,6 +28,7 @@ final class NodeBehindDoor: RiakNode {
     var isDurable: Bool { true }
 
     func ask(_ request: ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) {
+        whenAsked.withLock { $0.take() }?()
         let reply = fake.performNow(request)
         let isHeld = held.withLock { held in
             held?.append { done(reply) }
@@ -82,10 +85,11 @@ final class Conversation {
                     return "name\($0)"
                 }
             })
+        let loop = EmbeddedEventLoop()
         let session = RiakSession(
             conversation, settings: settings, held: ByteBudget(limit: node.limits.maxHeldBytes),
-            logger: Logger(label: "test"))
-        channel = EmbeddedChannel(handler: session)
+            resting: YieldQueue(on: loop), logger: Logger(label: "test"))
+        channel = EmbeddedChannel(handler: session, loop: loop)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }
 

@@ -90,6 +90,20 @@ struct ConnectionTests {
         #expect(ticks == 1, "a tick in which nothing came in is only flushed")
     }
 
+    @Test(arguments: [true, false]) func aClientRestsInALongBurstAndAMemberDoesNot(isClient: Bool) throws {
+        connection.raiseLimits(maxFrameBytes: 1 << 20, maxBacklogBytes: 10_000, pauseBytes: isClient ? 4_000 : nil)
+        let loop = channel.embeddedEventLoop
+        owner.respond = { connection, message in
+            if message.sequence == 0 { loop.advanceTime(by: YieldQueue.clientsTurn) }
+            _ = connection.send(.answer(message.sequence ?? 0))
+        }
+        try channel.writeInbound(frames((0 ..< 50).map { .get($0) }))
+        loop.advanceTime(by: .zero)
+        #expect(owner.received.count == (isClient ? 8 : 50))
+        loop.advanceTime(by: .milliseconds(1))
+        #expect(try written().messages == (0 ..< 50).map { .answer($0) })
+    }
+
     @Test func aTickThatIsEndedEarlyLeavesTheRestOfTheBurstToTheNext() throws {
         var ticks = 0
         tick.whenTouched = { ticks += 1 }

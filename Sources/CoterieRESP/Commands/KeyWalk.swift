@@ -2,6 +2,7 @@
 // never a shorter answer.
 
 import CoteriePrimitives
+import CoterieTransport
 import CoterieWire
 import NIOCore
 
@@ -29,8 +30,8 @@ final class KeyWalk: @unchecked Sendable {
         self.progress = progress
         start = progress.partition
         bytesLeft = limits.maxHeldBytes
-        deadline = timeout.map { .now() + .nanoseconds($0.nanoseconds) } ?? .distantFuture
-        patience = .nanoseconds((timeout ?? limits.defaultTimeout).nanoseconds)
+        deadline = timeout.map { .now() + $0.timeAmount } ?? .distantFuture
+        patience = (timeout ?? limits.defaultTimeout).timeAmount
     }
 
     /// The partition to go on with; 0: all were listed.

@@ -164,7 +164,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         guard !isResting, !ahead.isEmpty || reader.waiting > 0 else { return }
         // Nothing is sent in here: it stays writable.
         guard let eventLoop = context?.eventLoop, context?.channel.isWritable == true else { return }
-        let end = eventLoop.now + Self.turn
+        let end = eventLoop.now + YieldQueue.clientsTurn
         while answers.count < window.size {
             if ahead.isEmpty {
                 readAhead()
@@ -195,9 +195,6 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         // HELLO is answered in the version that it has chosen.
         perform(step, answers.begin(reach, client.version))
     }
-
-    /// Commands on large keys take milliseconds each: with a pipeline of them one client would stop the node.
-    private static let turn = TimeAmount.milliseconds(10)
 
     private func rest() {
         isResting = true
@@ -391,7 +388,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
             return
         }
         let pause = min(limit.map { $0 - silence } ?? settings.commandTimeout, settings.commandTimeout)
-        patience = context.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(pause.nanoseconds)) { self.watch() }
+        patience = context.eventLoop.assumeIsolated().scheduleTask(in: pause.timeAmount) { self.watch() }
     }
 
     /// Ends the connection when what is under way is answered.

@@ -44,11 +44,11 @@ public struct RiakDoor: Sendable {
     ) async throws(ListenError) {
         let held = ByteBudget(limit: limits.maxHeldBytes)
         try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
-            let node = node(loop)
+            let (node, resting) = (node(loop), YieldQueue(on: loop))
             return { _ in
                 let conversation = RiakProtocol(
                     node: node, drawName: { base62(UInt128.random(in: .min ... .max)) })
-                return RiakSession(conversation, settings: settings, held: held, logger: logger)
+                return RiakSession(conversation, settings: settings, held: held, resting: resting, logger: logger)
             }
         }
     }

@@ -19,6 +19,7 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     private let settings: RiakDoor.Settings
     private let logger: Logger
     private let hold: ClientHold
+    private let resting: YieldQueue
     private var conversation: RiakProtocol
     private var frames: FrameReader
     private var answers = AnswerQueue()
@@ -29,6 +30,8 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     private var paused: (() -> Void)?
     private var context: ChannelHandlerContext?
     private var isBeginning = false
+    /// It has had the event loop for long enough: its next frame is held until others have had their turn.
+    private var isResting = false
     private var isFlushSet = false
     private var wantsRead = false
     /// Nothing more is read: the client has closed its side, or sent what is no frame.
@@ -41,10 +44,11 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     private var patience: FramePatience?
 
     init(
-        _ conversation: RiakProtocol, settings: RiakDoor.Settings, held: ByteBudget, logger: Logger
+        _ conversation: RiakProtocol, settings: RiakDoor.Settings, held: ByteBudget, resting: YieldQueue, logger: Logger
     ) {
         self.conversation = conversation
         self.settings = settings
+        self.resting = resting
         self.logger = logger
         frames = FrameReader(maxBytes: conversation.node.limits.maxFrameBytes)
         hold = ClientHold(budget: held, limits: conversation.node.limits)
@@ -128,13 +132,24 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     private func beginFrames() {
+        guard !isResting, held != nil || frames.waiting > 0, let eventLoop = context?.eventLoop else { return }
+        let end = eventLoop.now + YieldQueue.clientsTurn
         while let context, context.channel.isWritable, answers.count < window.size, let frame = nextFrame() {
+            guard eventLoop.now < end else { return rest(before: frame) }
             let key = RiakProtocol.key(of: frame)
             guard answers.admits(key) else {
                 held = frame
                 return
             }
             begin(frame, answers.begin(key))
+        }
+    }
+
+    private func rest(before frame: RiakFrame) {
+        (held, isResting) = (frame, true)
+        resting.runLater {
+            self.isResting = false
+            self.begin()
         }
     }
 
@@ -257,7 +272,7 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
             frames.waiting == 0 || context.channel.isWritable
         else { return }
         isClosing = true
-        let patience = TimeAmount.nanoseconds(conversation.node.limits.answerTimeout.nanoseconds)
+        let patience = conversation.node.limits.answerTimeout.timeAmount
         closing = context.eventLoop.assumeIsolated().scheduleTask(in: patience) { self.context?.close(promise: nil) }
         context.closeBehindWrites()
     }
