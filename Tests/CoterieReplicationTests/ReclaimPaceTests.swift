@@ -91,4 +91,31 @@ import Testing
         }
         #expect(cluster.reclaim(1).resting == 200)
     }
+
+    @Test func whatIsDueTogetherIsSpread() throws {
+        let cluster = try cluster { $0.roundInterval = .seconds(1) }
+        write(0 ..< 600, to: cluster)
+        var (before, most) = (cluster[1].machine.counters, (endings: 0, markers: 0))
+        for _ in 0 ..< 10_000 where before.reclaimed < 600 {
+            cluster.pass(.milliseconds(4))
+            let now = cluster[1].machine.counters
+            most = (
+                max(most.endings, now.endings - before.endings), max(most.markers, now.reclaimed - before.reclaimed)
+            )
+            before = now
+        }
+        #expect(before.reclaimed == 600 && most == (16, 16))
+    }
+
+    /// Steps grow with it.
+    @Test func theBacklogIsAllWhoseTimeHasCome() {
+        var endings = Endings(limit: 10_000)
+        for number in 0 ..< 3_000 {
+            let key = ObjectKey(type: "redis", bucket: "b", key: "\(number)")
+            endings.note(KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key), at: Int64(1 + number % 3))
+        }
+        endings.look(at: WallTime(milliseconds: 2_000))
+        _ = endings.next()
+        #expect(endings.backlog == 1_999)
+    }
 }

@@ -11,6 +11,8 @@ struct Endings {
     private var earliest = Int64.max
     /// Those whose time has come.
     private var ready: Deque<KeptKey> = []
+    /// So many more had come when those were made ready.
+    private var unready = 0
     /// How many have found no room since the last walk began, by a second at which they have ended.
     private var missed: [Int64: Int] = [:]
     /// How many of those have ended by now. One that was written often counts as often.
@@ -25,6 +27,9 @@ struct Endings {
     init(limit: Int) { self.limit = limit }
 
     var hasWork: Bool { !ready.isEmpty || earliest <= present }
+
+    /// About how many wait whose time has come.
+    var backlog: Int { ready.count + unready }
 
     /// Whether a walk has to wait: it would only find more of them.
     var isCrowded: Bool { ready.count > Self.portion / 2 }
@@ -89,5 +94,6 @@ struct Endings {
             }
         }
         earliest = due.keys.min() ?? .max
+        unready = due.reduce(0) { $0 + ($1.key <= present ? $1.value.count : 0) }
     }
 }

@@ -25,7 +25,7 @@ extension NodeMachine {
     func noteEnd(of object: CausalObject, _ rule: TypeRule, _ group: Group, _ key: ObjectKey) {
         guard let end = rule.end(of: object) else { return }
         note(end, group, key)
-        // One that has ended is taken in once more by its own removal.
+        // One that has ended comes with a repair, not with a write.
         guard isReclaiming, end.milliseconds / 1_000 >= endings.present else { return }
         let bytes = object.payloadBytes
         endings.prepaid.pay(bytes: bytes)

@@ -59,8 +59,12 @@ struct Markers {
 
     /// How much of the limit is taken. O(rounds in which some rest).
     private var taken: Int {
-        let bytes = resting.reduce(waiting.bytes) { $0 + $1.markers.bytes }
-        return max(waiting.count + restingCount, (bytes - (1 << 20)) / Self.usualBytes)
+        var (count, bytes) = (waiting.count, waiting.bytes)
+        for place in resting.indices {
+            count += resting[place].markers.count
+            bytes += resting[place].markers.bytes
+        }
+        return max(count, (bytes - (1 << 20)) / Self.usualBytes)
     }
 
     var hasRoom: Bool { taken < limit }
@@ -116,6 +120,11 @@ struct Markers {
 
     func isRested(at round: UInt64, rest: UInt64 = Markers.rest) -> Bool {
         resting.first.map { $0.round + rest <= round } ?? false
+    }
+
+    /// How many have rested. O(rounds in which some rest).
+    func rested(at round: UInt64, rest: UInt64) -> Int {
+        resting.reduce(0) { $0 + ($1.round + rest <= round ? $1.markers.count : 0) }
     }
 
     /// Begins a walk where markers had found no room and most of the queue is empty again.

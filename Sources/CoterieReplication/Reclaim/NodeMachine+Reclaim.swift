@@ -24,6 +24,10 @@ extension NodeMachine {
     /// Between two steps, and where the budget is used up.
     private static let pause = (usual: TimeSpan.milliseconds(5), long: TimeSpan.milliseconds(20))
 
+    /// The keys of a second end together, and the markers of a round have rested together. A step takes such a share of what waits that
+    /// they are spread over about that time, and do not take the processor from requests all at once.
+    private static func step(for backlog: Int, over steps: Int) -> Int { min(step, max(step / 16, backlog / steps)) }
+
     /// An object was stored: where it is a marker, it is remembered.
     func noteStored(_ object: CausalObject, _ group: Group, _ key: ByteBuffer) {
         guard object.isMarker else { return }
@@ -72,13 +76,15 @@ extension NodeMachine {
         let may = mayBegin(.reclaim, now) || markers.prepaid.hasCredit
         markers.waitsSince = may ? nil : markers.waitsSince ?? now.monotonic
         var left = may ? Self.step : 0
-        while left > 0, loads.reclaims < Self.step, hasCredit,
+        let spared = Self.step - Self.step(for: markers.rested(at: rounds.current, rest: restOfMarkers), over: 512)
+        while left > spared, loads.reclaims < Self.step, hasCredit,
             let marker = markers.popRested(at: rounds.current, rest: restOfMarkers)
         {
             left -= 1
             reclaim(marker, &effects)
         }
-        endKeys(atMost: Self.step, now, &effects)
+        // Nobody knows how many a walk will find.
+        endKeys(atMost: markers.walk == nil ? Self.step(for: endings.backlog, over: 256) : Self.step, now, &effects)
         guard service == .serving else { return }
         layToRest()
         markers.walkAgainIfNeeded()

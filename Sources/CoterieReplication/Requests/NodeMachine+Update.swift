@@ -32,11 +32,12 @@ extension NodeMachine {
         _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
         coordination.found = nil
-        let (group, key) = (coordination.plan.group, coordination.request.key)
-        let store = Store(
-            exchange: 0, epoch: layout.epoch, round: found.round, group: group, key: key,
-            object: found.object.encoded(), event: nil, durable: false)
-        merge(store, over: local.isEmpty ? .absent : .object(local), me, now, &effects)
+        if !found.object.isInTheState(of: local) {
+            let store = Store(
+                exchange: 0, epoch: layout.epoch, round: found.round, group: coordination.plan.group,
+                key: coordination.request.key, object: found.object.encoded(), event: nil, durable: false)
+            merge(store, over: local.isEmpty ? .absent : .object(local), me, now, &effects)
+        }
         if service == .serving {
             startWrite(coordination, slot, now, &effects)
         } else {
