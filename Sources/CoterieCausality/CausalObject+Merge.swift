@@ -49,18 +49,14 @@ extension CausalObject {
 
     /// Whether a sibling of `other` was seen here and is no longer live here.
     private func hasDropped(from other: CausalObject) -> Bool {
-        // Most are live in both, and so the next one here is the one looked for.
         var next = 0
-        for place in other.siblings.indices {
-            let dot = other.siblings[place].dot
-            if next == siblings.count || siblings[next].dot != dot { next = position(of: dot) }
-            if next < siblings.count, siblings[next].dot == dot {
-                next += 1
-            } else if context.covers(dot) {
-                return true
-            }
-        }
+        for place in other.siblings.indices where hasDropped(other.siblings[place].dot, near: &next) { return true }
         return false
+    }
+
+    @inline(__always)
+    private func hasDropped(_ dot: Dot, near next: inout Int) -> Bool {
+        !holds(dot, near: &next) && context.covers(dot)
     }
 
     func hasSameDots(as other: CausalObject) -> Bool {
@@ -71,7 +67,8 @@ extension CausalObject {
     /// Drops the siblings that `other` has seen and holds no longer.
     private mutating func keepUnlessDropped(by other: CausalObject) {
         if other.hasDropped(from: self) {
-            siblings.removeAll { other.context.covers($0.dot) && !other.holds($0.dot) }
+            var next = 0
+            siblings.removeAll { other.hasDropped($0.dot, near: &next) }
         }
     }
 

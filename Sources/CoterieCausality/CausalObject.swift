@@ -94,6 +94,15 @@ public struct CausalObject: Hashable, Sendable {
         return position < siblings.count && siblings[position].dot == dot
     }
 
+    /// The same of the dots of a similar state, one after the other: O(1) where the next one here is the one looked for. `next` is 0 at first.
+    @inline(__always)
+    package func holds(_ dot: Dot, near next: inout Int) -> Bool {
+        if next == siblings.count || siblings[next].dot != dot { next = position(of: dot) }
+        guard next < siblings.count, siblings[next].dot == dot else { return false }
+        next += 1
+        return true
+    }
+
     /// Drops siblings while the context goes on covering them, so that they do not come back by a merge: how a rule
     /// that keeps one value discards the others.
     ///

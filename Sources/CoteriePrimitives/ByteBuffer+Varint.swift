@@ -8,23 +8,10 @@ extension ByteBuffer {
 
     /// Takes a varint off the front; nil, and nothing taken, where it is cut off or does not fit 64 bits.
     @inlinable public mutating func readVarint() -> UInt64? {
-        let parsed: (value: UInt64, count: Int)? = withUnsafeReadableBytes { bytes in
-            var value: UInt64 = 0
-            var shift: UInt64 = 0
-            var index = 0
-            while index < bytes.count, index < 10 {
-                let byte = bytes[index]
-                index += 1
-                if index == 10, byte > 1 { return nil }
-                value |= UInt64(byte & 0x7f) << shift
-                if byte < 0x80 { return (value, index) }
-                shift += 7
-            }
-            return nil
-        }
-        guard let parsed else { return nil }
-        moveReaderIndex(forwardBy: parsed.count)
-        return parsed.value
+        var end = 0
+        guard let value = withUnsafeReadableBytes({ $0.varint(at: &end) }) else { return nil }
+        moveReaderIndex(forwardBy: end)
+        return value
     }
 
     /// Appends a varint length and the bytes.
@@ -45,6 +32,32 @@ extension ByteBuffer {
             return nil
         }
         return slice
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    /// The varint at `place`, which is moved behind it; nil, and `place` anywhere, where it is cut off or does not fit 64 bits.
+    @inlinable @inline(__always)
+    public func varint(at place: inout Int) -> UInt64? {
+        var value: UInt64 = 0
+        var shift: UInt64 = 0
+        while place < count {
+            let byte = self[place]
+            place += 1
+            if shift == 63, byte > 1 { return nil }
+            value |= UInt64(byte & 0x7f) &<< shift
+            if byte < 0x80 { return value }
+            shift &+= 7
+        }
+        return nil
+    }
+
+    /// The same of a varint length and that many bytes.
+    @inlinable @inline(__always)
+    public func lengthPrefixed(at place: inout Int) -> Self? {
+        guard let length = varint(at: &place), length <= count - place else { return nil }
+        defer { place += Int(length) }
+        return Self(rebasing: self[place ..< place + Int(length)])
     }
 }
 

@@ -7,8 +7,8 @@ import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from clusters import cluster, inflict, peak_resident_bytes, processor_seconds
-from loads import fill_hash, redis_row
+from clusters import cluster, inflict, peak_resident_bytes
+from loads import Meter, fill_hash, redis_row
 
 LARGE = "v" * 100_000
 
@@ -71,10 +71,10 @@ def at_once(target, count=200_000, seconds=120):
 def all_the_time(target, rate=5_000, seconds=120):
     """In pipelines of fifty; a latency is that of one of them, from when it was due."""
     count, stored, waits = rate * seconds, [], []
-    before, began = sum(map(processor_seconds, target.pids)), time.monotonic()
+    meter = Meter(target)
     with socket.create_connection(("127.0.0.1", target.ports[0])) as client, client.makefile("rb") as answers:
         for first in range(0, count, 50):
-            due = began + first / rate
+            due = meter.began + first / rate
             time.sleep(max(0, due - time.monotonic()))
             client.sendall(b"".join(b"SET %d v EX 1\r\n" % number for number in range(first, first + 50)))
             if (heard := {answers.readline() for _ in range(50)}) != {b"+OK\r\n"}:
@@ -82,12 +82,7 @@ def all_the_time(target, rate=5_000, seconds=120):
             waits.append(1_000 * (time.monotonic() - due))
             if (first + 50) % (count // 3) == 0:
                 stored.append(f"{stored_keys(target):,}")
-    return {
-        "name": f"all the time, each {seconds // 3} s: {' → '.join(stored)}",
-        "perSecond": round(count / (time.monotonic() - began)),
-        "p99Milliseconds": sorted(waits)[len(waits) * 99 // 100],
-        "processorMicroseconds": round(1e6 * (sum(map(processor_seconds, target.pids)) - before) / count, 1),
-    }
+    return meter.row(f"all the time, each {seconds // 3} s: {' → '.join(stored)}", count, waits)
 
 
 def stored_keys(target):

@@ -46,25 +46,39 @@ def run_load(target, command, pipeline, count):
     }
 
 
+class Meter:
+    """Time, and processor time of the nodes, from now on."""
+
+    def __init__(self, target):
+        self.target = target
+        self.before, self.began = sum(map(processor_seconds, target.pids)), time.monotonic()
+
+    def row(self, name, count, milliseconds):
+        """Of so many requests, which have had these latencies."""
+        return {
+            "name": name,
+            "perSecond": round(count / (time.monotonic() - self.began)),
+            "p99Milliseconds": sorted(milliseconds)[len(milliseconds) * 99 // 100],
+            "processorMicroseconds": round(1e6 * (sum(map(processor_seconds, self.target.pids)) - self.before) / count, 1),
+        }
+
+
 def redis_row(target, name, count, words):
     """Fifty clients, unless the words begin with other flags, that give one command."""
-    before = sum(map(processor_seconds, target.pids))
-    began = time.monotonic()
+    meter = Meter(target)
     command = ["redis-benchmark", "-p", str(target.ports[0]), "-n", str(count), "--csv", *words.split()]
     line = subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip().splitlines()[-1]
-    seconds = time.monotonic() - began
-    return {
-        "name": name,
-        "perSecond": round(count / seconds),
-        "p99Milliseconds": float(line.split(",")[6].strip('"')),
-        "processorMicroseconds": round(1e6 * (sum(map(processor_seconds, target.pids)) - before) / count, 1),
-    }
+    return meter.row(name, count, [float(line.split(",")[6].strip('"'))])
 
 
-def fill_hash(target, name, size):
-    """With fields that are named as `redis-benchmark` draws them."""
-    pairs = [word for field in range(size) for word in (f"{field:012}", "v")]
-    subprocess.run(["redis-cli", "-e", "-p", str(target.ports[0]), "HSET", name, *pairs], check=True, stdout=subprocess.DEVNULL)
+def fill(target, command, key, size, entry):
+    """With entries that are named as `redis-benchmark` draws them."""
+    words = [word for number in range(size) for word in entry(f"{number:012}")]
+    subprocess.run(["redis-cli", "-e", "-p", str(target.ports[0]), command, key, *words], check=True, stdout=subprocess.DEVNULL)
+
+
+def fill_hash(target, key, size):
+    fill(target, "HSET", key, size, lambda name: [name, "v"])
 
 
 class Bench:

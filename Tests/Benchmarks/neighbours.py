@@ -4,8 +4,8 @@ import socket
 import subprocess
 import time
 
-from clusters import cluster, processor_seconds
-from loads import VALUE_BYTES, fill_hash, redis_row
+from clusters import cluster
+from loads import VALUE_BYTES, Meter, fill_hash, redis_row
 
 
 def long_commands(options, directory, keys=1_000_000):
@@ -26,7 +26,7 @@ def long_commands(options, directory, keys=1_000_000):
 
 def beside(target, name, count, command):
     waits = []
-    before, began = sum(map(processor_seconds, target.pids)), time.monotonic()
+    meter = Meter(target)
     with socket.create_connection(("127.0.0.1", target.ports[0])) as client, subprocess.Popen(
         command.split(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
     ) as other:
@@ -38,10 +38,4 @@ def beside(target, name, count, command):
             # With those that would have come in each millisecond meanwhile (coordinated omission).
             waits += [wait - later for later in range(max(1, int(wait)))]
             time.sleep(0.001)
-    waits.sort()
-    return {
-        "name": f"{name}{' (FAILED)' if other.returncode else ''}: at most {waits[-1]:,.0f} ms",
-        "perSecond": round(count / (time.monotonic() - began)),
-        "p99Milliseconds": waits[len(waits) * 99 // 100],
-        "processorMicroseconds": round(1e6 * (sum(map(processor_seconds, target.pids)) - before) / count, 1),
-    }
+    return meter.row(f"{name}{' (FAILED)' if other.returncode else ''}: at most {max(waits):,.0f} ms", count, waits)

@@ -13,10 +13,11 @@ import pathlib
 import tempfile
 from statistics import median
 
+import large_collections
 import leavings
 import neighbours
 from clusters import cluster, inflict, resident_bytes
-from loads import CLIENTS, KEYS, LOADS, Bench, fill_hash, many_keys, redis_row, run_load
+from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, redis_row, run_load
 from memory_limit import memory_limit
 from troubled_disk import KINDS, troubled_disks
 
@@ -49,7 +50,7 @@ def main():
                 for name, more in [("uniform", []), ("zipfian 0.99", ["--distribution", "zipfian"]), ("one key", ["--keys", "1"])]
             ]
             curves["one counter"] = [redis_row(three, "INCR", 50_000, "INCR counter")]
-            curves["fields of one hash"] = large_hashes(three)
+            curves["entries of one collection"] = large_collections.by_size(three)
         curves["one node or link fails"] = faults(options, f"{scratch}/faults")
         curves["a node is cut off from the others"] = cut_off(options, f"{scratch}/cut")
         curves["the disk of the clients' node"] = disks(options, f"{scratch}/disks")
@@ -98,16 +99,6 @@ def connections(options, directory):
             for what in ("put", "get")
             for count in (1, 10, 100, 1_000, 10_000)
         ]
-
-
-def large_hashes(target):
-    """Commands about one field."""
-    rows = []
-    for size in (100, 1_000, 10_000):
-        fill_hash(target, f"hash{size}", size)
-        for command, value in ("HSET", "w"), ("HGET", ""):
-            rows.append(redis_row(target, f"{command}, {size:,}", 2_000, f"-r {size} {command} hash{size} __rand_int__ {value}"))
-    return rows
 
 
 def faults(options, directory):

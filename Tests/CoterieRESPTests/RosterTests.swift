@@ -1,6 +1,7 @@
 // Connections of one event loop are served together, and none loses a command by waiting for that.
 
 import CoterieFakeNode
+import CoterieWire
 import NIOCore
 import NIOEmbedded
 import Testing
@@ -39,5 +40,17 @@ import Testing
         client.channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
         #expect(try client.heard() == "+OK\r\n")
         #expect(!client.channel.isActive)
+    }
+
+    /// A read and a write of `SPOP`, and once more where what came between them matters.
+    @Test(arguments: [(2, "SADD s z", false), (2, "SREM s c", false), (2, "SREM s a", true), (4, "SADD s z", true)])
+    func aPopBeginsAnewOnlyWhereItHasTo(count: Int, between: String, beginsAnew: Bool) throws {
+        let client = try Conversation()
+        let other = try Conversation(client.node, beside: client)
+        _ = try client.say("SADD s a b c\r\n")
+        client.read("SPOP s \(count)\r\n")
+        #expect(try other.say(between + "\r\n") == ":1\r\n")
+        #expect(try client.heard().hasPrefix("*\(count)\r\n"))
+        #expect(client.node.fake.requests.count(where: \.operation.isWrite) == (beginsAnew ? 4 : 3))
     }
 }

@@ -52,6 +52,19 @@ import Testing
         #expect(refused > 0 || name == "flag", "\(name) refused nothing")
     }
 
+    @Test func scoresThatAreNoneAreLookedAtWithinTheirBytes() throws {
+        var keeper = Keeper(1, RedisUnion.self)
+        try keeper.perform(.scores([RedisScore("a", 1)]))
+        try keeper.perform(.add(RedisNumber(1_000), to: .score("a"), isWhole: false))
+        let good = keeper.object.siblings
+        var random = SeededGenerator(seed: 1)
+        let refused = (0 ..< 1_000).count { _ in
+            let object = keeper.object.part(good.map { Sibling(dot: $0.dot, payload: random.damaged([$0.payload])) })
+            return (try? RedisRanking(object)) == nil
+        }
+        #expect(refused > 0)
+    }
+
     @Test func aPathThatEndsInAMapIsRefused() throws {
         let map = Field("m", ReplicatedMap.self)
         var payload = ByteBuffer(integer: 1 as UInt8)

@@ -24,7 +24,8 @@ import Testing
             return .add(number, to: RedisCell(family: family, name: some[0]), isWhole: false)
         case (let drawn, _):
             let plain: RedisOperation =
-                family == .hash ? .fields(some.map { RedisPair($0, "1") }) : .scores(some.map { RedisScore($0, 2) })
+                family == .hash
+                ? .fields(some.map { RedisPair($0, "1") }) : .scores(some.map { RedisScore($0, Double(drawn % 3)) })
             return drawn < 15 ? .guarded(.absent, plain) : plain
         }
     }
@@ -46,6 +47,7 @@ import Testing
                 try #require(part.score(of: name) == whole.score(of: name))
                 try #require(part.hasMember(name) == whole.hasMember(name))
             }
+            try compareCollections(of: object, with: RedisValue(whole).content)
             let family = families.first { $0 == whole.family && draws.chance(4, in: 5) } ?? families[draws.below(3)]
             let operation = operation(on: family, &draws)
             // Before the end of a lifetime, and behind it.
@@ -64,6 +66,29 @@ import Testing
         }
     }
 
+    private func compareCollections(of object: CausalObject, with content: RedisValue.Content) throws {
+        func names(_ family: RedisFamily) -> [ByteBuffer] {
+            RedisUnion.names(of: family, in: object).sorted { $0.isOrderedBefore($1) }
+        }
+        switch content {
+        case .hash(let pairs): try #require(names(.hash) == pairs.map(\.name))
+        case .set(let members): try #require(names(.set) == members)
+        case .sortedSet(let scores):
+            try #require(names(.sortedSet).count == scores.count)
+            let ranking = try RedisRanking(object)
+            for (isReversed, all) in [(false, scores), (true, scores.reversed())] {
+                for name in self.names {
+                    try #require(ranking.rank(of: name, isReversed: isReversed) == all.firstIndex { $0.member == name })
+                }
+                for (offset, limit) in [(0, 0), (0, 1), (0, 2), (1, 2), (0, .max), (2, .max), (.max, .max)] {
+                    let page = ranking.page(offset: offset, limit: limit, isReversed: isReversed) { $0 != 1 }
+                    try #require(page == Array(all.filter { $0.score != 1 }.dropFirst(offset).prefix(limit)))
+                }
+            }
+        case .nothing, .string, .sketch: break
+        }
+    }
+
     /// To decode more would only be slow, and nothing else would tell.
     @Test(arguments: 0 ..< 5) func littleIsDecodedOfALargeKey(kind: Int) throws {
         var keeper = Keeper(1, RedisUnion.self)
@@ -77,6 +102,6 @@ import Testing
             try keeper.perform(operations[kind])
         }
         #expect(try RedisState(keeper.object, .outline).live.count == 1)
-        #expect(try RedisState(keeper.object, .named(["name 7"])).live.count < 10)
+        #expect(try RedisState(keeper.object, .named(["name 7"])).live.count == 2)
     }
 }

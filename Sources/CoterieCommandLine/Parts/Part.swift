@@ -20,20 +20,20 @@ struct Part: Sendable {
     /// Builds what the part needs; the function that it gives is what is measured.
     let prepare: @Sendable () throws -> () throws -> Void
 
-    static let all = whole + messages + causality + storage + doors
+    static let all = whole + messages + causality + collections + storage + doors
 }
 
 extension Part {
     /// What reaches no optimiser: a result that nobody reads need not be worked out.
     @inline(never) @_optimize(none)
-    private static func use(_ value: some Any) {}
+    static func use(_ value: some Any) {}
 
     private static func key(_ number: Int, type: String = "lww") -> ObjectKey {
         ObjectKey(type: type, bucket: "bench", key: "key:\(1_000_000 + number)")
     }
 
     private static let value = ByteBuffer(repeating: 0x78, count: 100)
-    private static let dot = Dot(
+    static let dot = Dot(
         ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 0x1234_5678_9abc_def0, sub: 0)), 1_000)
 
     private static func object(_ dot: Dot) -> CausalObject {

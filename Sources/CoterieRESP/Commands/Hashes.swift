@@ -83,7 +83,7 @@ extension RESPClient {
         readFields(arguments[1]) { .array($0.map { .bulk($0.value) }) }
     }
 
-    func hlen(_ arguments: Arguments) throws(RESPError) -> Step { readFields(arguments[1]) { .count($0.count) } }
+    func hlen(_ arguments: Arguments) throws(RESPError) -> Step { count(arguments[1], .hash) }
 
     func hdel(_ arguments: Arguments) throws(RESPError) -> Step {
         take(Array(arguments.dropFirst(2)), from: arguments[1], .hash) { (content) throws(RESPError) in

@@ -70,7 +70,7 @@ extension RESPClient {
         readMembers(arguments[1]) { .set($0.map { .bulk($0) }) }
     }
 
-    func scard(_ arguments: Arguments) throws(RESPError) -> Step { readMembers(arguments[1]) { .count($0.count) } }
+    func scard(_ arguments: Arguments) throws(RESPError) -> Step { count(arguments[1], .set) }
 
     func sismember(_ arguments: Arguments) throws(RESPError) -> Step {
         read(arguments[1], .named([arguments[2]])) { (found) throws(RESPError) in
@@ -92,36 +92,39 @@ extension RESPClient {
         let count: Int64? = if arguments.count > 2 { try arguments.whole(2) } else { nil }
         // With a negative one a member may come more than once: so many bytes are made of few.
         guard count ?? 0 >= -1_000_000 else { throw .bad("value is out of range") }
-        return readMembers(arguments[1]) { members in
-            guard let count else { return .bulkOrNull(self.pick(1, of: members).first) }
-            if count < 0 {
-                guard !members.isEmpty else { return .array([]) }
-                return .array((0 ..< -count).map { _ in .bulk(members[self.draw(members.count)]) })
-            }
-            return .array(self.pick(Int(count), of: members).map { .bulk($0) })
+        return read(arguments[1], .outline) { (found) throws(RESPError) in
+            let members = try found.names(of: .set)
+            guard let count else { return .answer(.bulkOrNull(self.pick(1, of: members).first)) }
+            if count >= 0 { return .answer(.array(self.pick(Int(count), of: members).map { .bulk($0) })) }
+            // Each is copied once, however often it is drawn.
+            let all = Array(members)
+            return .answer(.array(all.isEmpty ? [] : (0 ..< -count).map { _ in .bulk(all[self.draw(all.count)]) }))
         }
     }
 
     /// So many different ones, or all.
-    private func pick(_ count: Int, of members: [ByteBuffer]) -> [ByteBuffer] {
-        var members = members
-        let count = min(count, members.count)
-        for place in 0 ..< count { members.swapAt(place, place + draw(members.count - place)) }
-        return Array(members.prefix(count))
+    private func pick(_ count: Int, of members: NameTable) -> [ByteBuffer] {
+        var numbers = Array(members.indices)
+        let count = min(count, numbers.count)
+        for place in 0 ..< count { numbers.swapAt(place, place + draw(numbers.count - place)) }
+        return numbers.prefix(count).map { members[$0] }
     }
 
     func spop(_ arguments: Arguments) throws(RESPError) -> Step {
         guard arguments.count < 4 else { throw .syntax }
         guard arguments.count == 2 else {
             let count = try arguments.size(2, "value")
-            return replace(arguments[1]) { (found) throws(RESPError) in
-                let picked = self.pick(count, of: try Self.members(found.content))
+            return replace(arguments[1], .outline) { (found) throws(RESPError) in
+                let picked = self.pick(count, of: try found.names(of: .set))
                 let answer = RESPValue.set(picked.map { .bulk($0) })
-                return picked.isEmpty ? .nothing(answer) : .write(.take(ElementList(picked), from: .set), answer)
+                // Who gets fewer than were asked for is told that there were no others.
+                let rule: RedisOperation.Guard = picked.count < count ? .unchanged : [.unchanged, .present]
+                return picked.isEmpty
+                    ? .nothing(answer) : .write(.take(ElementList(picked), from: .set), answer, if: rule)
             }
         }
-        return read(arguments[1]) { (found) throws(RESPError) in
-            guard let picked = self.pick(1, of: try Self.members(found.content)).first else { return .answer(.null) }
+        return read(arguments[1], .outline) { (found) throws(RESPError) in
+            guard let picked = self.pick(1, of: try found.names(of: .set)).first else { return .answer(.null) }
             let operation = RedisOperation.take(ElementList(picked), from: .set)
             return .write(self.writing(arguments[1], operation, seen: found.context)) { (reply) throws(RESPError) in
                 // Nothing was taken: others were quicker.
@@ -135,7 +138,7 @@ extension RESPClient {
     /// Two updates, one after the other: for a moment the member is in both.
     func smove(_ arguments: Arguments) throws(RESPError) -> Step {
         let (source, target, member) = (arguments[1], arguments[2], arguments[3])
-        return readAll([source, target]) { (found) throws(RESPError) in
+        return readAll([source, target], .named([member])) { (found) throws(RESPError) in
             _ = try Self.members(found[1].content)
             guard try Self.members(found[0].content).contains(member) else { return .answer(.count(0)) }
             if source == target { return .answer(.count(1)) }

@@ -16,11 +16,10 @@ extension RESPClient {
         }
     }
 
-    func readScores(
-        _ name: ByteBuffer, _ selection: RedisSelection = .all,
-        _ answer: @escaping @Sendable ([RedisScore]) throws(RESPError) -> RESPValue
+    private func readRanking(
+        _ name: ByteBuffer, _ answer: @escaping @Sendable (RedisRanking) throws(RESPError) -> RESPValue
     ) -> Step {
-        read(name, selection) { (found) throws(RESPError) in .answer(try answer(try Self.scores(found.content))) }
+        read(name, .outline) { (found) throws(RESPError) in .answer(try answer(try found.ranking())) }
     }
 
     // MARK: Changing
@@ -72,7 +71,7 @@ extension RESPClient {
         if options.rule.isEmpty {
             return try zincrby(Arguments(Array(arguments.words[..<2] + arguments.words.suffix(2))))
         }
-        return replace(arguments[1]) { (found) throws(RESPError) in
+        return replace(arguments[1], .named([amount.member])) { (found) throws(RESPError) in
             let known = try found.state(of: .sortedSet)?.score(of: amount.member)
             let sum = (known ?? 0) + amount.score
             guard !sum.isNaN else { throw .bad("resulting score is not a number (NaN)") }
@@ -94,7 +93,7 @@ extension RESPClient {
 
     /// What is too great or too small to be added exactly: read, and written as a whole.
     private func assign(_ amount: Double, over arguments: Arguments) -> Step {
-        replace(arguments[1]) { (found) throws(RESPError) in
+        replace(arguments[1], .named([arguments[3]])) { (found) throws(RESPError) in
             let sum = (try found.state(of: .sortedSet)?.score(of: arguments[3]) ?? 0) + amount
             guard !sum.isNaN else { throw .bad("resulting score is not a number (NaN)") }
             return .write(.scores([RedisScore(arguments[3], sum)]), .double(sum))
@@ -109,7 +108,7 @@ extension RESPClient {
 
     // MARK: Reading
 
-    func zcard(_ arguments: Arguments) throws(RESPError) -> Step { readScores(arguments[1]) { .count($0.count) } }
+    func zcard(_ arguments: Arguments) throws(RESPError) -> Step { count(arguments[1], .sortedSet) }
 
     func zscore(_ arguments: Arguments) throws(RESPError) -> Step {
         read(arguments[1], .named([arguments[2]])) { (found) throws(RESPError) in
@@ -118,27 +117,23 @@ extension RESPClient {
     }
 
     func zmscore(_ arguments: Arguments) throws(RESPError) -> Step {
-        readScores(arguments[1], .named(arguments.dropFirst(2))) { scores in
+        read(arguments[1], .named(arguments.dropFirst(2))) { (found) throws(RESPError) in
+            let scores = try Self.scores(found.content)
             let known = Dictionary(uniqueKeysWithValues: scores.map { ($0.member, $0.score) })
-            return .array(arguments.dropFirst(2).map { known[$0].map { .double($0) } ?? .null })
+            return .answer(.array(arguments.dropFirst(2).map { known[$0].map { .double($0) } ?? .null }))
         }
     }
 
     func zcount(_ arguments: Arguments) throws(RESPError) -> Step {
         let range = try ScoreRange(arguments[2], arguments[3])
-        return readScores(arguments[1]) { .count($0.count { range.contains($0.score) }) }
+        return readRanking(arguments[1]) { .count($0.scores.count(where: range.contains)) }
     }
 
-    func zrank(_ arguments: Arguments) throws(RESPError) -> Step {
-        readScores(arguments[1]) { scores in
-            scores.firstIndex { $0.member == arguments[2] }.map { .count($0) } ?? .null
-        }
-    }
+    func zrank(_ arguments: Arguments) throws(RESPError) -> Step { rank(arguments, isReversed: false) }
+    func zrevrank(_ arguments: Arguments) throws(RESPError) -> Step { rank(arguments, isReversed: true) }
 
-    func zrevrank(_ arguments: Arguments) throws(RESPError) -> Step {
-        readScores(arguments[1]) { scores in
-            scores.firstIndex { $0.member == arguments[2] }.map { .count(scores.count - 1 - $0) } ?? .null
-        }
+    private func rank(_ arguments: Arguments, isReversed: Bool) -> Step {
+        readRanking(arguments[1]) { $0.rank(of: arguments[2], isReversed: isReversed).map { .count($0) } ?? .null }
     }
 
     // MARK: Ranges
@@ -165,18 +160,16 @@ extension RESPClient {
 
     private func range(_ arguments: Arguments, _ options: RangeOptions) -> Step {
         let version = version
-        return readScores(arguments[1]) { (scores) throws(RESPError) in
-            var found: [RedisScore]
+        return readRanking(arguments[1]) { (ranking) throws(RESPError) in
+            let found: [RedisScore]
             if options.isByScore {
                 let ends = options.isReversed ? (arguments[3], arguments[2]) : (arguments[2], arguments[3])
                 let range = try ScoreRange(ends.0, ends.1)
-                found = scores.filter { range.contains($0.score) }
-                if options.isReversed { found.reverse() }
-                found = Array(found.dropFirst(options.offset).prefix(options.limit))
+                found = ranking.page(
+                    offset: options.offset, limit: options.limit, isReversed: options.isReversed, where: range.contains)
             } else {
-                let ordered = options.isReversed ? scores.reversed() : scores
-                let range = Self.range(try arguments.whole(2), try arguments.whole(3), of: ordered.count)
-                found = Array(ordered[range])
+                let range = Self.range(try arguments.whole(2), try arguments.whole(3), of: ranking.scores.count)
+                found = ranking.page(offset: range.lowerBound, limit: range.count, isReversed: options.isReversed)
             }
             guard options.showsScores else { return .array(found.map { .bulk($0.member) }) }
             // Pairs in the third version, one flat list in the second.

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
+import CoterieTransport
 import CoterieTypes
 import CoterieWire
 import NIOCore
@@ -64,15 +65,15 @@ final class RESPClient: @unchecked Sendable {
     struct Found: Sendable {
         /// Nil where nothing is there.
         private let state: RedisState?
-        let context: VersionVector
+        private let object: CausalObject
 
         init(_ reply: ClientReply, _ selection: RedisSelection = .all, at now: WallTime) throws(RESPError) {
-            let object = try RESPClient.object(reply)
+            object = try RESPClient.object(reply)
             let state = try RESPClient.state(of: object, selection)
             self.state = state.isThere(at: now) ? state : nil
-            context = object.context
         }
 
+        var context: VersionVector { object.context }
         var isThere: Bool { state != nil }
         var until: WallTime? { state?.until }
         /// All that was selected, and perhaps more: of what has many parts that takes time.
@@ -82,6 +83,17 @@ final class RESPClient: @unchecked Sendable {
         func state(of family: RedisFamily) throws(RESPError) -> RedisState? {
             guard state == nil || state?.family == family else { throw .wrongType }
             return state
+        }
+
+        /// All its fields or members, whatever was selected.
+        func names(of family: RedisFamily) throws(RESPError) -> NameTable {
+            try state(of: family) == nil ? NameTable() : RedisUnion.names(of: family, in: object)
+        }
+
+        /// All its scores, whatever was selected.
+        func ranking() throws(RESPError) -> RedisRanking {
+            let shown = try state(of: .sortedSet) == nil ? CausalObject() : object
+            do throws(TypeFault) { return try RedisRanking(shown) } catch { throw .bad("\(error)") }
         }
     }
 
@@ -106,6 +118,11 @@ final class RESPClient: @unchecked Sendable {
         _ then: @escaping @Sendable (Found) throws(RESPError) -> Step
     ) -> Step {
         .ask(reading(name)) { (reply) throws(RESPError) in try then(try Found(reply, selection, at: self.node.now)) }
+    }
+
+    /// Answers how many fields or members the key has.
+    func count(_ name: ByteBuffer, _ family: RedisFamily) -> Step {
+        read(name, .outline) { (found) throws(RESPError) in .answer(.count(try found.names(of: family).count)) }
     }
 
     func readAll(
@@ -173,30 +190,29 @@ final class RESPClient: @unchecked Sendable {
 /// What a command makes of what it has found.
 enum Replacement {
     case nothing(RESPValue)
-    case write(RedisOperation, RESPValue)
+    case write(RedisOperation, RESPValue, if: RedisOperation.Guard = .unchanged)
 }
 
 extension RESPClient {
     /// Reads, and writes over what was found. Where the owner has more by then it begins anew: somebody else has got on meanwhile.
     /// - Parameter deadline: until when; nil: as long as a request may take.
     func replace(
-        _ name: ByteBuffer, until deadline: NIODeadline? = nil,
+        _ name: ByteBuffer, _ selection: RedisSelection = .all, until deadline: NIODeadline? = nil,
         _ decide: @escaping @Sendable (Found) throws(RESPError) -> Replacement
     ) -> Step {
-        let patience = (options.timeout ?? node.limits.defaultTimeout).nanoseconds
-        let deadline = deadline ?? .now() + .nanoseconds(patience)
-        return read(name) { (found) throws(RESPError) in
+        let deadline = deadline ?? .now() + (options.timeout ?? node.limits.defaultTimeout).timeAmount
+        return read(name, selection) { (found) throws(RESPError) in
             let (operation, answer): (RedisOperation, RESPValue)
             switch try decide(found) {
             case .nothing(let answer): return .answer(answer)
-            case .write(let wanted, let then): (operation, answer) = (wanted, then)
+            case .write(let wanted, let then, let rule): (operation, answer) = (.guarded(rule, wanted), then)
             }
-            let request = self.writing(name, .guarded(.unchanged, operation), seen: found.context)
+            let request = self.writing(name, operation, seen: found.context)
             return .write(request) { (reply) throws(RESPError) in
                 if let failure = reply.result.failure, failure.message == RedisUnion.Refusal.changed,
                     NIODeadline.now() < deadline
                 {
-                    return self.replace(name, until: deadline, decide)
+                    return self.replace(name, selection, until: deadline, decide)
                 }
                 _ = try Self.written(reply)
                 return .answer(answer)

@@ -72,9 +72,9 @@ extension RememberedMerge {
         from = member
         self.event = event
         arrived = Self.dots(of: settled) { !own.context.covers($0) }
-        replaced = Self.dots(of: own) { !joined.holds($0) }
-        discarded = Self.dots(of: joined) { !settled.holds($0) }
-        stayed = Self.dots(of: settled) { own.holds($0) && !incoming.context.covers($0) }
+        replaced = Self.dots(of: own, notIn: joined)
+        discarded = Self.dots(of: joined, notIn: settled)
+        stayed = Self.dots(of: settled) { !incoming.context.covers($0) && own.holds($0) }
     }
 
     /// A write that was minted here over `own`.
@@ -84,16 +84,21 @@ extension RememberedMerge {
         from = nil
         self.event = event
         arrived = []
-        replaced = Self.dots(of: own) { !written.holds($0) }
+        replaced = Self.dots(of: own, notIn: written)
         discarded = []
         stayed = Self.dots(of: written) { own.holds($0) }
+    }
+
+    private static func dots(of object: CausalObject, notIn other: CausalObject) -> [Dot] {
+        var next = 0
+        return dots(of: object) { !other.holds($0, near: &next) }
     }
 
     /// The first live dots that are meant.
     private static func dots(of object: CausalObject, where isMeant: (Dot) -> Bool) -> [Dot] {
         var dots: [Dot] = []
-        for sibling in object.siblings where isMeant(sibling.dot) {
-            dots.append(sibling.dot)
+        for place in object.siblings.indices where isMeant(object.siblings[place].dot) {
+            dots.append(object.siblings[place].dot)
             if dots.count == maxDots { break }
         }
         return dots

@@ -52,7 +52,7 @@ extension ByteBuffer {
             $0.writeField(1, bytes: entry.field.name)
             $0.writePresent(2, varint: type)
         }
-        let what = "the value of the field \(entry.field)"
+        let what = "the value of a field"
         switch entry.field.type {
         case ReplicatedCounter.name: part.writePresent(2, zigzag: try Int64(decoding: entry.value, as: what))
         case ReplicatedSet.name:

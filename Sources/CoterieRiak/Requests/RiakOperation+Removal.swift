@@ -24,8 +24,9 @@ extension RiakOperation {
             let present = Set(try ReplicatedSet.value(of: object))
             return operation.removes.first { !present.contains($0) }.map { "\"\(String(buffer: $0))\"" }
         case .map(let operation):
-            let present = try ReplicatedMap.value(of: object).entries.map(\.field)
-            return operation.operation.removes.first { !present.contains($0) }.map { "\($0)" }
+            let removes = operation.operation.removes
+            let present = Set(try ReplicatedMap.value(of: object, fields: removes).entries.map(\.field))
+            return removes.first { !present.contains($0) }.map { "\($0)" }
         }
     }
 }

@@ -50,8 +50,8 @@ public enum ReplicatedCounter: ReplicatedType {
         case .add(let amount):
             if let id = occasion.id {
                 let name = CounterEntry.addition(0, id).encodedName
-                for sibling in object.siblings where CounterEntry.mayBe(of: name, sibling) {
-                    if try CounterEntry(sibling).isOf(id) { return .repeated }
+                for place in object.siblings.indices where CounterEntry.mayBe(of: name, object.siblings[place]) {
+                    if try CounterEntry(object.siblings[place]).isOf(id) { return .repeated }
                 }
             }
             return TypeChange(payloads: [CounterEntry.addition(amount, occasion.id).encoded(by: occasion.minter)])
@@ -74,12 +74,21 @@ public enum ReplicatedCounter: ReplicatedType {
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
         var orphans: [Dot] = []
-        for sibling in object.siblings where CounterEntry.refersToOthers(sibling) {
+        for place in object.siblings.indices where CounterEntry.refersToOthers(object.siblings[place]) {
+            let sibling = object.siblings[place]
             guard let entry = try? CounterEntry(sibling) else { return 0 }
             if isOrphan(entry, in: object) { orphans.append(sibling.dot) }
         }
         if !orphans.isEmpty { object.retain { !orphans.contains($0.dot) } }
         return 0
+    }
+
+    public static func maySettle(_ sibling: Sibling, in object: CausalObject) -> Bool {
+        guard CounterEntry.refersToOthers(sibling) else { return false }
+        switch try? CounterEntry(sibling) {
+        case .fold(_, let dot), .closing(let dot, _): return !object.holds(dot)
+        case .addition, .taken, nil: return false
+        }
     }
 
     /// Whether what it refers to is gone.
@@ -156,13 +165,15 @@ extension CounterEntry {
     }
 
     /// Whether a payload is a fold or a closing. Nothing is decoded.
+    @inline(__always)
     fileprivate static func refersToOthers(_ sibling: Sibling) -> Bool {
         kind(of: sibling).map { $0 == 3 || $0 == 5 || $0 == 6 } ?? false
     }
 
     fileprivate static func isClosing(_ sibling: Sibling) -> Bool { kind(of: sibling) == 6 }
 
+    @inline(__always)
     private static func kind(of sibling: Sibling) -> UInt8? {
-        sibling.payload.getInteger(at: sibling.payload.readerIndex + 1)
+        sibling.payload.withUnsafeReadableBytes { $0.count > 1 ? $0[1] : nil }
     }
 }

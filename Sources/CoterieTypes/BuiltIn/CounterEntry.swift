@@ -111,15 +111,14 @@ extension CounterEntry {
 
     /// Whether a payload may be of the operation with this name. An addition that does not end with it is not: nothing of
     /// it is decoded, since a counter that is much used has very many.
+    @inline(__always)
     static func mayBe(of name: ByteBuffer, _ sibling: Sibling) -> Bool {
-        let (payload, length) = (sibling.payload, name.readableBytes)
-        guard let kind: UInt8 = payload.getInteger(at: payload.readerIndex + 1) else { return true }
-        switch kind {
-        case 1: return false
-        case 2, 4:
-            return payload.readableBytes > length
-                && payload.getSlice(at: payload.writerIndex - length, length: length) == name
-        default: return true
+        sibling.payload.withUnsafeReadableBytes { payload in
+            switch payload.count > 1 ? payload[1] : 0 {
+            case 1: false
+            case 2, 4: name.withUnsafeReadableBytes { compareBytes(.init(rebasing: payload.suffix($0.count)), $0) == 0 }
+            default: true
+            }
         }
     }
 }

@@ -11,6 +11,7 @@ import NIOCore
 /// Counts distinct elements without keeping them.
 public enum DistinctCount: ReplicatedType {
     public static let name = "hll"
+    public static let settles = false
     /// The logarithm of the number of registers.
     public static let precision = DistinctSketch.precision
 
@@ -43,34 +44,50 @@ public struct DistinctSketch: Canonical, Hashable, Sendable {
     private static let maximumRank = UInt8(64 - precision + 1)
     private static let key = HashKey(0x636f_7465_7269_6521, 0x6469_7374_696e_6374)
 
-    private struct Register: OwnNumber { let rawValue: UInt16 }
+    private struct Register: Hashable {
+        let number: UInt16
+        var rank: UInt8
+    }
 
-    private var ranks: [Register: UInt8] = [:]
+    /// Ascending by number.
+    private var taken: [Register] = []
 
     public init() {}
 
     /// Takes an element in; one that was taken in before changes nothing.
     public mutating func insert(_ element: ByteBuffer) {
         let hash = element.withUnsafeReadableBytes { stableHash($0, key: Self.key) }
-        let register = Register(rawValue: UInt16(hash >> UInt64(64 - Self.precision)))
+        let number = UInt16(hash >> UInt64(64 - Self.precision))
         let rank = min(Self.maximumRank, UInt8((hash << UInt64(Self.precision)).leadingZeroBitCount + 1))
-        raise(register, to: rank)
+        let place = taken.indices.partitionPoint { taken[$0].number < number }
+        if place < taken.count, taken[place].number == number {
+            taken[place].rank = max(taken[place].rank, rank)
+        } else {
+            taken.insert(Register(number: number, rank: rank), at: place)
+        }
     }
 
+    /// Takes in all elements of the other. O(registers that either has taken).
     public mutating func merge(_ other: DistinctSketch) {
-        for (register, rank) in other.ranks { raise(register, to: rank) }
-    }
-
-    private mutating func raise(_ register: Register, to rank: UInt8) {
-        if ranks[register, default: 0] < rank { ranks[register] = rank }
+        guard !taken.isEmpty else { return self = other }
+        var own = exchange(&taken, with: [])[...]
+        taken.reserveCapacity(own.count + other.taken.count)
+        for var register in other.taken {
+            let lower = own.prefix { $0.number < register.number }
+            taken += lower
+            own.removeFirst(lower.count)
+            if own.first?.number == register.number { register.rank = max(register.rank, own.removeFirst().rank) }
+            taken.append(register)
+        }
+        taken += own
     }
 
     /// About how many distinct elements were inserted.
     public var estimate: UInt64 {
-        if ranks.isEmpty { return 0 }
+        if taken.isEmpty { return 0 }
         var histogram = [Double](repeating: 0, count: Int(Self.maximumRank) + 1)
-        histogram[0] = Double(Self.registers - ranks.count)
-        for rank in ranks.values { histogram[Int(rank)] += 1 }
+        histogram[0] = Double(Self.registers - taken.count)
+        for register in taken { histogram[Int(register.rank)] += 1 }
         let m = Double(Self.registers)
         var z = m * Self.tau(1 - histogram[Int(Self.maximumRank)] / m)
         for rank in (1 ..< Int(Self.maximumRank)).reversed() { z = (z + histogram[rank]) / 2 }
@@ -108,14 +125,13 @@ public struct DistinctSketch: Canonical, Hashable, Sendable {
     /// Version, then as pairs of register and rank, ascending, or, where that is shorter, one byte for each register.
     public func append(to out: inout ByteBuffer) {
         out.writeInteger(1 as UInt8)
-        out.writeVarint(UInt64(ranks.count))
-        if ranks.count * 3 < Self.registers {
-            for (register, rank) in ranks.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
-                out.writeInteger(register.rawValue)
-                out.writeInteger(rank)
-            }
+        out.writeVarint(UInt64(taken.count))
+        if taken.count * 3 < Self.registers {
+            for register in taken { out.writeMultipleIntegers(register.number, register.rank) }
         } else {
-            for register in 0 ..< UInt16(Self.registers) { out.writeInteger(ranks[Register(rawValue: register)] ?? 0) }
+            var ranks = [UInt8](repeating: 0, count: Self.registers)
+            for register in taken { ranks[Int(register.number)] = register.rank }
+            out.writeBytes(ranks)
         }
     }
 
@@ -124,6 +140,7 @@ public struct DistinctSketch: Canonical, Hashable, Sendable {
         let count = try reader.count("registers")
         guard count <= Self.registers else { throw reader.fault("\(count) registers, there are \(Self.registers)") }
         let isDense = count * 3 >= Self.registers
+        taken.reserveCapacity(count)
         var next = 0
         for place in 0 ..< (isDense ? Self.registers : count) {
             var register = place
@@ -136,8 +153,8 @@ public struct DistinctSketch: Canonical, Hashable, Sendable {
                 throw reader.fault("register \(register) with rank \(rank) is out of order or out of range")
             }
             next = register + 1
-            if rank > 0 { ranks[Register(rawValue: UInt16(register))] = rank }
+            if rank > 0 { taken.append(Register(number: UInt16(register), rank: rank)) }
         }
-        guard ranks.count == count else { throw reader.fault("\(ranks.count) registers where \(count) were said") }
+        guard taken.count == count else { throw reader.fault("\(taken.count) registers where \(count) were said") }
     }
 }

@@ -10,6 +10,7 @@ import NIOCore
 /// The greatest number that was offered.
 public enum ReplicatedMaximum: ReplicatedType {
     public static let name = "max"
+    public static let settles = false
 
     public static func apply(
         _ number: Int64, to object: CausalObject, _ occasion: Occasion
@@ -27,6 +28,7 @@ public enum ReplicatedMaximum: ReplicatedType {
 /// The least number that was offered.
 public enum ReplicatedMinimum: ReplicatedType {
     public static let name = "min"
+    public static let settles = false
 
     public static func apply(
         _ number: Int64, to object: CausalObject, _ occasion: Occasion

@@ -6,6 +6,7 @@ import NIOCore
 /// On where an enabling is live: one that no disabling has seen.
 public enum ReplicatedFlag: ReplicatedType {
     public static let name = "flag"
+    public static let settles = false
 
     /// True enables, false disables.
     public static func apply(

@@ -44,7 +44,8 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
     public static func apply(
         _ operation: MapOperation, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
-        var writer = try MapWriter<Fields>(object, occasion)
+        var writer = MapWriter<Fields>(
+            object: object, occasion: occasion, leaves: try leaves(of: object, for: operation))
         try writer.perform(operation, at: [])
         return writer.change
     }
@@ -53,13 +54,18 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
         try value(of: try MapLeaf.all(of: object, name)[...], at: 0, in: object)
     }
 
+    /// The same of these fields alone; no others are decoded.
+    package static func value(of object: CausalObject, fields: [Field]) throws(TypeFault) -> MapValue {
+        try value(of: try leaves(of: object, for: MapOperation(removes: fields))[...], at: 0, in: object)
+    }
+
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
-        guard let leaves = try? MapLeaf.all(of: object, name) else { return 0 }
+        guard let leaves = try? unsettledLeaves(of: object) else { return 0 }
         var discarded = 0
         var superfluous: Set<Dot> = []
         for leaf in leaves {
-            guard let type = try? type(of: leaf.path, nested: false) else { continue }
+            guard let type = try? type(of: leaf.path) else { continue }
             let before = object.part(leaf.siblings)
             var after = before
             discarded += type.settle(&after)
@@ -74,9 +80,9 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
 
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
         var whole = TypeChange()
-        for leaf in try MapLeaf.all(of: object, name) {
+        for leaf in try foldingLeaves(of: object) {
             let part = object.part(leaf.siblings)
-            guard let change = try type(of: leaf.path, nested: false).fold(part, occasion) else { continue }
+            guard let change = try type(of: leaf.path).fold(part, occasion) else { continue }
             whole.drops += change.drops
             whole.payloads += change.payloads.map { MapLeaf.payload($0, at: leaf.path) }
             if whole.payloads.count >= FoldOccasion.entriesAtOnce { break }
@@ -92,7 +98,7 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
     fileprivate static func seesFolds(_ observed: VersionVector, of leaves: [MapLeaf], in object: CausalObject) -> Bool
     {
         leaves.allSatisfy { leaf in
-            guard let type = try? type(of: leaf.path, nested: false) else { return true }
+            guard let type = try? type(of: leaf.path) else { return true }
             return type.seesFolds(observed, of: object.part(leaf.siblings))
         }
     }
@@ -115,14 +121,14 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
                 if !fields.entries.isEmpty { entries.append(MapValue.Entry(path[depth], fields.canonicalBytes())) }
                 continue
             }
-            let (type, part) = (try type(of: path, nested: false), object.part(leaf.siblings))
+            let (type, part) = (try type(of: path), object.part(leaf.siblings))
             if type.isThere(part) { entries.append(MapValue.Entry(path[depth], try type.value(of: part))) }
         }
         return MapValue(entries)
     }
 
     /// The type at the end of a path of maps.
-    fileprivate static func type(of path: [Field], nested: Bool) throws(TypeFault) -> AnyReplicatedType {
+    fileprivate static func type(of path: [Field]) throws(TypeFault) -> AnyReplicatedType {
         guard path.count <= maximumDepth else {
             throw .refused("a path of \(path.count) fields; at most \(maximumDepth) are allowed")
         }
@@ -135,20 +141,14 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
 }
 
 /// One operation on a map, on its way down the fields.
-private struct MapWriter<Fields: FieldTypes> {
+struct MapWriter<Fields: FieldTypes> {
     let object: CausalObject
     let occasion: Occasion
-    /// All that is live before the operation, by path.
+    /// What is live before the operation, by path: at least all that it concerns.
     let leaves: [MapLeaf]
     /// What the operation has dropped of it.
     var dropped: Set<Dot> = []
     var change = TypeChange()
-
-    init(_ object: CausalObject, _ occasion: Occasion) throws(TypeFault) {
-        self.object = object
-        self.occasion = occasion
-        leaves = try MapLeaf.all(of: object, MapOf<Fields>.name)
-    }
 
     mutating func perform(_ operation: MapOperation, at path: [Field]) throws(TypeFault) {
         for field in operation.removes {
@@ -167,7 +167,7 @@ private struct MapWriter<Fields: FieldTypes> {
                 let what = "the operation on the map \(update.field)"
                 try perform(MapOperation(decoding: update.operation, as: what), at: updated)
             } else {
-                try perform(update.operation, of: try MapOf<Fields>.type(of: updated, nested: true), at: updated)
+                try perform(update.operation, of: try MapOf<Fields>.type(of: updated), at: updated)
             }
         }
     }

@@ -12,39 +12,40 @@ struct MapLeaf {
     /// Ascending by dot, their payloads without the path.
     var siblings: [Sibling]
 
-    /// All that have a live dot, by path. `mapName` is the type of all fields on the way.
+    /// Those that have a live dot and are wanted, by path. `mapName` is the type of all fields on the way.
     ///
-    /// Few fields have many dots: a path is read once, and then known by its bytes, of which it has only one kind.
-    static func all(of object: CausalObject, _ mapName: String) throws(TypeFault) -> [MapLeaf] {
+    /// A path is read once, and then known by its bytes, of which it has only one kind.
+    static func all(
+        of object: CausalObject, _ mapName: String, where isWanted: (MapHead) -> Bool = { _ in true }
+    ) throws(TypeFault) -> [MapLeaf] {
         var leaves: [MapLeaf] = []
-        var heads = Heads()
+        var paths = NameTable()
         for place in object.siblings.indices {
-            var payload = object.siblings[place].payload
-            let head =
-                if let known = heads.find(in: payload) { known } else {
-                    heads.add(try read(payload, mapName, into: &leaves))
-                }
-            payload.moveReaderIndex(forwardBy: head.bytes)
-            leaves[head.leaf].siblings.append(Sibling(dot: object.siblings[place].dot, payload: payload.slice()))
+            let found: (leaf: Int, head: Int)? = object.siblings[place].payload.withUnsafeReadableBytes { payload in
+                // Reading it tells what is wrong.
+                guard let head = MapHead(payload) else { return (leaves.count, 0) }
+                return isWanted(head) ? (paths.insert(head.path), head.size) : nil
+            }
+            guard let found else { continue }
+            let sibling = object.siblings[place]
+            if found.leaf == leaves.count {
+                leaves.append(MapLeaf(path: try path(in: sibling.payload, mapName), siblings: []))
+            }
+            leaves[found.leaf].siblings.append(sibling.behind(head: found.head))
         }
         leaves.sort { $0.path.lexicographicallyPrecedes($1.path) }
         return leaves
     }
 
-    /// Adds the leaf of a payload: maps on the way, and something else at its end. Returns the payload's head.
-    private static func read(
-        _ payload: ByteBuffer, _ mapName: String, into leaves: inout [MapLeaf]
-    ) throws(TypeFault) -> ByteBuffer {
+    /// Maps on the way, and something else at its end.
+    private static func path(in payload: ByteBuffer, _ mapName: String) throws(TypeFault) -> [Field] {
         var reader = TypeReader(payload, of: "a payload of the type map")
         try reader.version(newest: 1)
         let path = try [Field](from: &reader)
         guard let end = path.last, end.type != mapName, path.dropLast().allSatisfy({ $0.type == mapName }) else {
             throw reader.fault("the path does not lead through maps to something else")
         }
-        leaves.append(MapLeaf(path: path, siblings: []))
-        var head = payload
-        head.moveWriterIndex(to: payload.writerIndex - reader.remaining)
-        return head
+        return path
     }
 
     static func payload(_ payload: ByteBuffer, at path: [Field]) -> ByteBuffer {
@@ -55,37 +56,54 @@ struct MapLeaf {
     }
 }
 
-/// What the payloads of each leaf begin with, version and path, in the order in which they were met. None begins with another.
-private struct Heads {
-    typealias Found = (leaf: Int, bytes: Int)
+/// What a payload begins with, looked at where it lies: it must not outlive those bytes.
+struct MapHead {
+    /// The fields, without their count: so the path of a map is how those within it begin.
+    let path: UnsafeRawBufferPointer
+    /// The name of the type at its end.
+    let type: UnsafeRawBufferPointer
+    /// Bytes before that type's payload.
+    let size: Int
 
-    /// To compare with a few costs less than to hash.
-    private var first: [ByteBuffer] = []
-    private static let few = 8
-    private var others: [ByteBuffer: Int] = [:]
-
-    func find(in payload: ByteBuffer) -> Found? {
-        for leaf in first.indices where payload.starts(with: first[leaf]) { return (leaf, first[leaf].readableBytes) }
-        guard !others.isEmpty, let head = Self.head(of: payload) else { return nil }
-        return others[head].map { ($0, head.readableBytes) }
-    }
-
-    mutating func add(_ head: ByteBuffer) -> Found {
-        let leaf = first.count + others.count
-        if leaf < Self.few { first.append(head) } else { others[head] = leaf }
-        return (leaf, head.readableBytes)
-    }
-
-    /// Not looked into; nil where it is cut off.
-    private static func head(of payload: ByteBuffer) -> ByteBuffer? {
-        var rest = payload
-        guard rest.readInteger(as: UInt8.self) != nil, let count = rest.readVarint(),
-            count <= UInt64(rest.readableBytes)
+    /// Nil only where the path could not be decoded either.
+    @inline(__always)
+    init?(_ payload: UnsafeRawBufferPointer) {
+        var place = 1
+        guard payload.first == 1, let count = payload.varint(at: &place), count > 0, place == 1 + varintSize(count)
         else { return nil }
-        for _ in 0 ..< 2 * count {
-            guard let length = rest.readVarint(), length <= UInt64(rest.readableBytes) else { return nil }
-            rest.moveReaderIndex(forwardBy: Int(length))
+        let start = place
+        var type = payload
+        for _ in 0 ..< count {
+            guard let next = payload.typeOfField(at: &place) else { return nil }
+            type = next
         }
-        return payload.getSlice(at: payload.readerIndex, length: rest.readerIndex - payload.readerIndex)
+        (path, self.type, size) = (.init(rebasing: payload[start ..< place]), type, place)
+    }
+
+    /// Whether the path is one of these, or leads through one.
+    @inline(__always)
+    func isWithin(_ paths: NameTable) -> Bool {
+        var place = 0
+        while path.typeOfField(at: &place) != nil {
+            if paths.number(of: .init(rebasing: path[..<place])) != nil { return true }
+        }
+        return false
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    @inline(__always)
+    fileprivate func typeOfField(at place: inout Int) -> Self? {
+        lengthPrefixed(at: &place) == nil ? nil : lengthPrefixed(at: &place)
+    }
+}
+
+extension Sibling {
+    /// As the type of its field sees it.
+    @inline(__always)
+    func behind(head size: Int) -> Sibling {
+        Sibling(
+            dot: dot,
+            payload: payload.getSlice(at: payload.readerIndex + size, length: payload.readableBytes - size) ?? payload)
     }
 }

@@ -122,10 +122,11 @@ public struct MapValue: Canonical, Hashable, Sendable {
 
     public init(_ entries: [Entry]) { self.entries = entries.sorted { $0.field < $1.field } }
 
-    /// The value of one field; nil where the map has no such field.
+    /// The value of one field; nil where the map has no such field. O(log fields + the value).
     public func value<T: ReplicatedType>(_ name: String, _ type: T.Type) throws(TypeFault) -> T.Value? {
         let field = Field(name, type)
-        guard let entry = entries.first(where: { $0.field == field }) else { return nil }
+        let place = entries.indices.partitionPoint { entries[$0].field < field }
+        guard let entry = entries[place...].first, entry.field == field else { return nil }
         return try T.Value(decoding: entry.value, as: "the value of the field \(field)")
     }
 

@@ -10,6 +10,7 @@ import NIOCore
 /// reason that `LastWriterWins` tells.
 public enum ReplicatedRegister: ReplicatedType {
     public static let name = "register"
+    public static let settles = false
 
     public static func apply(
         _ value: ByteBuffer, to object: CausalObject, _ occasion: Occasion

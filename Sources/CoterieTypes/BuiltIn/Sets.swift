@@ -42,6 +42,7 @@ public struct SetOperation: Canonical, Hashable, Sendable, CustomStringConvertib
 /// Elements can be added and removed; an addition that a remove has not seen survives it.
 public enum ReplicatedSet: ReplicatedType {
     public static let name = "set"
+    public static let settles = false
 
     public static func apply(
         _ operation: SetOperation, to object: CausalObject, _ occasion: Occasion
@@ -82,6 +83,7 @@ public enum ReplicatedSet: ReplicatedType {
 /// Elements can only be added; the whole set can be deleted.
 public enum GrowOnlySet: ReplicatedType {
     public static let name = "gset"
+    public static let settles = false
 
     /// Adds elements.
     public static func apply(

@@ -76,29 +76,34 @@ extension RedisEntry {
     }
 
     /// Which field or member a payload is of, without decoding it; nil of other payloads, and of one that is cut off.
+    @inline(__always)
     static func name(in payload: UnsafeRawBufferPointer) -> (family: RedisFamily, name: UnsafeRawBufferPointer)? {
         guard payload.count >= 3, payload[0] == 1 else { return nil }
         func rest(from start: Int) -> UnsafeRawBufferPointer { .init(rebasing: payload[start...]) }
         switch payload[1] {
         case 3, 4:
-            // Behind version, kind, time and whether it is new. Names whose length takes more than a byte are decoded.
-            let length = 11
-            guard payload.count > length, payload[length] < 0x80 else { return nil }
-            let name = rest(from: length + 1).prefix(Int(payload[length]))
-            guard name.count == payload[length] else { return nil }
-            return (payload[1] == 3 ? .hash : .sortedSet, .init(rebasing: name))
+            var place = Self.nameOfAssigned
+            return payload.lengthPrefixed(at: &place).map { (payload[1] == 3 ? .hash : .sortedSet, $0) }
         case 6, 7:
             // Behind three varints: the origin, and both parts of the number.
             var start = 2
-            for _ in 0 ..< 3 {
-                guard let last = payload[start...].firstIndex(where: { $0 < 0x80 }) else { return nil }
-                start = last + 1
-            }
+            for _ in 0 ..< 3 where payload.varint(at: &start) == nil { return nil }
             return (payload[1] == 6 ? .hash : .sortedSet, rest(from: start))
         case 8: return (.set, rest(from: 3))
         default: return nil
         }
     }
+
+    /// The score that a payload assigns, without decoding it; nil of other payloads.
+    @inline(__always)
+    static func assignedScore(in payload: UnsafeRawBufferPointer) -> Double? {
+        var place = Self.nameOfAssigned
+        guard payload.lengthPrefixed(at: &place) != nil, payload[1] == 4, payload.count == place + 8 else { return nil }
+        return Double(bitPattern: UInt64(bigEndian: payload.loadUnaligned(fromByteOffset: place, as: UInt64.self)))
+    }
+
+    /// Behind version, kind, time and whether it is new.
+    private static let nameOfAssigned = 11
 }
 
 /// What a removal took of a tally.

@@ -33,7 +33,8 @@ public enum RedisOperation: Hashable, Sendable {
         /// The new score is greater than the one that is there, if one is.
         public static let greater = Guard(rawValue: 4)
         public static let less = Guard(rawValue: 8)
-        /// Of the whole key: its client has seen all that its owner has.
+        /// Of the whole key: its client has seen all that its owner has. With `present`, for a removal from a set it is enough that
+        /// all its members are still there.
         public static let unchanged = Guard(rawValue: 16)
 
         /// Whether a score may be assigned over what is there.
@@ -94,7 +95,13 @@ extension Array {
     /// Of what has the same name the last one; ascending by name.
     package func lastOfEach(_ name: (Element) -> ByteBuffer) -> Self {
         if count < 2 { return self }
-        return Dictionary(map { (name($0), $0) }) { $1 }.values.sorted { name($0).isOrderedBefore(name($1)) }
+        let names = map(name)
+        var places: [Int] = []
+        for place in names.order() {
+            if let last = places.last, names[last] == names[place] { places.removeLast() }
+            places.append(place)
+        }
+        return places.map { self[$0] }
     }
 }
 

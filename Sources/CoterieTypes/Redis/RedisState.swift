@@ -23,11 +23,14 @@ public struct RedisState: Sendable {
     /// Decodes what is selected, and enough else to tell the key's family and end: of what is not selected one entry at least, so that
     /// the key is still there when all that is selected is taken away. O(live dots).
     public init(_ object: CausalObject, _ selection: RedisSelection = .all) throws(TypeFault) {
-        let isWhole = selection == .all
+        let (isWhole, names) = (selection.names == nil, selection.names ?? NameTable())
         if isWhole { live.reserveCapacity(object.siblings.count) }
         for place in object.siblings.indices {
-            if !isWhole, let unwanted = object.siblings[place].payload.withUnsafeReadableBytes(selection.unwantedFamily)
-            {
+            let unwanted: RedisFamily? = object.siblings[place].payload.withUnsafeReadableBytes { payload in
+                guard !isWhole, let (family, name) = RedisEntry.name(in: payload) else { return nil }
+                return names.number(of: name) == nil ? family : nil
+            }
+            if let unwanted {
                 if unwanted == abridged { continue }
                 abridged = abridged ?? unwanted
             }
@@ -100,7 +103,7 @@ public struct RedisState: Sendable {
         return readings
     }
 
-    private func add(_ each: Live, to reading: inout RedisReading) {
+    func add(_ each: Live, to reading: inout RedisReading) {
         switch each.entry {
         case .assigned(_, let value, let time, let until, _):
             reading.offer(.init(dot: each.dot, value: value, time: time, until: until))

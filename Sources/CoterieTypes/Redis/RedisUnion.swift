@@ -76,6 +76,17 @@ public enum RedisUnion: ReplicatedType {
         return value
     }
 
+    /// The fields or members of one family. O(live dots); none is decoded.
+    package static func names(of family: RedisFamily, in object: CausalObject) -> NameTable {
+        var names = NameTable(expecting: object.siblings.count)
+        for place in object.siblings.indices {
+            object.siblings[place].payload.withUnsafeReadableBytes { payload in
+                if case (family, let name)? = RedisEntry.name(in: payload) { _ = names.insert(name) }
+            }
+        }
+        return names
+    }
+
     public static func isThere(_ object: CausalObject) -> Bool {
         if object.siblings.isEmpty { return false }
         return (try? RedisState(object, .outline)).map { $0.family != nil } ?? true
@@ -100,10 +111,11 @@ public enum RedisUnion: ReplicatedType {
     /// How many of the members, fields or scores that an update wrote were not there before. `last` of its dots; it wrote
     /// `count`.
     public static func added(by last: Dot, count: Int, in object: CausalObject) -> Int {
-        object.siblings.count { sibling in
-            guard sibling.dot.replica == last.replica, sibling.dot.counter <= last.counter,
-                sibling.dot.counter + UInt64(count) > last.counter
-            else { return false }
+        let end = object.siblings.indices.partitionPoint { object.siblings[$0].dot <= last }
+        return object.siblings[..<end].suffix(count).count { sibling in
+            guard sibling.dot.replica == last.replica, sibling.dot.counter + UInt64(count) > last.counter else {
+                return false
+            }
             switch try? RedisEntry(sibling) {
             case .assigned(_, _, _, _, let isNew), .member(_, let isNew): return isNew
             default: return false
@@ -128,13 +140,13 @@ public enum RedisUnion: ReplicatedType {
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
         guard RedisEntry.has(object, kind: { $0 == RedisEntry.lifetimeKind }) else { return 0 }
-        let before = object
-        object.retain { sibling in
-            guard RedisEntry.kind(of: sibling) == RedisEntry.lifetimeKind,
-                case .lifetime(_, let dot?) = try? RedisEntry(sibling)
-            else { return true }
-            return before.holds(dot) || !before.context.covers(dot)
+        var orphans: Set<Dot> = []
+        for place in object.siblings.indices
+        where RedisEntry.kind(of: object.siblings[place]) == RedisEntry.lifetimeKind {
+            guard case .lifetime(_, let dot?) = try? RedisEntry(object.siblings[place]) else { continue }
+            if object.context.covers(dot), !object.holds(dot) { orphans.insert(object.siblings[place].dot) }
         }
+        if !orphans.isEmpty { object.retain { !orphans.contains($0.dot) } }
         return 0
     }
 }

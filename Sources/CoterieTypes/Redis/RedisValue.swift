@@ -32,8 +32,10 @@ public struct RedisScore: Canonical, Hashable, Sendable {
     /// No score is "not a number", and there is one zero.
     public init(_ member: ByteBuffer, _ score: Double) {
         self.member = member
-        self.score = score == 0 || score.isNaN ? 0 : score
+        self.score = Self.normal(score)
     }
+
+    static func normal(_ score: Double) -> Double { score == 0 || score.isNaN ? 0 : score }
 
     /// By score, then by the member's bytes.
     public static func isOrdered(_ a: Self, _ b: Self) -> Bool {

@@ -64,7 +64,9 @@ struct RedisWriter {
         case .end: isRepeat = drops.isEmpty
         case .setLifetime(let until): try setLifetime(until)
         case .guarded(let rule, let operation):
-            if rule.contains(.unchanged), let observed = occasion.observed, !observed.descends(context) {
+            if rule.contains(.unchanged), let observed = occasion.observed, !observed.descends(context),
+                !(rule.contains(.present) && hasAll(takenBy: operation))
+            {
                 throw .refused(RedisUnion.Refusal.changed)
             }
             switch operation {
@@ -75,13 +77,18 @@ struct RedisWriter {
         }
     }
 
+    private func hasAll(takenBy operation: RedisOperation) -> Bool {
+        guard case .take(let names, .set) = operation else { return false }
+        return names.elements.allSatisfy(NameTable(state.members).has)
+    }
+
     /// Those that may be assigned over what is there.
     private mutating func allowed(
         _ pairs: [RedisPair], _ rule: RedisOperation.Guard, in family: RedisFamily
     ) throws(TypeFault) -> [RedisPair] {
         try expect(family)
-        let names = Names(pairs.map(\.name))
-        let known = state.readings(of: family) { names.contains($0) }
+        let names = NameTable(pairs.map(\.name))
+        let known = state.readings(of: family) { names.has($0) }
         let scores = Dictionary(uniqueKeysWithValues: known.map { ($0.name, $0.reading.score ?? 0) })
         let allowed = pairs.filter { rule.allows($0.score, over: scores[$0.name]) }
         if allowed.isEmpty { isRepeat = drops.isEmpty }
@@ -113,10 +120,10 @@ struct RedisWriter {
 
     private mutating func take(_ names: [ByteBuffer], from family: RedisFamily) throws(TypeFault) {
         try expect(family)
-        let named = Names(names)
+        let named = NameTable(names)
         take { each in
-            if case .member(let member, _) = each.entry { return named.contains(member) }
-            return each.entry.cell.map { $0.family == family && named.contains($0.name) } ?? false
+            if case .member(let member, _) = each.entry { return named.has(member) }
+            return each.entry.cell.map { $0.family == family && named.has($0.name) } ?? false
         }
         if state.family == nil { takeAll() }
         isRepeat = drops.isEmpty
@@ -197,17 +204,17 @@ struct RedisWriter {
 
     private mutating func set(_ pairs: [RedisPair], in family: RedisFamily) throws(TypeFault) {
         try expect(family)
-        let (names, live) = (Names(pairs.map(\.name)), state.live)
+        let (names, live) = (NameTable(pairs.map(\.name)), state.live)
         var known: Set<ByteBuffer> = []
         var latest: [ByteBuffer: HybridTime] = [:]
         for each in live {
-            guard let cell = each.entry.cell, names.contains(cell.name) else { continue }
+            guard let cell = each.entry.cell, names.has(cell.name) else { continue }
             known.insert(cell.name)
             if case .assigned(_, _, let time, _, _) = each.entry {
                 latest[cell.name] = max(latest[cell.name] ?? time, time)
             }
         }
-        take { $0.entry.cell.map { names.contains($0.name) } ?? false }
+        take { $0.entry.cell.map { names.has($0.name) } ?? false }
         for pair in pairs {
             entries.append(
                 .assigned(
@@ -219,10 +226,10 @@ struct RedisWriter {
 
     private mutating func add(_ members: [ByteBuffer]) throws(TypeFault) {
         try expect(.set)
-        let names = Names(members)
+        let names = NameTable(members)
         var known: Set<ByteBuffer> = []
         take { each in
-            guard case .member(let member, _) = each.entry, names.contains(member) else { return false }
+            guard case .member(let member, _) = each.entry, names.has(member) else { return false }
             known.insert(member)
             return true
         }
@@ -254,14 +261,4 @@ struct RedisWriter {
 extension RedisPair {
     /// Of a member of a sorted set.
     fileprivate var score: Double { Double(bitPattern: value.getInteger(at: value.readerIndex) ?? 0) }
-}
-
-/// Few names are compared, many are looked up.
-private struct Names {
-    private let few: [ByteBuffer]
-    private let many: Set<ByteBuffer>
-
-    init(_ names: [ByteBuffer]) { (few, many) = names.count <= 8 ? (names, []) : ([], Set(names)) }
-
-    func contains(_ name: ByteBuffer) -> Bool { many.isEmpty ? few.contains(name) : many.contains(name) }
 }

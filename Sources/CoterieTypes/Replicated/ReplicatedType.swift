@@ -101,6 +101,14 @@ public protocol ReplicatedType: Sendable {
     @discardableResult
     static func settle(_ object: inout CausalObject) -> Int
 
+    /// False of a type without a `settle`: a large map of such fields is written many times as fast. True unless said otherwise, which is
+    /// never wrong.
+    static var settles: Bool { get }
+
+    /// The same of one entry: false where `settle` will surely keep it. `object` may be a whole map: only its context, and which dots it
+    /// holds, may be looked at.
+    static func maySettle(_ sibling: Sibling, in object: CausalObject) -> Bool
+
     /// Whether the type has a `fold` of its own, and with it perhaps a `settle` and what else belongs to it. False unless said
     /// otherwise.
     static var folds: Bool { get }
@@ -136,6 +144,8 @@ public protocol ReplicatedType: Sendable {
 
 extension ReplicatedType {
     public static func settle(_ object: inout CausalObject) -> Int { 0 }
+    public static var settles: Bool { true }
+    public static func maySettle(_ sibling: Sibling, in object: CausalObject) -> Bool { true }
 
     public static func isThere(_ object: CausalObject) -> Bool { !object.siblings.isEmpty }
 

@@ -9,6 +9,8 @@ import NIOCore
 public final class AnyReplicatedType: Sendable {
     public let name: String
     public let allowsDelete: Bool
+    /// See `ReplicatedType.settles`.
+    let settles: Bool
     /// See `ReplicatedType.folds`.
     public let folds: Bool
     /// See `ReplicatedType.ending`.
@@ -17,6 +19,7 @@ public final class AnyReplicatedType: Sendable {
     private let applying: @Sendable (ByteBuffer, CausalObject, Occasion) throws(TypeFault) -> TypeChange
     private let reading: @Sendable (CausalObject) throws(TypeFault) -> ByteBuffer
     private let settling: @Sendable (inout CausalObject) -> Int
+    private let doubting: @Sendable (Sibling, CausalObject) -> Bool
     private let folding: @Sendable (CausalObject, FoldOccasion) throws(TypeFault) -> TypeChange?
     private let seeing: @Sendable (VersionVector, CausalObject) -> Bool
     private let finding: @Sendable (CausalObject) -> Bool
@@ -28,6 +31,7 @@ public final class AnyReplicatedType: Sendable {
     public init<T: ReplicatedType>(_ type: T.Type) {
         name = type.name
         allowsDelete = type.allowsDelete
+        settles = type.settles
         folds = type.folds
         let what = "an operation of the type \(type.name)"
         inspecting = { (bytes) throws(TypeFault) in T.traits(of: try T.Operation(decoding: bytes, as: what)) }
@@ -36,6 +40,7 @@ public final class AnyReplicatedType: Sendable {
         }
         reading = { (object) throws(TypeFault) in try T.value(of: object).canonicalBytes() }
         settling = { T.settle(&$0) }
+        doubting = { T.maySettle($0, in: $1) }
         folding = { (object, occasion) throws(TypeFault) in try T.fold(object, occasion) }
         seeing = { T.seesFolds($0, of: $1) }
         finding = { T.isThere($0) }
@@ -67,6 +72,9 @@ public final class AnyReplicatedType: Sendable {
     /// See `ReplicatedType.settle`.
     @discardableResult
     public func settle(_ object: inout CausalObject) -> Int { settling(&object) }
+
+    /// See `ReplicatedType.maySettle`.
+    func maySettle(_ sibling: Sibling, in object: CausalObject) -> Bool { doubting(sibling, object) }
 
     /// See `ReplicatedType.fold`.
     public func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {

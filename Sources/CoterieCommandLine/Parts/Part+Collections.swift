@@ -1,0 +1,62 @@
+// What is asked of a collection of a thousand entries. Allocations tell whether those are decoded that do not matter.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieTypes
+import NIOCore
+
+extension Part {
+    static let collections = [
+        collection("map of 1,000: update", ReplicatedMap.self, of: field) {
+            use(try perform(field(7), ReplicatedMap.self, on: $0))
+        },
+        collection("sorted set of 1,000: add", RedisUnion.self, of: score) {
+            use(try perform(score(7), RedisUnion.self, on: $0))
+        },
+        collection("sorted set of 1,000: count", RedisUnion.self, of: score) {
+            use(RedisUnion.names(of: .sortedSet, in: $0))
+        },
+        collection("sorted set of 1,000: best 10", RedisUnion.self, of: score) {
+            use(try RedisRanking($0).page(offset: 0, limit: 10, isReversed: true))
+        },
+    ]
+
+    private static func field(_ number: Int) -> MapOperation {
+        number.isMultiple(of: 2)
+            ? .update("field \(number)", ReplicatedCounter.self, .add(1))
+            : .update("field \(number)", ReplicatedRegister.self, ByteBuffer(string: "value"))
+    }
+
+    private static func score(_ number: Int) -> RedisOperation {
+        .scores([RedisScore(ByteBuffer(string: "member \(number)"), Double(number * 7_919 % 1_000))])
+    }
+
+    private static func collection<T: ReplicatedType>(
+        _ name: String, _ type: T.Type, of entry: @escaping @Sendable (Int) -> T.Operation,
+        _ body: @escaping @Sendable (CausalObject) throws -> Void
+    ) -> Part {
+        Part(name: name, operations: 20) {
+            var object = CausalObject()
+            for number in 0 ..< 1_000 {
+                let payload = try perform(entry(number), T.self, on: CausalObject()).siblings[0].payload
+                object.write(dot: Dot(dot.replica, UInt64(number + 1)), payload: payload, observed: VersionVector())
+            }
+            return { for _ in 0 ..< 20 { try body(object) } }
+        }
+    }
+
+    /// As a node does: by the type's name.
+    private static func perform<T: ReplicatedType>(
+        _ operation: T.Operation, _: T.Type, on object: CausalObject
+    ) throws -> CausalObject {
+        let type = try TypeRegistry.builtIn[T.name]
+        let occasion = Occasion(minter: dot.replica, now: WallTime(milliseconds: 1))
+        let first = Dot(dot.replica, object.context[dot.replica] + 1)
+        var after = object
+        if let event = try type.event(of: operation.canonicalBytes(), on: object, first: first, occasion) {
+            after.perform(event)
+        }
+        type.settle(&after)
+        return after
+    }
+}

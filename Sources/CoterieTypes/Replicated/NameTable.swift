@@ -1,0 +1,106 @@
+// A large collection is walked for each request. To decode an entry takes ten times as long as to look at its name where it lies, and a
+// `Set<ByteBuffer>` cannot be asked for bytes without a slice of them, whose references are counted.
+
+import CoteriePrimitives
+import NIOCore
+
+/// Different byte strings, numbered in the order in which they came. It keeps copies. Each operation is O(bytes of a name), expected.
+package struct NameTable: RandomAccessCollection, Sendable {
+    private var bytes: [UInt8] = []
+    private var ends: [Int] = []
+    /// Numbers by hash, probed linearly; at most half are taken. Empty while there are few.
+    private var slots: [Int32] = []
+    /// Those that found no free slot near their own. Clients choose the names, and may make their checksums equal.
+    private var crowded: [[UInt8]: Int] = [:]
+    private let expected: Int
+
+    /// To compare with so many costs less than to hash.
+    private static let few = 8
+    private static let probes = 32
+    private static let free: Int32 = -1
+
+    /// - Parameter expected: once there are more than a few, room is made for so many.
+    package init(expecting expected: Int = 0) { self.expected = expected }
+
+    init(_ names: some Sequence<ByteBuffer>) {
+        self.init(expecting: names.underestimatedCount)
+        for name in names { insert(name) }
+    }
+
+    package var startIndex: Int { 0 }
+    package var endIndex: Int { ends.count }
+    package subscript(number: Int) -> ByteBuffer { withName(number) { ByteBuffer(bytes: $0) } }
+
+    func number(of name: ByteBuffer) -> Int? { name.withUnsafeReadableBytes { number(of: $0) } }
+    func has(_ name: ByteBuffer) -> Bool { number(of: name) != nil }
+
+    @inline(__always)
+    func number(of name: UnsafeRawBufferPointer) -> Int? {
+        guard slots.isEmpty else {
+            return number(of: name, in: slot(of: name))
+        }
+        for number in ends.indices where isNamed(number, name) { return number }
+        return nil
+    }
+
+    mutating func insert(_ name: ByteBuffer) { name.withUnsafeReadableBytes { _ = insert($0) } }
+
+    /// The name's number; that of a new one is how many there were.
+    mutating func insert(_ name: UnsafeRawBufferPointer) -> Int {
+        if slots.isEmpty {
+            if let known = number(of: name) { return known }
+        } else {
+            let slot = slot(of: name)
+            if let known = number(of: name, in: slot) { return known }
+            if let slot { slots[slot] = Int32(ends.count) } else { crowded[Array(name)] = ends.count }
+        }
+        bytes.append(contentsOf: name.bindMemory(to: UInt8.self))
+        ends.append(bytes.count)
+        if ends.count > Swift.max(Self.few, slots.count / 2) { grow() }
+        return ends.count - 1
+    }
+
+    /// By their bytes.
+    func isOrdered(_ a: Int, before b: Int) -> Bool { withName(a) { a in withName(b) { compareBytes(a, $0) < 0 } } }
+
+    private mutating func grow() {
+        let least = 2 * Swift.max(expected, ends.count)
+        slots = Array(repeating: Self.free, count: 1 << (Int.bitWidth - least.leadingZeroBitCount))
+        crowded = [:]
+        for number in ends.indices {
+            if let slot = withName(number, { slot(of: $0) }) {
+                slots[slot] = Int32(number)
+            } else {
+                let name = withName(number) { Array($0) }
+                crowded[name] = number
+            }
+        }
+    }
+
+    /// Where it is, or would be; nil: among the crowded.
+    private func slot(of name: UnsafeRawBufferPointer) -> Int? {
+        // Checksums of similar names are not spread evenly (Knuth's multiplicative hashing).
+        let first = Int((UInt64(crc32(name)) &* 0x9e37_79b9_7f4a_7c15) >> 32)
+        for probe in first ..< first + Self.probes {
+            let slot = probe & (slots.count - 1)
+            if slots[slot] == Self.free || isNamed(Int(slots[slot]), name) { return slot }
+        }
+        return nil
+    }
+
+    private func number(of name: UnsafeRawBufferPointer, in slot: Int?) -> Int? {
+        guard let slot else { return crowded[Array(name)] }
+        return slots[slot] == Self.free ? nil : Int(slots[slot])
+    }
+
+    @inline(__always)
+    private func isNamed(_ number: Int, _ name: UnsafeRawBufferPointer) -> Bool {
+        withName(number) { $0.count == name.count && commonPrefix($0, name) == name.count }
+    }
+
+    @inline(__always)
+    private func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T {
+        let range = (number == 0 ? 0 : ends[number - 1]) ..< ends[number]
+        return bytes.withUnsafeBytes { body(.init(rebasing: $0[range])) }
+    }
+}

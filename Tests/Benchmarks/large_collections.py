@@ -1,0 +1,79 @@
+"""Requests about few entries of a collection that has many. A curve of `make scale`, and by itself:
+
+    large_collections.py COTERIE SIZE...
+"""
+
+import socket
+import struct
+import sys
+import tempfile
+import time
+
+from clusters import cluster
+from loads import Meter, fill, fill_hash, redis_row
+
+
+def by_size(target, sizes=(100, 1_000, 10_000)):
+    return [row for size in sizes for row in of_redis(target, size) + of_riak(target, size)]
+
+
+def of_redis(target, size, count=1_000):
+    fill_hash(target, f"hash{size}", size)
+    fill(target, "ZADD", f"scores{size}", size, lambda name: [str(int(name) * 7_919 % size), name])
+    fill(target, "PFADD", f"sketch{size}", size, lambda name: [name])
+    commands = [
+        "HSET hash{} # w", "HGET hash{} #", "HLEN hash{}", "ZRANK scores{} #", "ZREVRANGE scores{} 0 9", "PFADD sketch{} #",
+    ]  # fmt: skip
+    return [
+        redis_row(target, f"{words.split()[0]}, {size:,}", count, f"-r {size} {words.format(size).replace('#', '__rand_int__')}")
+        for words in commands
+    ]
+
+
+def of_riak(target, size, count=200):
+    """A map of registers; one request at a time."""
+    key = field(1, b"bench") + field(2, b"map%d" % size) + field(3, b"maps")
+
+    def assign(numbers):
+        """DtUpdateReq."""
+        registers = (field(1, field(1, b"%d" % number) + b"\x10\x03") + field(4, b"v") for number in numbers)
+        return b"\x52" + key + field(5, field(3, b"".join(field(2, register) for register in registers)))
+
+    # Riak's door is 2100 ports above that for Redis' clients.
+    with socket.create_connection(("127.0.0.1", target.ports[0] + 2_100)) as client, client.makefile("rb") as answers:
+
+        def ask(request):
+            asked = time.monotonic()
+            client.sendall(struct.pack(">I", len(request)) + request)
+            answer = answers.read(*struct.unpack(">I", answers.read(4)))
+            if answer[0] != request[0] + 1:
+                raise SystemExit(f"a request about a map was answered {answer}")
+            return 1_000 * (time.monotonic() - asked)
+
+        def row(name, requests):
+            meter = Meter(target)
+            return meter.row(f"{name}, {size:,}", count, [ask(request) for request in requests])
+
+        for first in range(0, size, 100):
+            ask(assign(range(first, first + 100)))
+        return [
+            row("a map's field", [assign([number % size]) for number in range(count)]),
+            row("a whole map", [b"\x50" + key] * count),
+        ]
+
+
+def field(number, content):
+    """Of a protocol buffer."""
+    return varint(number << 3 | 2) + varint(len(content)) + content
+
+
+def varint(number):
+    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 3:
+        sys.exit(__doc__)
+    with tempfile.TemporaryDirectory() as scratch, cluster(sys.argv[1], f"{scratch}/three", 3) as three:
+        for each in by_size(three, map(int, sys.argv[2:])):
+            print(f"{each['name']:<24}{each['perSecond']:>8,}/s{each['processorMicroseconds']:>10,.0f} µs")

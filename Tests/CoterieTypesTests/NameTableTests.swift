@@ -1,0 +1,26 @@
+// A table of names numbers them as a list would, whatever their checksums.
+
+import CoteriePrimitives
+import NIOCore
+import Testing
+
+@testable import CoterieTypes
+
+@Suite struct NameTableTests {
+    /// All bytes that end with their own checksum have the same one.
+    @Test(arguments: [0, 300], [false, true]) func namesKeepTheirNumbers(expected: Int, collide: Bool) throws {
+        var draws = SeededGenerator(seed: 1)
+        var (table, list) = (NameTable(expecting: expected), [ByteBuffer]())
+        for round in 1 ... 1_000 {
+            var name = ByteBuffer(repeating: UInt8(draws.below(3)), count: draws.below(1 + round / 10))
+            if collide { name.writeInteger(name.crc32(), endianness: .little) }
+            let known = list.firstIndex(of: name)
+            try #require(table.number(of: name) == known)
+            let number = name.withUnsafeReadableBytes { table.insert($0) }
+            try #require(number == known ?? list.count)
+            if known == nil { list.append(name) }
+        }
+        #expect(Array(table) == list)
+        #expect((Set(list.map { $0.crc32() }).count == 1) == collide)
+    }
+}
