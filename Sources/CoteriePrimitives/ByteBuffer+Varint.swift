@@ -39,8 +39,12 @@ extension UnsafeRawBufferPointer {
     /// The varint at `place`, which is moved behind it; nil, and `place` anywhere, where it is cut off or does not fit 64 bits.
     @inlinable @inline(__always)
     public func varint(at place: inout Int) -> UInt64? {
-        var value: UInt64 = 0
-        var shift: UInt64 = 0
+        guard place < count else { return nil }
+        var value = UInt64(self[place])
+        place += 1
+        if value < 0x80 { return value }
+        value &= 0x7f
+        var shift: UInt64 = 7
         while place < count {
             let byte = self[place]
             place += 1

@@ -66,21 +66,7 @@ public struct ProtobufReader {
     /// Nil where it is cut off or does not fit 64 bits.
     @inline(__always)
     private func varint(at place: inout Int) -> UInt64? {
-        guard place < end else { return nil }
-        var value = UInt64(raw[place])
-        place &+= 1
-        if value < 0x80 { return value }
-        value &= 0x7f
-        var shift: UInt64 = 7
-        while place < end {
-            let byte = raw[place]
-            place &+= 1
-            if shift == 63, byte > 1 { return nil }
-            value |= UInt64(byte & 0x7f) &<< shift
-            if byte < 0x80 { return value }
-            shift &+= 7
-        }
-        return nil
+        UnsafeRawBufferPointer(start: raw.baseAddress, count: end).varint(at: &place)
     }
 
     @inlinable @inline(__always)
