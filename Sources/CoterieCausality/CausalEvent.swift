@@ -75,6 +75,9 @@ public struct CausalEvent: Hashable, Sendable {
         CausalEvent(run: run, base: base, dropped: dropped, payloads: payloads.map(\.detached), joined: joined)
     }
 
+    /// Its payloads under their dots.
+    var written: [Sibling] { payloads.indices.map { Sibling(dot: run[$0], payload: payloads[$0]) } }
+
     /// The context of the object that its minter made.
     public var contextAfter: VersionVector {
         var context = base.merged(with: joined)
@@ -114,14 +117,12 @@ extension CausalObject {
         context.merge(event.joined)
         context.observe(event.run.last)
         // An assignment: one value takes the place of another.
-        if siblings.count == 1, event.payloads.count == 1, event.dropped.first == siblings[0].dot {
-            siblings = [Sibling(dot: event.run.first, payload: event.payloads[0])]
+        if siblings.count == 1, event.payloads.count == 1, event.dropped.first == siblings.dot(at: 0) {
+            siblings = SiblingList([Sibling(dot: event.run.first, payload: event.payloads[0])])
             return
         }
-        drop(event.dropped)
-        if !event.joined.isEmpty { siblings.removeAll { event.joined.covers($0.dot) } }
-        let written = event.payloads.indices.lazy.map { Sibling(dot: event.run[$0], payload: event.payloads[$0]) }
-        siblings.insert(contentsOf: written, at: position(of: event.run.first))
+        if !event.joined.isEmpty { drop(siblings.dots(where: event.joined.covers)) }
+        siblings.replace(event.dropped, with: event.written)
     }
 
     /// The same context, and of the live dots those of `siblings`, with other payloads: what a part of a composed value looks

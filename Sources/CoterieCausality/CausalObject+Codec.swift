@@ -42,6 +42,12 @@ extension CausalObject {
         return sum
     }
 
+    /// Whether `encodedSize` is more than so many bytes. Far below them it takes no look at each sibling of a large object.
+    public func isLarger(than bytes: Int) -> Bool {
+        // A head has two varints of 32 bits and one of 63; version and count take less than a head.
+        ByteWriter.size(context) + payloadBytes + 19 * (siblings.count + 1) > bytes && encodedSize > bytes
+    }
+
     /// Appends the object.
     public func encode(into buffer: inout ByteBuffer) { buffer.append(encodedSize) { encode(into: &$0) } }
 
@@ -55,7 +61,7 @@ extension CausalObject {
             writer.varint(distance)
             writer.varint(UInt64(length))
         }
-        for place in siblings.indices { siblings[place].payload.withUnsafeReadableBytes { writer.raw($0) } }
+        siblings.visit { $0.payload.withUnsafeReadableBytes { writer.raw($0) } }
     }
 
     /// The object in bytes of its own.
@@ -152,13 +158,13 @@ extension CausalObject {
     private func forEachHead(_ body: (_ entry: Int, _ distance: UInt64, _ length: Int) -> Void) {
         if siblings.isEmpty { return }
         var (entry, last) = (0, context.dot(at: 0))
-        for place in siblings.indices {
-            let dot = siblings[place].dot
+        siblings.visit { sibling in
+            let dot = sibling.dot
             while last.replica != dot.replica {
                 entry += 1
                 last = context.dot(at: entry)
             }
-            body(entry, last.counter - dot.counter, siblings[place].payload.readableBytes)
+            body(entry, last.counter - dot.counter, sibling.payload.readableBytes)
         }
     }
 

@@ -14,7 +14,7 @@ extension CausalObject {
     /// The state as one number; 0 of the empty object. O(siblings + entries), no allocation.
     public var digest: UInt64 {
         var sum = CausalDigest.hash(context)
-        for place in siblings.indices { sum ^= CausalDigest.hash(liveDot: siblings[place].dot) }
+        siblings.visit { sum ^= CausalDigest.hash(liveDot: $0.dot) }
         return sum
     }
 

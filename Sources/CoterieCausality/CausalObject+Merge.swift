@@ -20,10 +20,10 @@ extension CausalObject {
             result.keepUnlessDropped(by: self)
             self = result
         case .concurrent:
-            var theirs = other
-            theirs.keepUnlessDropped(by: self)
             keepUnlessDropped(by: other)
-            siblings = Self.union(siblings, theirs.siblings)
+            var unseen: [Sibling] = []
+            other.siblings.visit { [context] in if !context.covers($0.dot) { unseen.append($0) } }
+            siblings.replace([], with: unseen)
             context.merge(other.context)
         }
     }
@@ -49,47 +49,25 @@ extension CausalObject {
 
     /// Whether a sibling of `other` was seen here and is no longer live here.
     private func hasDropped(from other: CausalObject) -> Bool {
-        var next = 0
-        for place in other.siblings.indices where hasDropped(other.siblings[place].dot, near: &next) { return true }
-        return false
+        var next = SiblingList.Place()
+        return other.siblings.anySatisfy { hasDropped($0.dot, near: &next) }
     }
 
     @inline(__always)
-    private func hasDropped(_ dot: Dot, near next: inout Int) -> Bool {
-        !holds(dot, near: &next) && context.covers(dot)
+    private func hasDropped(_ dot: Dot, near next: inout SiblingList.Place) -> Bool {
+        !siblings.holds(dot, near: &next) && context.covers(dot)
     }
 
     func hasSameDots(as other: CausalObject) -> Bool {
-        siblings.count == other.siblings.count
-            && siblings.indices.allSatisfy { siblings[$0].dot == other.siblings[$0].dot }
+        guard siblings.count == other.siblings.count else { return false }
+        if siblings.count == 1 { return siblings.dot(at: 0) == other.siblings.dot(at: 0) }
+        return siblings.lacking(in: other.siblings, atMost: 1).isEmpty
     }
 
     /// Drops the siblings that `other` has seen and holds no longer.
     private mutating func keepUnlessDropped(by other: CausalObject) {
-        if other.hasDropped(from: self) {
-            var next = 0
-            siblings.removeAll { other.hasDropped($0.dot, near: &next) }
-        }
-    }
-
-    /// Both ascending lists as one; a dot that both have is there once.
-    static func union(_ a: [Sibling], _ b: [Sibling]) -> [Sibling] {
-        if a.isEmpty { return b }
-        if b.isEmpty { return a }
-        var result: [Sibling] = []
-        result.reserveCapacity(a.count + b.count)
-        var i = 0
-        var j = 0
-        while i < a.count || j < b.count {
-            if j == b.count || (i < a.count && a[i].dot < b[j].dot) {
-                result.append(a[i])
-                i += 1
-            } else {
-                if i < a.count, a[i].dot == b[j].dot { i += 1 }
-                result.append(b[j])
-                j += 1
-            }
-        }
-        return result
+        guard other.hasDropped(from: self) else { return }
+        var next = SiblingList.Place()
+        drop(siblings.dots { other.hasDropped($0, near: &next) })
     }
 }

@@ -7,18 +7,6 @@
 import CoteriePrimitives
 import NIOCore
 
-/// One of several concurrent values, with the event that wrote it.
-public struct Sibling: Hashable, Sendable {
-    /// Names the payload: equal dots have equal payloads.
-    public let dot: Dot
-    public let payload: ByteBuffer
-
-    @inlinable public init(dot: Dot, payload: ByteBuffer) {
-        self.dot = dot
-        self.payload = payload
-    }
-}
-
 /// Live dots with their payloads, and a context that covers them and all that was overwritten.
 ///
 /// It holds at all times: siblings ascend strictly by dot, and the context covers each of them.
@@ -26,28 +14,24 @@ public struct CausalObject: Hashable, Sendable {
     /// For each replica the last event of this key that was seen.
     public internal(set) var context: VersionVector
     /// The concurrent values, ascending by dot.
-    public internal(set) var siblings: [Sibling]
+    public internal(set) var siblings: SiblingList
 
     /// Of a key that was never written, or whose marker is gone.
     public init() {
         context = VersionVector()
-        siblings = []
+        siblings = SiblingList([])
     }
 
     init(context: VersionVector, siblings: [Sibling]) {
         self.context = context
-        self.siblings = siblings
+        self.siblings = SiblingList(siblings)
     }
 
     /// Deleted: nothing is live, and what was seen is still known.
     public var isMarker: Bool { siblings.isEmpty && !context.isEmpty }
 
     /// Of all siblings together. O(siblings).
-    public var payloadBytes: Int {
-        var sum = 0
-        for place in siblings.indices { sum += siblings[place].payload.readableBytes }
-        return sum
-    }
+    public var payloadBytes: Int { siblings.payloadBytes }
 
     /// About what it takes in memory, in bytes. O(siblings).
     public var memory: Int { payloadBytes + siblings.count * MemoryLayout<Sibling>.stride }
@@ -69,14 +53,12 @@ public struct CausalObject: Hashable, Sendable {
             "\(dot) is not fresh: the context is \(context), the client's \(observed); a new incarnation must mint")
         context.merge(observed)
         context.observe(dot)
-        if siblings.indices.allSatisfy({ observed.covers(siblings[$0].dot) }) {
-            siblings = payload.map { [Sibling(dot: dot, payload: $0)] } ?? []
-            return
+        let written = payload.map { [Sibling(dot: dot, payload: $0)] } ?? []
+        if siblings.anySatisfy({ !observed.covers($0.dot) }) {
+            siblings.replace(observed.isEmpty ? [] : siblings.dots(where: observed.covers), with: written)
+        } else {
+            siblings = SiblingList(written)
         }
-        if !observed.isEmpty { siblings.removeAll { observed.covers($0.dot) } }
-        guard let payload else { return }
-        let position = siblings.firstIndex { dot < $0.dot } ?? siblings.count
-        siblings.insert(Sibling(dot: dot, payload: payload), at: position)
     }
 
     /// Whether `dot` is an event that neither the object nor the client's context has seen. Where this is false, the
@@ -89,19 +71,7 @@ public struct CausalObject: Hashable, Sendable {
     @inlinable public func holdsOrCovers(_ dot: Dot) -> Bool { context.covers(dot) }
 
     /// Whether the event's value is here. O(log siblings).
-    public func holds(_ dot: Dot) -> Bool {
-        let position = position(of: dot)
-        return position < siblings.count && siblings[position].dot == dot
-    }
-
-    /// The same of the dots of a similar state, one after the other: O(1) where the next one here is the one looked for. `next` is 0 at first.
-    @inline(__always)
-    package func holds(_ dot: Dot, near next: inout Int) -> Bool {
-        if next == siblings.count || siblings[next].dot != dot { next = position(of: dot) }
-        guard next < siblings.count, siblings[next].dot == dot else { return false }
-        next += 1
-        return true
-    }
+    public func holds(_ dot: Dot) -> Bool { siblings.holds(dot) }
 
     /// Drops siblings while the context goes on covering them, so that they do not come back by a merge: how a rule
     /// that keeps one value discards the others.
@@ -109,24 +79,18 @@ public struct CausalObject: Hashable, Sendable {
     /// - Returns: what was dropped, ascending by dot.
     @discardableResult
     public mutating func retain(where keeps: (Sibling) -> Bool) -> [Sibling] {
-        var kept: [Sibling] = []
-        var dropped: [Sibling] = []
-        for sibling in siblings {
-            if keeps(sibling) { kept.append(sibling) } else { dropped.append(sibling) }
-        }
-        if !dropped.isEmpty { siblings = kept }
+        let dropped = siblings.filter { !keeps($0) }
+        drop(dropped.map(\.dot))
         return dropped
     }
 
-    /// Where the first sibling lies that is not below `dot`.
-    func position(of dot: Dot) -> Int {
-        siblings.indices.partitionPoint { siblings[$0].dot < dot }
-    }
+    /// The same of these dots, which ascend, without a look at the others.
+    package mutating func drop(_ dots: [Dot]) { siblings.replace(dots) }
 }
 
 extension CausalObject {
     /// The live dots, ascending.
-    public var liveDots: [Dot] { siblings.count == 1 ? [siblings[0].dot] : siblings.indices.map { siblings[$0].dot } }
+    public var liveDots: [Dot] { siblings.count == 1 ? [siblings.dot(at: 0)] : siblings.dots { _ in true } }
 
     /// The events that the object names: its live dots and the last dot of each entry of its context, ascending. These,
     /// and never the dots in between, may enter a clock when the object is received (design, section 4, rule 4).
@@ -136,8 +100,8 @@ extension CausalObject {
         var next = 0
         for entry in 0 ..< context.count {
             let last = context.dot(at: entry)
-            while next < siblings.count, siblings[next].dot.replica == last.replica {
-                dots.append(siblings[next].dot)
+            while next < siblings.count, siblings.dot(at: next).replica == last.replica {
+                dots.append(siblings.dot(at: next))
                 next += 1
             }
             if dots.last != last { dots.append(last) }
@@ -150,9 +114,16 @@ extension CausalObject {
     ///
     /// - Parameter previous: the counter of the minter's previous event of this key; 0 where it has none.
     public func liveDot(forgottenBy dot: Dot, after previous: UInt64) -> Dot? {
-        guard previous < dot.counter else { return nil }
-        let place = position(of: Dot(dot.replica, previous + 1))
-        return place < siblings.count && siblings[place].dot < dot ? siblings[place].dot : nil
+        liveDot(of: dot.replica, after: previous).flatMap { $0 < dot ? $0 : nil }
+    }
+
+    /// The replica's first live dot behind this counter. O(log siblings).
+    public func liveDot(of replica: ReplicaID, after counter: UInt64) -> Dot? {
+        guard counter < Dot.maximumCounter else { return nil }
+        let place = siblings.position(of: Dot(replica, counter + 1))
+        guard place < siblings.count else { return nil }
+        let dot = siblings.dot(at: place)
+        return dot.replica == replica ? dot : nil
     }
 
     /// Traps, with the values, where the structure is broken.

@@ -22,11 +22,11 @@ public struct ObjectPatch: Hashable, Sendable {
 
     /// This patch and the one that followed it, as one. O(both).
     public func followed(by next: ObjectPatch) -> ObjectPatch {
-        let stayed = added.siblings.filter { !next.dropped.containsAscending($0.dot) }
+        var joined = added
+        joined.apply(next)
         let fromBefore = next.dropped.filter { !added.holds($0) }
         return ObjectPatch(
-            added: CausalObject(
-                context: next.added.context, siblings: CausalObject.union(stayed, next.added.siblings)),
+            added: joined,
             dropped: dropped.isEmpty ? fromBefore : (dropped + fromBefore).sorted())
     }
 
@@ -48,25 +48,9 @@ extension CausalObject {
     /// What made this state of an earlier one of the same replica; nil where it is no later one. O(siblings of both).
     public func patch(since old: CausalObject) -> ObjectPatch? {
         guard context.descends(old.context) else { return nil }
-        var dropped: [Dot] = []
-        var added: [Sibling] = []
-        var (i, j) = (0, 0)
-        while i < old.siblings.count, j < siblings.count {
-            let (before, now) = (old.siblings[i].dot, siblings[j].dot)
-            if before == now {
-                i += 1
-                j += 1
-            } else if before < now {
-                dropped.append(before)
-                i += 1
-            } else {
-                added.append(siblings[j])
-                j += 1
-            }
-        }
-        dropped += old.siblings[i...].lazy.map(\.dot)
-        added += siblings[j...]
-        return ObjectPatch(added: CausalObject(context: context, siblings: added), dropped: dropped)
+        return ObjectPatch(
+            added: CausalObject(context: context, siblings: siblings.lacking(in: old.siblings)),
+            dropped: old.siblings.lacking(in: siblings).map(\.dot))
     }
 
     /// The same without a look at all siblings, where `event` was performed on `old` to make this state. Nil where more has
@@ -76,48 +60,14 @@ extension CausalObject {
         guard !old.context.covers(event.run.first), context == old.context.merged(with: event.contextAfter),
             siblings.count == old.siblings.count - dropped.count + event.payloads.count
         else { return nil }
-        let added = event.payloads.indices.map { Sibling(dot: event.run[$0], payload: event.payloads[$0]) }
-        return ObjectPatch(added: CausalObject(context: context, siblings: added), dropped: dropped)
+        return ObjectPatch(added: CausalObject(context: context, siblings: event.written), dropped: dropped)
     }
 
     /// Makes the later state of the one that the patch was made of. O(siblings), where few change without touching the
     /// others.
     public mutating func apply(_ patch: ObjectPatch) {
-        drop(patch.dropped)
-        insert(patch.added.siblings)
+        siblings.replace(patch.dropped, with: Array(patch.added.siblings))
         context = patch.added.context
-    }
-
-    /// So many are dropped or inserted one by one: each moves what lies behind it, and copies nothing.
-    private static let few = 8
-
-    /// Drops these of the siblings, in ascending order, as far as they are there.
-    mutating func drop(_ dots: [Dot]) {
-        if dots.count > Self.few {
-            siblings.removeAll { dots.containsAscending($0.dot) }
-            return
-        }
-        for dot in dots.reversed() {
-            let place = position(of: dot)
-            if place < siblings.count, siblings[place].dot == dot { siblings.remove(at: place) }
-        }
-    }
-
-    /// Takes in siblings that are not there yet, in ascending order.
-    private mutating func insert(_ new: [Sibling]) {
-        if new.count > Self.few {
-            siblings = Self.union(siblings, new)
-            return
-        }
-        for sibling in new { siblings.insert(sibling, at: position(of: sibling.dot)) }
-    }
-}
-
-extension [Dot] {
-    /// Whether an ascending list has the dot. O(log count).
-    func containsAscending(_ dot: Dot) -> Bool {
-        let point = indices.partitionPoint { self[$0] < dot }
-        return point < count && self[point] == dot
     }
 }
 

@@ -20,6 +20,8 @@ public enum Law: String, Hashable, Sendable, CaseIterable {
     case fold
     /// An operation drops only what is live, refuses in order, and never finds its own payloads malformed.
     case operation
+    /// What is done by the entries that labels find is what is done by all, and what is settled has a kind.
+    case labels
 }
 
 /// A law that a type breaks, with the shortest history found that shows it.

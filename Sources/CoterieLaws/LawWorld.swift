@@ -225,10 +225,26 @@ struct LawWorld<T: Lawful> {
     }
 
     private func event(of operation: T.Operation, _ at: Int, _ occasion: Occasion) throws(LawFailure) -> Outcome {
+        let object = replicas[at].state.object
+        let outcome = try event(of: operation, on: object, at, occasion)
+        guard at == 0, try event(of: operation, on: paged(object), at, occasion) != outcome else { return outcome }
+        throw LawFailure(.labels, "\(show(operation)) does something else at \(name(at)) where its object has labels")
+    }
+
+    /// As a node keeps a large object. Only the first replica's operations and folds are tried so: replicas are alike, and it takes time.
+    private func paged(_ object: CausalObject) -> CausalObject {
+        var object = object
+        object.page(by: T.self)
+        return object
+    }
+
+    private func event(
+        of operation: T.Operation, on object: CausalObject, _ at: Int, _ occasion: Occasion
+    ) throws(LawFailure) -> Outcome {
         let replica = replicas[at]
         do throws(TypeFault) {
             let event = try T.event(
-                of: operation, on: replica.state.object, first: Dot(replica.identity, replica.counter + 1), occasion)
+                of: operation, on: object, first: Dot(replica.identity, replica.counter + 1), occasion)
             return event.map { .event($0) } ?? .repeated
         } catch {
             switch error {
@@ -261,7 +277,7 @@ struct LawWorld<T: Lawful> {
         do throws(TypeFault) {
             let world = self
             change = try T.fold(
-                replica.state.object,
+                at == 0 ? paged(replica.state.object) : replica.state.object,
                 FoldOccasion(
                     minter: replica.identity, closedBefore: round, isSettled: { world.isSettled($0, at) },
                     isOver: { world.isOver($0) }))
@@ -336,12 +352,21 @@ struct LawWorld<T: Lawful> {
     /// `at` takes in a whole state, of replica `of` if it is known whose.
     private mutating func take(_ state: State, of: Int?, _ at: Int, _ line: ((Self) -> String)?) throws(LawFailure) {
         try checkMerge(replicas[at].state.object, state.object)
-        T.merge(state.object, into: &replicas[at].state.object)
+        let joined = replicas[at].state.object.merged(with: state.object)
+        replicas[at].state.object = joined
+        T.settle(&replicas[at].state.object)
         replicas[at].state.seen.formUnion(state.seen)
         if let of { replicas[at].known[of].formUnion(state.seen) }
         report.merges += 1
         if let line { tell(at, line) }
         try checkState(at)
+        guard replicas[at].state.object.siblings.count < joined.siblings.count else { return }
+        var labelled = paged(joined)
+        T.settle(&labelled)
+        let dropped = joined.siblings.lacking(in: labelled.siblings)
+        if labelled != replicas[at].state.object || dropped.contains(where: { $0.label(by: T.self).kinds == 0 }) {
+            throw LawFailure(.labels, "what is settled at \(name(at)) is not found by the kinds of its labels")
+        }
     }
 
     private mutating func deliver(_ minted: Minted, _ to: Int) throws(LawFailure) {

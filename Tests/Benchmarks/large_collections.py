@@ -8,13 +8,15 @@ import struct
 import sys
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 from clusters import cluster
 from loads import Meter, fill, fill_hash, redis_row
 
 
 def by_size(target, sizes=(100, 1_000, 10_000)):
-    return [row for size in sizes for row in of_redis(target, size) + of_riak(target, size)]
+    return [row for size in sizes for row in of_redis(target, size) + of_riak(target, size)] + [of_a_counter(target)]
 
 
 def of_redis(target, size, count=1_000):
@@ -39,16 +41,7 @@ def of_riak(target, size, count=200):
         registers = (field(1, field(1, b"%d" % number) + b"\x10\x03") + field(4, b"v") for number in numbers)
         return b"\x52" + key + field(5, field(3, b"".join(field(2, register) for register in registers)))
 
-    # Riak's door is 2100 ports above that for Redis' clients.
-    with socket.create_connection(("127.0.0.1", target.ports[0] + 2_100)) as client, client.makefile("rb") as answers:
-
-        def ask(request):
-            asked = time.monotonic()
-            client.sendall(struct.pack(">I", len(request)) + request)
-            answer = answers.read(*struct.unpack(">I", answers.read(4)))
-            if answer[0] != request[0] + 1:
-                raise SystemExit(f"a request about a map was answered {answer}")
-            return 1_000 * (time.monotonic() - asked)
+    with riak_door(target) as ask:
 
         def row(name, requests):
             meter = Meter(target)
@@ -60,6 +53,40 @@ def of_riak(target, size, count=200):
             row("a map's field", [assign([number % size]) for number in range(count)]),
             row("a whole map", [b"\x50" + key] * count),
         ]
+
+
+def of_a_counter(target, seconds=8, clients=50):
+    """A counter is a collection of the additions of its last seconds: it takes a few until as many are folded as come."""
+    addition = b"\x52" + field(1, b"bench") + field(2, b"counter") + field(3, b"counters") + field(5, field(1, b"\x08\x02"))
+
+    def client(end):
+        with riak_door(target) as ask:
+            times = []
+            while time.monotonic() < end:
+                times.append(ask(addition))
+            return times
+
+    meter = Meter(target)
+    with ThreadPoolExecutor(clients) as pool:
+        times = sum(pool.map(client, [time.monotonic() + seconds] * clients), [])
+    return meter.row("one counter", len(times), times)
+
+
+@contextmanager
+def riak_door(target):
+    """Gives a function that makes a request, and tells how many ms it took."""
+    # Riak's door is 2100 ports above that for Redis' clients.
+    with socket.create_connection(("127.0.0.1", target.ports[0] + 2_100)) as client, client.makefile("rb") as answers:
+
+        def ask(request):
+            asked = time.monotonic()
+            client.sendall(struct.pack(">I", len(request)) + request)
+            answer = answers.read(*struct.unpack(">I", answers.read(4)))
+            if answer[0] != request[0] + 1:
+                raise SystemExit(f"Riak's door answered {answer}")
+            return 1_000 * (time.monotonic() - asked)
+
+        yield ask
 
 
 def field(number, content):

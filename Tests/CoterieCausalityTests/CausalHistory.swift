@@ -159,7 +159,7 @@ struct CausalHistory {
         let state = replicas[index].state
         let object = state.object
         let expected = live(state.seen).map { Sibling(dot: events[$0].dot, payload: ByteBuffer(integer: UInt64($0))) }
-        if object.siblings != expected.sorted(by: { $0.dot < $1.dot }) {
+        if Array(object.siblings) != expected.sorted(by: { $0.dot < $1.dot }) {
             return "replica \(index) holds \(object), live are \(expected.map(\.dot))"
         }
         var context = VersionVector()

@@ -25,7 +25,7 @@ import Testing
 
     @Test func aFirstWriteIsTheOnlySibling() {
         let object = written(a(5))
-        #expect(object.siblings == [Sibling(dot: a(5), payload: apple)])
+        #expect(Array(object.siblings) == [Sibling(dot: a(5), payload: apple)])
         #expect(object.context == vector(a(5)))
         #expect(!object.isEmpty && !object.isMarker)
         #expect(object.holds(a(5)) && object.holdsOrCovers(a(3)) && !object.holds(a(3)))
@@ -34,7 +34,7 @@ import Testing
     @Test func aWriteThatSawTheValueReplacesIt() {
         var object = written(a(1))
         object.write(dot: a(2), payload: pear, observed: vector(a(1)))
-        #expect(object.siblings == [Sibling(dot: a(2), payload: pear)])
+        #expect(Array(object.siblings) == [Sibling(dot: a(2), payload: pear)])
         #expect(object.context == vector(a(2)))
     }
 

@@ -165,7 +165,7 @@ final class ToyCluster: @unchecked Sendable {
 
     func value(of key: ObjectKey) async throws -> [String] {
         try await eventLoop.submit {
-            (self.objects[key]?.siblings ?? []).compactMap {
+            (self.objects[key] ?? CausalObject()).siblings.compactMap {
                 (try? Content(decoding: $0.payload)).map { String(buffer: $0.value) }
             }
         }.get()

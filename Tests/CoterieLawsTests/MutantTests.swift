@@ -49,6 +49,7 @@ import Testing
     @Test func aFoldTakesOnlyWhatIsEverywhere() { expect(FoldsTooEarly.self, breaks: [.value], within: 12, steps: 48) }
     @Test func ofAFoldNobodyTakesAPart() { expect(TakesParts.self, breaks: [.value], within: 16, steps: 48) }
     @Test func aRetryAfterAResetDoesNotCount() { expect(ForgetsWhatItTook.self, breaks: [.value], within: 12) }
+    @Test func labelsFindAllThatMatters() { expect(MissesItsLabels.self, breaks: [.labels]) }
     @Test func aFoldForgetsNothing() { expect(FoldsAway.self, breaks: [.value, .fold], within: 12, steps: 48) }
     @Test func bytesAreReadOnlyIfTheyWouldBeWritten() { expect(ReadsAnything.self, breaks: [.codec]) }
     @Test func nothingIsTakenWithoutARight() { expect(TakesAnyway.self, breaks: [.value]) }

@@ -46,6 +46,18 @@ enum KeepsOneUnspecified: SetMutant {
     static func expected(after past: Past<SetOperation>) throws -> [ByteBuffer]? { nil }
 }
 
+/// Asks for names that its labels do not have.
+enum MissesItsLabels: SetMutant {
+    static let name = "mislabels"
+
+    static func apply(
+        _ operation: SetOperation, to object: CausalObject, _ occasion: Occasion
+    ) throws(TypeFault) -> TypeChange {
+        let found = object.siblings.candidates(names: operation.removes.map(Label.Name.init), by: Self.self)
+        return try ReplicatedSet.apply(operation, to: object.part(Array(found)), occasion)
+    }
+}
+
 /// Removes what its minter has, though the client had seen less.
 enum RemovesUnseen: SetMutant {
     static let name = "removes-unseen"

@@ -42,6 +42,7 @@ import Testing
                     payloads: payloads))
             type.settle(&object)
             do { _ = try type.value(of: object) } catch { refused += 1 }
+            for sibling in object.siblings { _ = sibling.label(by: type.labelling) }
             _ = try? type.apply(random.damaged([operation]), to: object, occasion)
             let fold = FoldOccasion(
                 minter: Self.minter, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true })

@@ -32,10 +32,11 @@ import Testing
             let place = draws.below(2)
             if draws.chance(1, in: 6) { keepers[place].merge(keepers[1 - place]) }
             if draws.chance(1, in: 8) { _ = try keepers[place].foldOneStep() }
+            if seed.isMultiple(of: 2) { keepers[place].page() }
             let (object, operation) = (keepers[place].object, operation(&draws))
             let occasion = Occasion(minter: keepers[place].identity, now: WallTime(milliseconds: 1))
             var whole = MapWriter<ReplicatedFields>(
-                object: object, occasion: occasion, leaves: try MapLeaf.all(of: object, ReplicatedMap.name))
+                object: object, occasion: occasion, leaves: try MapLeaf.all(of: object.siblings, ReplicatedMap.name))
             try whole.perform(operation, at: [])
             try #require(try ReplicatedMap.apply(operation, to: object, occasion) == whole.change)
             if !operation.removes.isEmpty {
@@ -47,7 +48,7 @@ import Testing
     }
 
     /// Behind the first step of a fold there is a closing, behind the second one a sum.
-    @Test(arguments: [1, 2]) func whatIsLeftOfAFoldIsSettled(steps: Int) throws {
+    @Test(arguments: [1, 2], [false, true]) func whatIsLeftOfAFoldIsSettled(steps: Int, isPaged: Bool) throws {
         var (a, b) = (Keeper(1, ReplicatedMap.self), Keeper(2, ReplicatedMap.self))
         for _ in 0 ..< 5 {
             try a.perform(.update("m", ReplicatedMap.self, .update("k", ReplicatedCounter.self, .add(1))))
@@ -55,8 +56,20 @@ import Testing
         b.merge(a)
         for _ in 0 ..< steps { #expect(try a.foldOneStep()) }
         try b.perform(.remove("m", ReplicatedMap.self))
+        if isPaged { a.page() }
         a.merge(b)
         #expect(a.object.isMarker)
+    }
+
+    @Test func aMapIsThereWhereAnyFieldIs() throws {
+        var keeper = Keeper(1, ReplicatedMap.self)
+        #expect(!ReplicatedMap.isThere(keeper.object))
+        try keeper.perform(.update("first", ReplicatedCounter.self, .add(1)), as: 1)
+        #expect(ReplicatedMap.isThere(keeper.object))
+        try keeper.perform(.update("first", ReplicatedCounter.self, .reset))
+        #expect(!keeper.object.isMarker && !ReplicatedMap.isThere(keeper.object))
+        try keeper.perform(.update("second", ReplicatedRegister.self, "v"))
+        #expect(ReplicatedMap.isThere(keeper.object))
     }
 
     /// To decode more would only be slow.
@@ -68,6 +81,7 @@ import Testing
             try keeper.perform(within(.update("\(number % 10)", ReplicatedCounter.self, .add(1))))
         }
         #expect(try keeper.fold())
+        keeper.page()
         let operation = within(.update("7", ReplicatedRegister.self, "w"))
         #expect(try ReplicatedMap.leaves(of: keeper.object, for: operation).count == 1)
         #expect(try ReplicatedMap.unsettledLeaves(of: keeper.object).isEmpty)

@@ -38,6 +38,7 @@ import Testing
         for _ in 0 ..< 150 {
             let place = draws.below(2)
             if draws.chance(1, in: 6) { keepers[place].merge(keepers[1 - place]) }
+            if seed.isMultiple(of: 2) { keepers[place].page() }
             let object = keepers[place].object
             let whole = try RedisState(object)
             for name in names {
@@ -103,5 +104,7 @@ import Testing
         }
         #expect(try RedisState(keeper.object, .outline).live.count == 1)
         #expect(try RedisState(keeper.object, .named(["name 7"])).live.count == 2)
+        keeper.page()
+        #expect(RedisUnion.candidates(in: keeper.object, named: NameTable(["name 7"])).count == 2)
     }
 }

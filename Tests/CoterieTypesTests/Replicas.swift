@@ -73,6 +73,9 @@ struct Keeper<T: ReplicatedType> {
         return true
     }
 
+    /// As a node keeps a large object.
+    mutating func page() { object.page(by: T.self) }
+
     mutating func merge(_ other: Keeper) { T.merge(other.object, into: &object) }
 
     mutating func receive(_ event: CausalEvent) -> EventArrival { T.apply(event, to: &object) }

@@ -10,6 +10,9 @@ extension Part {
         collection("map of 1,000: update", ReplicatedMap.self, of: field) {
             use(try perform(field(7), ReplicatedMap.self, on: $0))
         },
+        collection("counter of 1,000: add", ReplicatedCounter.self, of: { .add(Int64($0)) }) {
+            use(try perform(.add(1), ReplicatedCounter.self, on: $0))
+        },
         collection("sorted set of 1,000: add", RedisUnion.self, of: score) {
             use(try perform(score(7), RedisUnion.self, on: $0))
         },
@@ -41,6 +44,7 @@ extension Part {
                 let payload = try perform(entry(number), T.self, on: CausalObject()).siblings[0].payload
                 object.write(dot: Dot(dot.replica, UInt64(number + 1)), payload: payload, observed: VersionVector())
             }
+            object.page(by: T.self)
             return { for _ in 0 ..< 20 { try body(object) } }
         }
     }

@@ -90,17 +90,11 @@ extension RememberedMerge {
     }
 
     private static func dots(of object: CausalObject, notIn other: CausalObject) -> [Dot] {
-        var next = 0
-        return dots(of: object) { !other.holds($0, near: &next) }
+        object.siblings.lacking(in: other.siblings, atMost: maxDots).map(\.dot)
     }
 
     /// The first live dots that are meant.
     private static func dots(of object: CausalObject, where isMeant: (Dot) -> Bool) -> [Dot] {
-        var dots: [Dot] = []
-        for place in object.siblings.indices where isMeant(object.siblings[place].dot) {
-            dots.append(object.siblings[place].dot)
-            if dots.count == maxDots { break }
-        }
-        return dots
+        object.siblings.dots(atMost: maxDots, where: isMeant)
     }
 }

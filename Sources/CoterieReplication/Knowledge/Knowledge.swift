@@ -87,8 +87,8 @@ public final class Knowledge {
     /// `namedDots`, behind the event.
     func unhandled(_ event: Dot?, namedBy object: CausalObject, in group: Group) -> [Dot] {
         var named: [Dot] = []
-        for place in object.siblings.indices {
-            let dot = object.siblings[place].dot
+        object.siblings.visit { sibling in
+            let dot = sibling.dot
             if dot != event, !hasHandled(dot, in: group) { named.append(dot) }
         }
         for place in 0 ..< object.context.count {

@@ -110,8 +110,9 @@ extension NodeMachine {
         _ effects: inout Effects
     ) -> Taken {
         var merged = own
-        merged.perform(event)
         let rule = rule(of: store.key)
+        rule.page(&merged)
+        merged.perform(event)
         counters.discardedSiblings += rule.settle(&merged)
         noteArrival(of: merged, rule, store)
         if merged.context == event.contextAfter, !settings.omitted.contains(.base) {

@@ -306,10 +306,9 @@ extension NodeMachine {
         _ incoming: CausalObject, into own: CausalObject?, _ store: Store, also dots: [Dot], _ member: MemberNumber,
         _ now: Now, _ effects: inout Effects
     ) {
-        let forgotten = incoming.siblings.indices.first { place in
-            let dot = incoming.siblings[place].dot
-            return !(own?.holdsOrCovers(dot) ?? false) && knowledge.hasHandled(dot, in: store.group)
-        }.map { incoming.siblings[$0].dot }
+        let forgotten = incoming.siblings.dots(atMost: 1) { dot in
+            !(own?.holdsOrCovers(dot) ?? false) && knowledge.hasHandled(dot, in: store.group)
+        }.first
         // Where records are known to be lost the event may have been written off at all owners, when no index named it any
         // more. No refill would bring it: it is taken, and the owners compare the key, which their clocks would not make them do.
         let isFoundAgain = forgotten != nil && knowledge.hasLosses(in: store.group)
@@ -343,7 +342,7 @@ extension NodeMachine {
                     try apply(merged, isIncoming ? store.object : merged.encoded(), fresh, store.group, store.key)
                     // Where a read has brought both together first, the own values stay beside what its repair brings.
                     if let joined,
-                        !isIncoming || (store.event == nil && own.siblings.contains { merged.holds($0.dot) })
+                        !isIncoming || (store.event == nil && own.siblings.anySatisfy { merged.holds($0.dot) })
                     {
                         mergeMemory.remember(
                             RememberedMerge(

@@ -149,8 +149,11 @@ extension NodeMachine {
                     "the update writes \(event.run.count) entries; at most \(limits.maxUpdateEntries) are allowed: make "
                         + "several updates of it")
             }
-            if engine.isLarge(local) { event = event.detached }
             var object = local
+            if engine.isLarge(local) {
+                event = event.detached
+                rule.page(&object)
+            }
             let arrival = object.apply(event)
             precondition(arrival == .applied, "the event of \(event.run) does not fit the object it was made of")
             let count = object.siblings.count
@@ -184,8 +187,8 @@ extension NodeMachine {
         of object: CausalObject, over local: CausalObject, _ rule: TypeRule, _ key: ObjectKey, _ effects: inout Effects
     ) throws(Failure) {
         let count = object.siblings.count
-        let bytes = object.encodedSize
-        if bytes > limits.maxObjectBytes, bytes > local.encodedSize {
+        if object.isLarger(than: limits.maxObjectBytes), object.isLarger(than: local.encodedSize) {
+            let bytes = object.encodedSize
             throw Failure(
                 .valueTooLarge,
                 "the key's \(count) live values would have \(bytes) bytes; at most \(limits.maxObjectBytes) are "
@@ -213,7 +216,12 @@ extension NodeMachine {
 
     /// The latest time among the siblings, which a new write must come after.
     private func latestTime(of object: CausalObject) -> HybridTime? {
-        object.siblings.lazy.map { Content.written(in: $0.payload) ?? HybridTime(rawValue: 0) }.max()
+        var latest: HybridTime?
+        object.siblings.visit {
+            let time = Content.written(in: $0.payload) ?? HybridTime(rawValue: 0)
+            latest = max(latest ?? time, time)
+        }
+        return latest
     }
 }
 

@@ -134,18 +134,16 @@ final class WriteMachine {
     /// for the live siblings; of those the client has seen only its own, and what it said to have seen. A version vector cannot leave out one event
     /// below another of the same replica: then this write is left out with it, and not the other way round.
     var contextForClient: VersionVector {
-        func isUnseen(_ dot: Dot) -> Bool { run?.contains(dot) != true && !observed.covers(dot) }
-        guard var next = object.siblings.indices.first(where: { isUnseen(object.siblings[$0].dot) }) else {
+        if object.siblings.count <= 1, !object.siblings.anySatisfy({ run?.contains($0.dot) != true }) {
             return object.context.merged(with: observed)
         }
         var seen = observed
         for (replica, last) in object.context.entries {
-            var counter = last
-            while next < object.siblings.count, object.siblings[next].dot.replica == replica {
-                let dot = object.siblings[next].dot
-                if dot.counter <= counter, isUnseen(dot) { counter = dot.counter - 1 }
-                next += 1
+            var unseen = object.liveDot(of: replica, after: observed[replica])
+            if let run, let dot = unseen, run.contains(dot) {
+                unseen = object.liveDot(of: replica, after: run.last.counter)
             }
+            let counter = unseen.map { $0.counter - 1 } ?? last
             if counter > 0 { seen.observe(Dot(replica, counter)) }
         }
         return seen

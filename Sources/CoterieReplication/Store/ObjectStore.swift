@@ -77,7 +77,8 @@ final class ObjectStore {
         if let before = known[group, key], try patch(before, to: object, by: event, note, group, key) { return }
         let whole = encoded()
         try apply(Change(group: group, key: key, action: .put(whole), note: note))
-        guard let kept = try? CausalObject(decoding: whole.detached) else { return }
+        guard var kept = try? CausalObject(decoding: whole.detached) else { return }
+        if let labelling = object.siblings.labelling { kept.page(by: labelling) }
         remember(KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes), group, key)
     }
 

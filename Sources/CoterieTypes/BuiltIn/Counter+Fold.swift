@@ -33,7 +33,7 @@ extension ReplicatedCounter {
     }
 
     public static func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool {
-        object.siblings.allSatisfy { sibling in
+        object.siblings.candidates(kinds: noAddition, by: Self.self).allSatisfy { sibling in
             switch try? CounterEntry(sibling) {
             case .fold(_, let anchor): observed.covers(anchor)
             case .closing(let last, _): observed.covers(last)
@@ -48,8 +48,8 @@ private struct CounterFold {
     struct Addition {
         let dot: Dot
         let amount: Int64
-        /// All with its name, its own included.
-        var copies: [Dot]
+        /// All with its name, its own included; none where it has no name.
+        var copies: [Dot] = []
     }
 
     private let entries: CounterEntries
@@ -102,7 +102,10 @@ private struct CounterFold {
         else {
             return change
         }
-        change.drops += folds.map(\.dot) + additions.flatMap(\.copies)
+        change.drops += folds.map(\.dot)
+        for addition in additions {
+            if addition.copies.isEmpty { change.drops.append(addition.dot) } else { change.drops += addition.copies }
+        }
         change.payloads = [CounterEntry.fold(sum, anchor: anchor.dot).encoded(by: occasion.minter)]
         return change
     }
@@ -124,7 +127,7 @@ private struct CounterFold {
     private func additions(before round: UInt64) -> [Addition] {
         entries.all.compactMap { entry in
             guard entry.dot.replica == life, case .addition(let amount, let id) = entry.entry else { return nil }
-            guard let id else { return Addition(dot: entry.dot, amount: amount, copies: [entry.dot]) }
+            guard let id else { return Addition(dot: entry.dot, amount: amount) }
             let copies = copies[id] ?? []
             guard id.round > 0, id.round < round, !taken.contains(id), copies.first == entry.dot else { return nil }
             return Addition(dot: entry.dot, amount: amount, copies: copies)

@@ -50,12 +50,22 @@ public enum ReplicatedCounter: ReplicatedType {
         case .add(let amount):
             if let id = occasion.id {
                 let name = CounterEntry.addition(0, id).encodedName
-                for place in object.siblings.indices where CounterEntry.mayBe(of: name, object.siblings[place]) {
-                    if try CounterEntry(object.siblings[place]).isOf(id) { return .repeated }
+                let candidates = object.siblings.candidates(kinds: noAddition, names: [Label.Name(name)], by: Self.self)
+                let isRepeat = try candidates.anySatisfy { (sibling) throws(TypeFault) in
+                    guard CounterEntry.mayBe(of: name, sibling) else { return false }
+                    return try CounterEntry(sibling).isOf(id)
                 }
+                if isRepeat { return .repeated }
             }
             return TypeChange(payloads: [CounterEntry.addition(amount, occasion.id).encoded(by: occasion.minter)])
         }
+    }
+
+    /// The one kind of its labels. An addition is found by its name.
+    static let noAddition: UInt8 = 1
+
+    public static func label(of payload: UnsafeRawBufferPointer) -> Label {
+        CounterEntry.name(in: payload).map { Label(kinds: 0, name: Label.Name($0)) } ?? Label(kinds: noAddition)
     }
 
     public static func value(of object: CausalObject) throws(TypeFault) -> Int64 {
@@ -74,12 +84,13 @@ public enum ReplicatedCounter: ReplicatedType {
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
         var orphans: [Dot] = []
-        for place in object.siblings.indices where CounterEntry.refersToOthers(object.siblings[place]) {
-            let sibling = object.siblings[place]
-            guard let entry = try? CounterEntry(sibling) else { return 0 }
+        let isMalformed = object.siblings.anySatisfy(kinds: noAddition, by: Self.self) { sibling in
+            guard CounterEntry.refersToOthers(sibling) else { return false }
+            guard let entry = try? CounterEntry(sibling) else { return true }
             if isOrphan(entry, in: object) { orphans.append(sibling.dot) }
+            return false
         }
-        if !orphans.isEmpty { object.retain { !orphans.contains($0.dot) } }
+        if !isMalformed { object.drop(orphans) }
         return 0
     }
 
@@ -97,10 +108,8 @@ public enum ReplicatedCounter: ReplicatedType {
         case .fold(_, let anchor): object.context.covers(anchor) && !object.holds(anchor)
         case .closing(let last, _):
             object.context.covers(last)
-                && !object.siblings.contains { other in
-                    other.dot.replica == last.replica && other.dot.counter <= last.counter
-                        && !CounterEntry.isClosing(other)
-                }
+                && object.siblings[object.siblings.position(of: Dot(last.replica, 1))...].lazy
+                    .prefix { $0.dot <= last }.allSatisfy(CounterEntry.isClosing)
         case .addition, .taken: false
         }
     }
@@ -118,8 +127,8 @@ struct CounterEntries {
 
     init(_ object: CausalObject) throws(TypeFault) {
         all.reserveCapacity(object.siblings.count)
-        for place in object.siblings.indices {
-            all.append(Entry(dot: object.siblings[place].dot, entry: try CounterEntry(object.siblings[place])))
+        try object.siblings.visit { (sibling) throws(TypeFault) in
+            all.append(Entry(dot: sibling.dot, entry: try CounterEntry(sibling)))
         }
     }
 
@@ -167,13 +176,9 @@ extension CounterEntry {
     /// Whether a payload is a fold or a closing. Nothing is decoded.
     @inline(__always)
     fileprivate static func refersToOthers(_ sibling: Sibling) -> Bool {
-        kind(of: sibling).map { $0 == 3 || $0 == 5 || $0 == 6 } ?? false
+        sibling.kind.map { $0 == 3 || $0 == 5 || $0 == 6 } ?? false
     }
 
-    fileprivate static func isClosing(_ sibling: Sibling) -> Bool { kind(of: sibling) == 6 }
+    fileprivate static func isClosing(_ sibling: Sibling) -> Bool { sibling.kind == 6 }
 
-    @inline(__always)
-    private static func kind(of sibling: Sibling) -> UInt8? {
-        sibling.payload.withUnsafeReadableBytes { $0.count > 1 ? $0[1] : nil }
-    }
 }

@@ -109,16 +109,23 @@ extension CounterEntry {
         return out
     }
 
-    /// Whether a payload may be of the operation with this name. An addition that does not end with it is not: nothing of
-    /// it is decoded, since a counter that is much used has very many.
+    /// The same where it lies, empty of an addition without a name; nil of other payloads.
+    @inline(__always)
+    static func name(in payload: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer? {
+        var place = 2
+        guard payload.varint(at: &place) != nil, payload[1] == 1 || payload[1] == 2 || payload[1] == 4 else {
+            return nil
+        }
+        return .init(rebasing: payload[place...])
+    }
+
+    /// Whether a payload may be of the operation with this name. Nothing of an addition is decoded, since a counter that is much
+    /// used has very many.
     @inline(__always)
     static func mayBe(of name: ByteBuffer, _ sibling: Sibling) -> Bool {
         sibling.payload.withUnsafeReadableBytes { payload in
-            switch payload.count > 1 ? payload[1] : 0 {
-            case 1: false
-            case 2, 4: name.withUnsafeReadableBytes { compareBytes(.init(rebasing: payload.suffix($0.count)), $0) == 0 }
-            default: true
-            }
+            guard let own = Self.name(in: payload) else { return true }
+            return name.withUnsafeReadableBytes { compareBytes(own, $0) == 0 }
         }
     }
 }

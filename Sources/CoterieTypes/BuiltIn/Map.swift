@@ -51,7 +51,7 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
     }
 
     public static func value(of object: CausalObject) throws(TypeFault) -> MapValue {
-        try value(of: try MapLeaf.all(of: object, name)[...], at: 0, in: object)
+        try value(of: try MapLeaf.all(of: object.siblings, name)[...], at: 0, in: object)
     }
 
     /// The same of these fields alone; no others are decoded.
@@ -63,16 +63,16 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
     public static func settle(_ object: inout CausalObject) -> Int {
         guard let leaves = try? unsettledLeaves(of: object) else { return 0 }
         var discarded = 0
-        var superfluous: Set<Dot> = []
+        var superfluous: [Dot] = []
         for leaf in leaves {
             guard let type = try? type(of: leaf.path) else { continue }
             let before = object.part(leaf.siblings)
             var after = before
             discarded += type.settle(&after)
             if after.siblings.count == before.siblings.count { continue }
-            for sibling in before.siblings where !after.holds(sibling.dot) { superfluous.insert(sibling.dot) }
+            superfluous += before.siblings.lacking(in: after.siblings).map(\.dot)
         }
-        if !superfluous.isEmpty { object.retain { !superfluous.contains($0.dot) } }
+        object.drop(superfluous.sorted())
         return discarded
     }
 
@@ -91,7 +91,7 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
     }
 
     public static func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool {
-        guard let leaves = try? MapLeaf.all(of: object, name) else { return true }
+        guard let leaves = try? MapLeaf.all(of: object.siblings, name) else { return true }
         return seesFolds(observed, of: leaves, in: object)
     }
 
@@ -105,7 +105,10 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
 
     /// What is only remembered of a field makes no field.
     public static func isThere(_ object: CausalObject) -> Bool {
-        (try? value(of: object)).map { !$0.entries.isEmpty } ?? !object.siblings.isEmpty
+        guard let leaves = try? firstLeaf(of: object), let first = try? value(of: leaves[...], at: 0, in: object),
+            first.entries.isEmpty
+        else { return true }
+        return (try? value(of: object).entries.isEmpty) != true
     }
 
     /// The value of leaves whose paths agree up to `depth`.

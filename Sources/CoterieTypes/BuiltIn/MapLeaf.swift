@@ -16,18 +16,17 @@ struct MapLeaf {
     ///
     /// A path is read once, and then known by its bytes, of which it has only one kind.
     static func all(
-        of object: CausalObject, _ mapName: String, where isWanted: (MapHead) -> Bool = { _ in true }
+        of siblings: SiblingList, _ mapName: String, where isWanted: (MapHead) -> Bool = { _ in true }
     ) throws(TypeFault) -> [MapLeaf] {
         var leaves: [MapLeaf] = []
         var paths = NameTable()
-        for place in object.siblings.indices {
-            let found: (leaf: Int, head: Int)? = object.siblings[place].payload.withUnsafeReadableBytes { payload in
+        try siblings.visit { (sibling) throws(TypeFault) in
+            let found: (leaf: Int, head: Int)? = sibling.payload.withUnsafeReadableBytes { payload in
                 // Reading it tells what is wrong.
                 guard let head = MapHead(payload) else { return (leaves.count, 0) }
                 return isWanted(head) ? (paths.insert(head.path), head.size) : nil
             }
-            guard let found else { continue }
-            let sibling = object.siblings[place]
+            guard let found else { return }
             if found.leaf == leaves.count {
                 leaves.append(MapLeaf(path: try path(in: sibling.payload, mapName), siblings: []))
             }

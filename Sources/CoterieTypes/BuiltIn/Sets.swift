@@ -47,12 +47,20 @@ public enum ReplicatedSet: ReplicatedType {
     public static func apply(
         _ operation: SetOperation, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
+        change(operation, of: object, occasion, by: Self.self)
+    }
+
+    public static func label(of payload: UnsafeRawBufferPointer) -> Label { Label(kinds: 0, name: Label.Name(payload)) }
+
+    fileprivate static func change(
+        _ operation: SetOperation, of object: CausalObject, _ occasion: Occasion, by labelling: any Labelling.Type
+    ) -> TypeChange {
         let payloads = operation.adds.map(payload)
         // Payloads of one version are equal where their elements are: nothing is decoded.
         let named = payloads + operation.removes.map(payload)
         // To compare with a few costs less than to hash each that is there.
         let many = named.count > 8 ? Set(named) : nil
-        let dropped = object.siblings.filter { sibling in
+        let dropped = object.siblings.candidates(names: named.map(Label.Name.init), by: labelling).filter { sibling in
             (many?.contains(sibling.payload) ?? named.contains(sibling.payload)) && occasion.acts(on: sibling.dot)
         }
         return TypeChange(drops: dropped.map(\.dot), payloads: payloads)
@@ -62,7 +70,7 @@ public enum ReplicatedSet: ReplicatedType {
     public static func value(of object: CausalObject) throws(TypeFault) -> [ByteBuffer] {
         var elements: [ByteBuffer] = []
         elements.reserveCapacity(object.siblings.count)
-        for place in object.siblings.indices { elements.append(try element(in: object.siblings[place].payload)) }
+        try object.siblings.visit { (sibling) throws(TypeFault) in elements.append(try element(in: sibling.payload)) }
         return elements.ascending()
     }
 
@@ -89,8 +97,10 @@ public enum GrowOnlySet: ReplicatedType {
     public static func apply(
         _ elements: ElementList, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
-        try ReplicatedSet.apply(SetOperation(adds: elements.elements), to: object, occasion)
+        ReplicatedSet.change(SetOperation(adds: elements.elements), of: object, occasion, by: Self.self)
     }
+
+    public static func label(of payload: UnsafeRawBufferPointer) -> Label { ReplicatedSet.label(of: payload) }
 
     /// The elements, ascending by their bytes.
     public static func value(of object: CausalObject) throws(TypeFault) -> [ByteBuffer] {

@@ -60,21 +60,6 @@ extension RedisEntry {
         }
     }
 
-    /// What kind of payload it is, without reading more; nil of hostile bytes.
-    static func kind(of sibling: Sibling) -> UInt8? {
-        sibling.payload.getInteger(at: sibling.payload.readerIndex + 1)
-    }
-
-    /// Whether some payload is of such a kind. Counts no references: each write asks it of all entries.
-    @inline(__always)
-    static func has(_ object: CausalObject, kind isWanted: (UInt8) -> Bool) -> Bool {
-        for place in object.siblings.indices
-        where object.siblings[place].payload.withUnsafeReadableBytes({ $0.count > 1 && isWanted($0[1]) }) {
-            return true
-        }
-        return false
-    }
-
     /// Which field or member a payload is of, without decoding it; nil of other payloads, and of one that is cut off.
     @inline(__always)
     static func name(in payload: UnsafeRawBufferPointer) -> (family: RedisFamily, name: UnsafeRawBufferPointer)? {

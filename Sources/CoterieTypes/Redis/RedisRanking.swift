@@ -14,25 +14,27 @@ package struct RedisRanking {
     /// O(live dots). A member that has one assignment and nothing else is not decoded.
     package init(_ object: CausalObject) throws(TypeFault) {
         members = NameTable(expecting: object.siblings.count)
-        var entries: [(place: Int, member: Int)] = []
+        // Of each sibling.
+        var numbers: [Int?] = []
+        numbers.reserveCapacity(object.siblings.count)
         var isPlain: [Bool] = []
-        for place in object.siblings.indices {
-            object.siblings[place].payload.withUnsafeReadableBytes { payload in
-                guard case (.sortedSet, let name)? = RedisEntry.name(in: payload) else { return }
+        object.siblings.visit { sibling in
+            sibling.payload.withUnsafeReadableBytes { payload in
+                guard case (.sortedSet, let name)? = RedisEntry.name(in: payload) else { return numbers.append(nil) }
                 let member = members.insert(name)
-                entries.append((place, member))
+                numbers.append(member)
                 guard member == scores.count else { return isPlain[member] = false }
                 let score = RedisEntry.assignedScore(in: payload)
                 scores.append(RedisScore.normal(score ?? 0))
                 isPlain.append(score != nil)
             }
         }
-        entries.removeAll { isPlain[$0.member] }
-        if entries.isEmpty { return }
+        guard isPlain.contains(false) else { return }
         let state = try RedisState(object, .outline)
         var readings = Array(repeating: RedisReading(), count: scores.count)
-        for (place, member) in entries {
-            let sibling = object.siblings[place]
+        var next = numbers.makeIterator()
+        try object.siblings.visit { (sibling) throws(TypeFault) in
+            guard case let member?? = next.next(), !isPlain[member] else { return }
             state.add(RedisState.Live(dot: sibling.dot, entry: try RedisEntry(sibling)), to: &readings[member])
         }
         for member in scores.indices where !isPlain[member] {

@@ -1,5 +1,6 @@
 // Most commands are about few of a key's fields or members. The others need not be decoded.
 
+import CoterieCausality
 import NIOCore
 
 /// The names of fields or members that are wanted.
@@ -13,6 +14,31 @@ public struct RedisSelection: Sendable {
     public static var outline: Self { Self(names: NameTable()) }
     /// These. O(their bytes).
     public static func named(_ names: some Sequence<ByteBuffer>) -> Self { Self(names: NameTable(names)) }
+}
+
+extension RedisUnion {
+    /// The label's kind of all that is no field and no member. Those have a kind for each family.
+    private static let unnamed: UInt8 = 1
+
+    public static func label(of payload: UnsafeRawBufferPointer) -> Label {
+        guard let (family, name) = RedisEntry.name(in: payload) else { return Label(kinds: unnamed) }
+        return Label(kinds: 1 << family.rawValue, name: Label.Name(name))
+    }
+
+    /// Whether an entry fits; none may that is a field or a member.
+    @inline(__always)
+    static func hasUnnamed(_ object: CausalObject, where fits: (Sibling) -> Bool) -> Bool {
+        object.siblings.anySatisfy(kinds: unnamed, by: Self.self, fits)
+    }
+
+    /// At least the entries that have one of the names or none, and the first of the others; all of a key of several families.
+    static func candidates(in object: CausalObject, named names: NameTable) -> SiblingList {
+        let all = object.siblings
+        guard (all.possibleKinds(by: Self.self) & ~unnamed).nonzeroBitCount == 1 else { return all }
+        var some = all.candidates(kinds: unnamed, names: names.labelNames, by: Self.self)
+        some.replace([], with: all.lacking(in: some, atMost: 1))
+        return some
+    }
 }
 
 extension RedisOperation {

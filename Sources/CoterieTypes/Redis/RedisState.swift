@@ -21,20 +21,20 @@ public struct RedisState: Sendable {
     private(set) var abridged: RedisFamily?
 
     /// Decodes what is selected, and enough else to tell the key's family and end: of what is not selected one entry at least, so that
-    /// the key is still there when all that is selected is taken away. O(live dots).
+    /// the key is still there when all that is selected is taken away. O(live dots) at worst.
     public init(_ object: CausalObject, _ selection: RedisSelection = .all) throws(TypeFault) {
         let (isWhole, names) = (selection.names == nil, selection.names ?? NameTable())
         if isWhole { live.reserveCapacity(object.siblings.count) }
-        for place in object.siblings.indices {
-            let unwanted: RedisFamily? = object.siblings[place].payload.withUnsafeReadableBytes { payload in
+        let siblings = isWhole ? object.siblings : RedisUnion.candidates(in: object, named: names)
+        try siblings.visit { (sibling) throws(TypeFault) in
+            let unwanted: RedisFamily? = sibling.payload.withUnsafeReadableBytes { payload in
                 guard !isWhole, let (family, name) = RedisEntry.name(in: payload) else { return nil }
                 return names.number(of: name) == nil ? family : nil
             }
             if let unwanted {
-                if unwanted == abridged { continue }
+                if unwanted == abridged { return }
                 abridged = abridged ?? unwanted
             }
-            let sibling = object.siblings[place]
             let entry = try RedisEntry(sibling)
             live.append(Live(dot: sibling.dot, entry: entry))
             if case .taken(let parts) = entry {

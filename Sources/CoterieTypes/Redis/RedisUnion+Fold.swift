@@ -13,14 +13,13 @@ extension RedisUnion {
     public static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
         isHandedBack(object, to: minter)
             || !object.siblings.isEmpty
-                && object.siblings.allSatisfy { RedisEntry.kind(of: $0) == RedisEntry.lifetimeKind }
+                && !object.siblings.anySatisfy { $0.kind != RedisEntry.lifetimeKind }
     }
 
     /// Whether there is a note that the minter has to discharge.
     public static func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool {
-        guard RedisEntry.has(object, kind: { $0 == RedisEntry.takenKind }) else { return false }
-        return object.siblings.contains { sibling in
-            guard RedisEntry.kind(of: sibling) == RedisEntry.takenKind,
+        hasUnnamed(object) { sibling in
+            guard sibling.kind == RedisEntry.takenKind,
                 case .taken(let parts) = try? RedisEntry(sibling)
             else { return false }
             return parts.first?.origin.replica.member == minter.member

@@ -51,7 +51,7 @@ public enum RedisUnion: ReplicatedType {
     ) -> TypeChange? {
         var latest: HybridTime?
         if let only = object.siblings.first {
-            guard object.siblings.count == 1, RedisEntry.kind(of: only) == RedisEntry.plainKind,
+            guard object.siblings.count == 1, only.kind == RedisEntry.plainKind,
                 let time: UInt64 = only.payload.getInteger(at: only.payload.readerIndex + 2)
             else { return nil }
             latest = HybridTime(rawValue: time)
@@ -67,11 +67,10 @@ public enum RedisUnion: ReplicatedType {
 
     /// The value of a key that is one string and was assigned for ever; nil where it takes more to tell.
     public static func plainString(of object: CausalObject) -> ByteBuffer? {
-        guard object.siblings.count == 1, RedisEntry.kind(of: object.siblings[0]) == RedisEntry.plainKind else {
-            return nil
-        }
-        var value = object.siblings[0].payload
-        guard value.readableBytes >= 10 else { return nil }
+        guard object.siblings.count == 1 else { return nil }
+        let only = object.siblings[0]
+        guard only.kind == RedisEntry.plainKind, only.payload.readableBytes >= 10 else { return nil }
+        var value = only.payload
         value.moveReaderIndex(forwardBy: 10)
         return value
     }
@@ -79,8 +78,8 @@ public enum RedisUnion: ReplicatedType {
     /// The fields or members of one family. O(live dots); none is decoded.
     package static func names(of family: RedisFamily, in object: CausalObject) -> NameTable {
         var names = NameTable(expecting: object.siblings.count)
-        for place in object.siblings.indices {
-            object.siblings[place].payload.withUnsafeReadableBytes { payload in
+        object.siblings.visit { sibling in
+            sibling.payload.withUnsafeReadableBytes { payload in
                 if case (family, let name)? = RedisEntry.name(in: payload) { _ = names.insert(name) }
             }
         }
@@ -101,7 +100,7 @@ public enum RedisUnion: ReplicatedType {
     }
 
     public static func end(of object: CausalObject) -> WallTime? {
-        let mayEnd = RedisEntry.has(object) { $0 == RedisEntry.endingKind || $0 == RedisEntry.lifetimeKind }
+        let mayEnd = hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.kind == RedisEntry.lifetimeKind }
         guard mayEnd, let state = try? RedisState(object, .outline), state.family != nil else { return nil }
         return state.until
     }
@@ -111,7 +110,7 @@ public enum RedisUnion: ReplicatedType {
     /// How many of the members, fields or scores that an update wrote were not there before. `last` of its dots; it wrote
     /// `count`.
     public static func added(by last: Dot, count: Int, in object: CausalObject) -> Int {
-        let end = object.siblings.indices.partitionPoint { object.siblings[$0].dot <= last }
+        let end = object.siblings.position(of: last) + (object.holds(last) ? 1 : 0)
         return object.siblings[..<end].suffix(count).count { sibling in
             guard sibling.dot.replica == last.replica, sibling.dot.counter + UInt64(count) > last.counter else {
                 return false
@@ -139,14 +138,16 @@ public enum RedisUnion: ReplicatedType {
     /// Drops lifetimes of strings that are gone: they cannot come back.
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
-        guard RedisEntry.has(object, kind: { $0 == RedisEntry.lifetimeKind }) else { return 0 }
-        var orphans: Set<Dot> = []
-        for place in object.siblings.indices
-        where RedisEntry.kind(of: object.siblings[place]) == RedisEntry.lifetimeKind {
-            guard case .lifetime(_, let dot?) = try? RedisEntry(object.siblings[place]) else { continue }
-            if object.context.covers(dot), !object.holds(dot) { orphans.insert(object.siblings[place].dot) }
+        var orphans: [Dot] = []
+        _ = hasUnnamed(object) { sibling in
+            if sibling.kind == RedisEntry.lifetimeKind, case .lifetime(_, let dot?) = try? RedisEntry(sibling),
+                object.context.covers(dot), !object.holds(dot)
+            {
+                orphans.append(sibling.dot)
+            }
+            return false
         }
-        if !orphans.isEmpty { object.retain { !orphans.contains($0.dot) } }
+        if !orphans.isEmpty { object.drop(orphans) }
         return 0
     }
 }

@@ -1,6 +1,7 @@
-// A large collection is walked for each request. To decode an entry takes ten times as long as to look at its name where it lies, and a
+// A large collection is walked for many requests. To decode an entry takes ten times as long as to look at its name where it lies, and a
 // `Set<ByteBuffer>` cannot be asked for bytes without a slice of them, whose references are counted.
 
+import CoterieCausality
 import CoteriePrimitives
 import NIOCore
 
@@ -32,6 +33,7 @@ package struct NameTable: RandomAccessCollection, Sendable {
     package subscript(number: Int) -> ByteBuffer { withName(number) { ByteBuffer(bytes: $0) } }
 
     func number(of name: ByteBuffer) -> Int? { name.withUnsafeReadableBytes { number(of: $0) } }
+    var labelNames: [Label.Name] { ends.indices.map { withName($0) { Label.Name($0) } } }
     func has(_ name: ByteBuffer) -> Bool { number(of: name) != nil }
 
     @inline(__always)

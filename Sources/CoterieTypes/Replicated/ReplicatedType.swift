@@ -67,7 +67,7 @@ import NIOCore
 ///     }
 /// }
 /// ```
-public protocol ReplicatedType: Sendable {
+public protocol ReplicatedType: Labelling {
     /// What a client asks for.
     associatedtype Operation: Canonical & Hashable & Sendable
     /// What a client gets.
@@ -109,6 +109,10 @@ public protocol ReplicatedType: Sendable {
     /// holds, may be looked at.
     static func maySettle(_ sibling: Sibling, in object: CausalObject) -> Bool
 
+    /// What an entry of a large object is found by: a type that asks for `SiblingList.candidates` need not look at all. One that `settle` may
+    /// drop must have some kind. All have the kind 1 and no name, unless said otherwise.
+    static func label(of payload: UnsafeRawBufferPointer) -> Label
+
     /// Whether the type has a `fold` of its own, and with it perhaps a `settle` and what else belongs to it. False unless said
     /// otherwise.
     static var folds: Bool { get }
@@ -146,6 +150,7 @@ extension ReplicatedType {
     public static func settle(_ object: inout CausalObject) -> Int { 0 }
     public static var settles: Bool { true }
     public static func maySettle(_ sibling: Sibling, in object: CausalObject) -> Bool { true }
+    public static func label(of payload: UnsafeRawBufferPointer) -> Label { Label(kinds: 1) }
 
     public static func isThere(_ object: CausalObject) -> Bool { !object.siblings.isEmpty }
 

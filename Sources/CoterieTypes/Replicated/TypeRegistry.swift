@@ -15,6 +15,7 @@ public final class AnyReplicatedType: Sendable {
     public let folds: Bool
     /// See `ReplicatedType.ending`.
     public let ending: ByteBuffer?
+    package let labelling: any Labelling.Type
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
     private let applying: @Sendable (ByteBuffer, CausalObject, Occasion) throws(TypeFault) -> TypeChange
     private let reading: @Sendable (CausalObject) throws(TypeFault) -> ByteBuffer
@@ -33,6 +34,7 @@ public final class AnyReplicatedType: Sendable {
         allowsDelete = type.allowsDelete
         settles = type.settles
         folds = type.folds
+        labelling = type
         let what = "an operation of the type \(type.name)"
         inspecting = { (bytes) throws(TypeFault) in T.traits(of: try T.Operation(decoding: bytes, as: what)) }
         applying = { (bytes, object, occasion) throws(TypeFault) in

@@ -1,0 +1,227 @@
+// An object's siblings: an array, or of a large object that is being updated pages with labels (`SiblingPages`).
+//
+// What must hold: **which of the two it is shows in nothing but time**, and in how many `candidates` there are beside those asked for.
+
+import CoteriePrimitives
+import NIOCore
+
+/// Siblings that ascend strictly by dot. To go through them is O(1) for each; to ask for one by its position O(log count) at worst.
+public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
+    @usableFromInline enum Storage: Sendable {
+        case flat([Sibling])
+        case paged(SiblingPages)
+    }
+
+    @usableFromInline var storage: Storage
+
+    @inlinable init(_ siblings: [Sibling]) { storage = .flat(siblings) }
+    init(_ pages: SiblingPages) { storage = .paged(pages) }
+
+    @inlinable public var startIndex: Int { 0 }
+    @inlinable public var endIndex: Int { count }
+    @inlinable public var isEmpty: Bool { count == 0 }
+
+    @inlinable @inline(__always) public var count: Int {
+        switch storage {
+        case .flat(let siblings): siblings.count
+        case .paged(let pages): pages.count
+        }
+    }
+
+    @inlinable @inline(__always) public subscript(position: Int) -> Sibling {
+        switch storage {
+        case .flat(let siblings): siblings[position]
+        case .paged(let pages): pages[position]
+        }
+    }
+
+    /// Unlike a subscript it counts no reference to the payload.
+    @inlinable @inline(__always) func dot(at position: Int) -> Dot {
+        switch storage {
+        case .flat(let siblings): siblings[position].dot
+        case .paged(let pages): pages[position].dot
+        }
+    }
+
+    /// Goes through a list page by page.
+    public struct Iterator: IteratorProtocol {
+        @usableFromInline var siblings: IndexingIterator<[Sibling]>
+        @usableFromInline var pages: IndexingIterator<[SiblingPage]>
+
+        @inlinable init(_ siblings: [Sibling], _ pages: [SiblingPage]) {
+            (self.siblings, self.pages) = (siblings.makeIterator(), pages.makeIterator())
+        }
+
+        @inlinable public mutating func next() -> Sibling? {
+            if let next = siblings.next() { return next }
+            guard let page = pages.next() else { return nil }
+            siblings = page.siblings.makeIterator()
+            return siblings.next()
+        }
+    }
+
+    @inlinable public func makeIterator() -> Iterator {
+        switch storage {
+        case .flat(let siblings): Iterator(siblings, [])
+        case .paged(let pages): Iterator([], pages.pages)
+        }
+    }
+
+    /// Looks at them in their order, and in place: an iterator would count a reference to each.
+    @inlinable @inline(__always)
+    public func anySatisfy<Failure>(_ fits: (Sibling) throws(Failure) -> Bool) throws(Failure) -> Bool {
+        switch storage {
+        case .flat(let siblings):
+            for slot in siblings.indices where try fits(siblings[slot]) { return true }
+        case .paged(let pages):
+            for page in pages.pages {
+                let siblings = page.siblings
+                for slot in siblings.indices where try fits(siblings[slot]) { return true }
+            }
+        }
+        return false
+    }
+
+    /// Looks at all in the same way.
+    @inlinable @inline(__always)
+    public func visit<Failure>(_ body: (Sibling) throws(Failure) -> Void) throws(Failure) {
+        _ = try anySatisfy { (sibling) throws(Failure) in
+            try body(sibling)
+            return false
+        }
+    }
+
+    /// The first dots that fit, at most `limit`, which is 1 or more.
+    @inlinable @inline(__always)
+    package func dots(atMost limit: Int = .max, where fits: (Dot) -> Bool) -> [Dot] {
+        var dots: [Dot] = []
+        _ = anySatisfy {
+            guard fits($0.dot) else { return false }
+            dots.append($0.dot)
+            return dots.count == limit
+        }
+        return dots
+    }
+
+    public static func == (a: Self, b: Self) -> Bool { a.count == b.count && a.elementsEqual(b) }
+
+    public func hash(into hasher: inout Hasher) {
+        hasher.combine(count)
+        visit { hasher.combine($0) }
+    }
+
+    var payloadBytes: Int {
+        switch storage {
+        case .flat(let siblings): siblings.payloadBytes
+        case .paged(let pages): pages.payloadBytes
+        }
+    }
+}
+
+// MARK: By dots
+
+extension SiblingList {
+    /// Where the first one lies that is not below `dot`. O(log count).
+    public func position(of dot: Dot) -> Int {
+        switch storage {
+        case .flat(let siblings): siblings.position(of: dot)
+        case .paged(let pages): pages.position(of: dot)
+        }
+    }
+
+    /// O(log count).
+    public func holds(_ dot: Dot) -> Bool {
+        let position = position(of: dot)
+        return position < count && self.dot(at: position) == dot
+    }
+
+    struct Place {
+        var page = 0
+        var slot = 0
+    }
+
+    /// The same of dots that ascend: O(1) where the next one here is the one looked for. `next` is new at first.
+    @inline(__always)
+    func holds(_ dot: Dot, near next: inout Place) -> Bool {
+        switch storage {
+        case .flat(let siblings): siblings.holds(dot, near: &next.slot)
+        case .paged(let pages): pages.holds(dot, near: &next)
+        }
+    }
+
+    /// Those that the other list lacks, the first `limit`, which is 1 or more. O(count); O(√count) for each change where one was made of the other in pages.
+    package func lacking(in other: SiblingList, atMost limit: Int = .max) -> [Sibling] {
+        var (own, next, found) = (self, Place(), [Sibling]())
+        if case .paged(let pages) = storage, case .paged(let others) = other.storage {
+            own = SiblingList(pages.unshared(with: others))
+        }
+        _ = own.anySatisfy {
+            if !other.holds($0.dot, near: &next) { found.append($0) }
+            return found.count == limit
+        }
+        return found
+    }
+
+    /// Drops some, as far as they are there, then takes in others, as far as they are not; both ascend. O(count); in pages O(√count) for each, amortised.
+    package mutating func replace(_ dropped: [Dot], with added: [Sibling] = []) {
+        if dropped.isEmpty, added.isEmpty { return }
+        var siblings: [Sibling]
+        switch storage {
+        case .flat(let flat): siblings = flat
+        case .paged(let pages): return storage = .paged(pages.replacing(dropped, with: added))
+        }
+        // Else the array would be shared, and copied.
+        storage = .flat([])
+        siblings.drop(dropped)
+        siblings.insert(added)
+        storage = .flat(siblings)
+    }
+}
+
+// MARK: By labels
+
+extension SiblingList {
+    /// Nil of an array.
+    package var labelling: (any Labelling.Type)? {
+        if case .paged(let pages) = storage { pages.labelling } else { nil }
+    }
+
+    /// With more names it takes no longer to look at all payloads.
+    private static let mostNames = 32
+
+    /// At least those whose labels have one of the kinds or of the names, and perhaps all: each must still be looked at.
+    ///
+    /// Of a large object that a node keeps in memory it takes O(√count), and a look at four bytes of each sibling for each name; else O(1).
+    public func candidates(
+        kinds: UInt8 = 0, names: @autoclosure () -> [Label.Name] = [], by labelling: any Labelling.Type
+    ) -> SiblingList {
+        guard case .paged(let pages) = storage, pages.labelling == labelling else { return self }
+        let names = names()
+        return names.count > Self.mostNames ? self : SiblingList(pages.labelled(kinds: kinds, names: names))
+    }
+
+    /// At least the kinds that some label has, and perhaps all. O(1).
+    @inlinable @inline(__always)
+    public func possibleKinds(by labelling: any Labelling.Type) -> UInt8 {
+        switch storage {
+        case .flat: .max
+        case .paged(let pages): pages.labelling == labelling ? pages.kinds : .max
+        }
+    }
+
+    /// Whether one of the `candidates` of these kinds fits. For a small object it costs no more than `anySatisfy(_:)`.
+    @inlinable @inline(__always)
+    package func anySatisfy(kinds: UInt8, by labelling: any Labelling.Type, _ fits: (Sibling) -> Bool) -> Bool {
+        switch storage {
+        case .flat: anySatisfy(fits)
+        case .paged: candidates(kinds: kinds, by: labelling).anySatisfy(fits)
+        }
+    }
+}
+
+extension CausalObject {
+    /// Puts the siblings into pages, for the updates to come; the state stays the same. O(siblings), and O(1) where they are.
+    package mutating func page(by labelling: any Labelling.Type) {
+        if case .flat(let flat) = siblings.storage { siblings = SiblingList(SiblingPages(flat, labelling)) }
+    }
+}

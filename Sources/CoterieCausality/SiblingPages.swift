@@ -1,0 +1,174 @@
+// The siblings of a large object, as a persistent tree of two levels (path copying: Driscoll, Sarnak, Sleator and Tarjan, "Making data
+// structures persistent", 1989). Each request under way holds the state that it has seen, so an array would be copied for each write.
+// Here a write makes one or two new pages and a new list of pages, each of some √n references; all other pages are shared.
+//
+// What must hold: no page is empty, dots ascend throughout, and each label is that of its sibling's payload.
+
+import CoteriePrimitives
+import NIOCore
+
+/// Neighbouring siblings with their labels. Never changed.
+@usableFromInline final class SiblingPage: Sendable {
+    @usableFromInline let siblings: [Sibling]
+    let labels: [Label]
+    // Here they are at hand without a look at the arrays.
+    let count: Int
+    let last: Dot
+    let kinds: UInt8
+    let payloadBytes: Int
+
+    init(_ siblings: [Sibling], _ labels: [Label]) {
+        precondition(siblings.count == labels.count, "\(labels.count) labels of \(siblings.count) siblings")
+        (self.siblings, self.labels, count) = (siblings, labels, siblings.count)
+        last = siblings[count - 1].dot
+        kinds = labels.reduce(0) { $0 | $1.kinds }
+        payloadBytes = siblings.payloadBytes
+    }
+
+    /// Without a branch, so that the processor compares many at once.
+    func mayHave(_ name: Label.Name) -> Bool {
+        labels.withUnsafeBufferPointer { $0.reduce(0 as UInt32) { $0 | ($1.has(name) ? 1 : 0) } } != 0
+    }
+}
+
+/// All pages of one state. Never changed.
+@usableFromInline final class SiblingPages: Sendable {
+    @usableFromInline let pages: [SiblingPage]
+    @usableFromInline let count: Int
+    @usableFromInline let labelling: any Labelling.Type
+    @usableFromInline let kinds: UInt8
+    let payloadBytes: Int
+    /// How many siblings lie before each page.
+    private let starts: [Int]
+
+    private init(pages: [SiblingPage], _ labelling: any Labelling.Type) {
+        var (count, kinds, bytes) = (0, 0 as UInt8, 0)
+        var starts = Array(repeating: 0, count: pages.count)
+        for place in pages.indices {
+            starts[place] = count
+            count += pages[place].count
+            kinds |= pages[place].kinds
+            bytes += pages[place].payloadBytes
+        }
+        (self.pages, self.labelling, self.starts) = (pages, labelling, starts)
+        (self.count, self.kinds, payloadBytes) = (count, kinds, bytes)
+    }
+
+    /// O(siblings).
+    convenience init(_ siblings: [Sibling], _ labelling: any Labelling.Type) {
+        let labels = siblings.map { $0.label(by: labelling) }
+        self.init(pages: Self.cut(siblings, labels, atMost: Self.capacity(among: siblings.count)), labelling)
+    }
+
+    /// Of a page: between √count and twice that.
+    private static func capacity(among count: Int) -> Int { 1 << ((Int.bitWidth - count.leadingZeroBitCount + 1) / 2) }
+
+    /// As few pages as will do, of one size.
+    private static func cut(_ siblings: [Sibling], _ labels: [Label], atMost capacity: Int) -> [SiblingPage] {
+        let count = (siblings.count + capacity - 1) / capacity
+        if count == 1 { return [SiblingPage(siblings, labels)] }
+        return (0 ..< count).map {
+            let range = $0 * siblings.count / count ..< ($0 + 1) * siblings.count / count
+            return SiblingPage(Array(siblings[range]), Array(labels[range]))
+        }
+    }
+
+    @usableFromInline subscript(position: Int) -> Sibling {
+        let page = starts.indices.partitionPoint { starts[$0] <= position } - 1
+        return pages[page].siblings[position - starts[page]]
+    }
+
+    func position(of dot: Dot) -> Int {
+        let page = page(of: dot)
+        return page == pages.count ? count : starts[page] + pages[page].siblings.position(of: dot)
+    }
+
+    /// The first one that does not end below the dot.
+    private func page(of dot: Dot) -> Int { pages.indices.partitionPoint { pages[$0].last < dot } }
+
+    /// See `SiblingList.holds(_:near:)`.
+    func holds(_ dot: Dot, near next: inout SiblingList.Place) -> Bool {
+        while next.page < pages.count, pages[next.page].last < dot { (next.page, next.slot) = (next.page + 1, 0) }
+        return next.page < pages.count && pages[next.page].siblings.holds(dot, near: &next.slot)
+    }
+
+    /// The pages that the other state does not have too.
+    func unshared(with other: SiblingPages) -> SiblingPages {
+        var next = 0
+        let own = pages.filter { page in
+            while next < other.pages.count, other.pages[next].last < page.last { next += 1 }
+            return next == other.pages.count || other.pages[next] !== page
+        }
+        return SiblingPages(pages: own, labelling)
+    }
+
+    /// Those whose labels have one of the kinds, or one of the names.
+    func labelled(kinds: UInt8, names: [Label.Name]) -> [Sibling] {
+        if names.isEmpty, self.kinds & kinds == 0 { return [] }
+        var found: [Sibling] = []
+        for page in pages where page.kinds & kinds != 0 || names.contains(where: { page.mayHave($0) }) {
+            for (slot, label) in page.labels.enumerated()
+            where label.kinds & kinds != 0 || names.contains(where: { label.has($0) }) {
+                found.append(page.siblings[slot])
+            }
+        }
+        return found
+    }
+
+    /// See `SiblingList.replace(_:with:)`.
+    func replacing(_ dropped: [Dot], with added: [Sibling]) -> SiblingPages {
+        if pages.isEmpty { return SiblingPages(added, labelling) }
+        var (result, dropped, added) = (pages, dropped[...], added[...])
+        var capacity = Self.capacity(among: count + added.count)
+        // From the end, so that the pages before stay in their places.
+        while let dot = [dropped.last, added.last?.dot].compactMap(\.self).max() {
+            let place = min(page(of: dot), pages.count - 1)
+            func isBefore(_ dot: Dot) -> Bool { place > 0 && dot <= pages[place - 1].last }
+            let firstDropped = dropped.indices.partitionPoint { isBefore(dropped[$0]) }
+            let firstAdded = added.indices.partitionPoint { isBefore(added[$0].dot) }
+            let (siblings, labels) = changed(pages[place], dropped[firstDropped...], added[firstAdded...])
+            result.replaceSubrange(place ... place, with: Self.cut(siblings, labels, atMost: capacity))
+            (dropped, added) = (dropped[..<firstDropped], added[..<firstAdded])
+        }
+        let after = SiblingPages(pages: result, labelling)
+        capacity = Self.capacity(among: after.count)
+        if result.count <= 3 * capacity { return after }
+        // They have become thin. That takes about as many changes as there are siblings.
+        return SiblingPages(
+            pages: Self.cut(result.flatMap(\.siblings), result.flatMap(\.labels), atMost: capacity), labelling)
+    }
+
+    private func changed(
+        _ page: SiblingPage, _ dropped: ArraySlice<Dot>, _ added: ArraySlice<Sibling>
+    ) -> ([Sibling], [Label]) {
+        var (siblings, labels): ([Sibling], [Label]) = ([], [])
+        siblings.reserveCapacity(page.count + added.count)
+        labels.reserveCapacity(page.count + added.count)
+        var (slot, next) = (0, dropped.startIndex)
+        func keep(upTo end: Int) {
+            while slot < end {
+                let dot = page.siblings[slot].dot
+                while next < dropped.endIndex, dropped[next] < dot { next += 1 }
+                if next == dropped.endIndex || dropped[next] != dot {
+                    siblings.append(page.siblings[slot])
+                    labels.append(page.labels[slot])
+                }
+                slot += 1
+            }
+        }
+        for sibling in added {
+            keep(upTo: page.siblings.position(of: sibling.dot))
+            if slot < page.count, page.siblings[slot].dot == sibling.dot { slot += 1 }
+            siblings.append(sibling)
+            labels.append(sibling.label(by: labelling))
+        }
+        keep(upTo: page.count)
+        return (siblings, labels)
+    }
+}
+
+extension Sibling {
+    package func label(by labelling: any Labelling.Type) -> Label {
+        payload.withUnsafeReadableBytes { labelling.label(of: $0) }
+    }
+}
