@@ -159,12 +159,12 @@ extension CausalObject {
         if siblings.isEmpty { return }
         var (entry, last) = (0, context.dot(at: 0))
         siblings.visit { sibling in
-            let dot = sibling.dot
+            let (dot, length) = (sibling.dot, sibling.payload.readableBytes)
             while last.replica != dot.replica {
                 entry += 1
                 last = context.dot(at: entry)
             }
-            body(entry, last.counter - dot.counter, sibling.payload.readableBytes)
+            body(entry, last.counter - dot.counter, length)
         }
     }
 

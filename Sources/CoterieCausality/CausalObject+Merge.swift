@@ -21,9 +21,7 @@ extension CausalObject {
             self = result
         case .concurrent:
             keepUnlessDropped(by: other)
-            var unseen: [Sibling] = []
-            other.siblings.visit { [context] in if !context.covers($0.dot) { unseen.append($0) } }
-            siblings.replace([], with: unseen)
+            siblings.replace([], with: other.siblings(unseenBy: context))
             context.merge(other.context)
         }
     }
@@ -45,6 +43,13 @@ extension CausalObject {
         case .same:
             return CausalOrder(firstHasMore: hasDropped(from: other), secondHasMore: other.hasDropped(from: self))
         }
+    }
+
+    private func siblings(unseenBy seen: VersionVector) -> [Sibling] {
+        guard siblings.anySatisfy({ seen.covers($0.dot) }) else { return siblings.array }
+        var unseen: [Sibling] = []
+        siblings.visit { if !seen.covers($0.dot) { unseen.append($0) } }
+        return unseen
     }
 
     /// Whether a sibling of `other` was seen here and is no longer live here.

@@ -66,7 +66,7 @@ extension CausalObject {
     /// Makes the later state of the one that the patch was made of. O(siblings), where few change without touching the
     /// others.
     public mutating func apply(_ patch: ObjectPatch) {
-        siblings.replace(patch.dropped, with: Array(patch.added.siblings))
+        siblings.replace(patch.dropped, with: patch.added.siblings.array)
         context = patch.added.context
     }
 }

@@ -1,4 +1,4 @@
-// An object's siblings: an array, or of a large object that is being updated pages with labels (`SiblingPages`).
+// An object's siblings: an array, or of a large object that a node keeps in memory pages with labels (`SiblingPages`).
 //
 // What must hold: **which of the two it is shows in nothing but time**, and in how many `candidates` there are beside those asked for.
 
@@ -45,27 +45,20 @@ public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
 
     /// Goes through a list page by page.
     public struct Iterator: IteratorProtocol {
-        @usableFromInline var siblings: IndexingIterator<[Sibling]>
-        @usableFromInline var pages: IndexingIterator<[SiblingPage]>
+        @usableFromInline var page = [Sibling]().makeIterator()
+        @usableFromInline var pages: Pages
 
-        @inlinable init(_ siblings: [Sibling], _ pages: [SiblingPage]) {
-            (self.siblings, self.pages) = (siblings.makeIterator(), pages.makeIterator())
-        }
+        @inlinable init(_ pages: Pages) { self.pages = pages }
 
         @inlinable public mutating func next() -> Sibling? {
-            if let next = siblings.next() { return next }
-            guard let page = pages.next() else { return nil }
-            siblings = page.siblings.makeIterator()
-            return siblings.next()
+            if let next = page.next() { return next }
+            guard let siblings = pages.next() else { return nil }
+            page = siblings.makeIterator()
+            return page.next()
         }
     }
 
-    @inlinable public func makeIterator() -> Iterator {
-        switch storage {
-        case .flat(let siblings): Iterator(siblings, [])
-        case .paged(let pages): Iterator([], pages.pages)
-        }
-    }
+    @inlinable public func makeIterator() -> Iterator { Iterator(pages) }
 
     /// Looks at them in their order, and in place: an iterator would count a reference to each.
     @inlinable @inline(__always)
@@ -90,6 +83,28 @@ public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
             return false
         }
     }
+
+    /// The arrays in which they lie. For loops whose body is too long to be inlined into `visit`, where references would be counted after all.
+    @inlinable package var pages: Pages {
+        switch storage {
+        case .flat(let siblings): Pages(siblings, [])
+        case .paged(let pages): Pages(nil, pages.pages)
+        }
+    }
+
+    /// See `pages`.
+    @usableFromInline package struct Pages: Sequence, IteratorProtocol {
+        @usableFromInline var only: [Sibling]?
+        @usableFromInline var pages: IndexingIterator<[SiblingPage]>
+
+        @inlinable init(_ only: [Sibling]?, _ pages: [SiblingPage]) {
+            (self.only, self.pages) = (only, pages.makeIterator())
+        }
+        @inlinable package mutating func next() -> [Sibling]? { only.take() ?? pages.next()?.siblings }
+    }
+
+    /// O(1) where they are one.
+    var array: [Sibling] { if case .flat(let siblings) = storage { siblings } else { Array(self) } }
 
     /// The first dots that fit, at most `limit`, which is 1 or more.
     @inlinable @inline(__always)
@@ -181,10 +196,7 @@ extension SiblingList {
 // MARK: By labels
 
 extension SiblingList {
-    /// Nil of an array.
-    package var labelling: (any Labelling.Type)? {
-        if case .paged(let pages) = storage { pages.labelling } else { nil }
-    }
+    package var isPaged: Bool { if case .paged = storage { true } else { false } }
 
     /// With more names it takes no longer to look at all payloads.
     private static let mostNames = 32
@@ -220,7 +232,7 @@ extension SiblingList {
 }
 
 extension CausalObject {
-    /// Puts the siblings into pages, for the updates to come; the state stays the same. O(siblings), and O(1) where they are.
+    /// Puts the siblings into pages, for the requests to come; the state stays the same. O(siblings), and O(1) where they are.
     package mutating func page(by labelling: any Labelling.Type) {
         if case .flat(let flat) = siblings.storage { siblings = SiblingList(SiblingPages(flat, labelling)) }
     }

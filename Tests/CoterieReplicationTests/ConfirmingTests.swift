@@ -63,6 +63,16 @@ import Testing
         #expect(cluster[1].machine.counters.confirmedReads == names.count)
     }
 
+    @Test func aKeyThatIsAskedTwiceDiffersTwice() throws {
+        let cluster = try cluster()
+        cluster.part(1)
+        #expect(cluster.call(2, put("new", "v")).isStored)
+        cluster.onSend = nil
+        let reads = cluster.ask(1, ["k0", "k0", "none", "new", "new", "new"].map { get($0) })
+        #expect(isOver(cluster))
+        #expect(reads.map { cluster.reply($0)?.values } == [["v"], ["v"], [], ["v"], ["v"], ["v"]])
+    }
+
     @Test(arguments: [(onDisk: 1, questions: 1), (onDisk: 8, questions: 0)])
     func onlyManyRecordsOnDiskEndTheQuestions(onDisk: Int, questions count: Int) throws {
         let cluster = try cluster()

@@ -110,9 +110,8 @@ extension NodeMachine {
         _ effects: inout Effects
     ) -> Taken {
         var merged = own
-        let rule = rule(of: store.key)
-        rule.page(&merged)
         merged.perform(event)
+        let rule = rule(of: store.key)
         counters.discardedSiblings += rule.settle(&merged)
         noteArrival(of: merged, rule, store)
         if merged.context == event.contextAfter, !settings.omitted.contains(.base) {

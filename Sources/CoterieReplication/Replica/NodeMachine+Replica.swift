@@ -4,6 +4,7 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
+import CoterieTypes
 import CoterieWire
 import NIOCore
 
@@ -24,7 +25,10 @@ enum OwnAnswer {
 extension NodeMachine {
     /// Reads the own store. A record that cannot be read back is a loss of state: the identity dies with it.
     func load(_ group: Group, _ key: ObjectKey, _ effects: inout Effects) -> LocalObject {
-        if let known = engine.object(group, key.bytes) { return .object(known) }
+        if let known = engine.object(group, key.bytes) {
+            guard !known.siblings.isPaged, case .typed(let type) = rule(of: key) else { return .object(known) }
+            return .object(engine.paged(group, key.bytes, by: type.labelling) ?? known)
+        }
         return interpret(engine.get(group, key.bytes), key, &effects)
     }
 
@@ -432,6 +436,9 @@ extension NodeMachine {
         }
         if let code = objection(toReading: fetch.group, fetch.key, epoch: fetch.epoch, from: member, &effects) {
             answer(fetch, .refused(code), member, &effects)
+        } else if let digest = fetch.digest, engine.holds(digest: digest, fetch.group, fetch.key.bytes) {
+            counters.digestHits += 1
+            answer(fetch, .same, member, &effects)
         } else {
             // Read even where the object is known: else a record that has rotted would not be found by reading the key.
             answerFetch(fetch, from: member, engine.get(fetch.group, fetch.key.bytes), &effects)
@@ -447,6 +454,13 @@ extension NodeMachine {
         var confirmed = Confirmed(exchange: confirm.exchange, epoch: layout.epoch, round: rounds.current)
         var bytes = 0
         for (place, key) in confirm.keys.enumerated() {
+            // A key that many ask for at once is read once: of a large object that is all its bytes.
+            if place > 0, key.digest == confirm.keys[place - 1].digest, key == confirm.keys[place - 1],
+                confirmed.exceptions.last?.place != UInt32(place - 1)
+            {
+                if key.digest != 0 { counters.digestHits += 1 }
+                continue
+            }
             var status = isOver ? .refused(.overloaded) : compare(key, epoch: confirm.epoch, from: member, &effects)
             if status == .same { continue }
             if case .object(let object) = status {

@@ -104,6 +104,11 @@ extension NodeMachine {
         }
     }
 
+    /// Before a write of a large object leaves. Behind it the other owner would have something else than was read here, and send the whole.
+    func sendQuestions(about key: ObjectKey, _ now: Now, _ effects: inout Effects) {
+        if confirmations.open.contains(where: { $0.keys.contains { $0.key == key } }) { sendQuestions(now, &effects) }
+    }
+
     /// The other owner's word.
     func receive(_ confirmed: Confirmed, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         noteEpoch(confirmed.epoch, of: member, &effects)

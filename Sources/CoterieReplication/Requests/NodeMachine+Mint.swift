@@ -149,11 +149,8 @@ extension NodeMachine {
                     "the update writes \(event.run.count) entries; at most \(limits.maxUpdateEntries) are allowed: make "
                         + "several updates of it")
             }
+            if engine.isLarge(local) { event = event.detached }
             var object = local
-            if engine.isLarge(local) {
-                event = event.detached
-                rule.page(&object)
-            }
             let arrival = object.apply(event)
             precondition(arrival == .applied, "the event of \(event.run) does not fit the object it was made of")
             let count = object.siblings.count

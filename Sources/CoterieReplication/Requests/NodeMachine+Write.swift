@@ -74,6 +74,7 @@ extension NodeMachine {
             case .event(let object, let event, let alone?):
                 try store(object, object.encoded(), by: alone, event, coordination)
                 let digest = engine.digest(of: object, coordination.plan.group, coordination.request.key.bytes)
+                sendQuestions(about: coordination.request.key, now, &effects)
                 spread(coordination, object, alone.encoded(), digest: digest, event, keptFor: nil, slot, now, &effects)
             case .repeated:
                 counters.repeatedUpdates += 1

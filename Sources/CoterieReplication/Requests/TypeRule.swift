@@ -51,11 +51,6 @@ enum TypeRule: Sendable {
         }
     }
 
-    /// Readies a large object for updates (`CausalObject.page(by:)`).
-    func page(_ object: inout CausalObject) {
-        if case .typed(let type) = self { object.page(by: type.labelling) }
-    }
-
     /// How many live values readers are not shown.
     func hidden(in object: CausalObject) -> Int {
         switch self {

@@ -48,6 +48,14 @@ final class ObjectStore {
     @inline(__always)
     func object(_ group: Group, _ key: ByteBuffer) -> CausalObject? { known.isEmpty ? nil : known[group, key]?.object }
 
+    /// The same in pages, and so it is kept from now on (`CausalObject.page(by:)`).
+    func paged(_ group: Group, _ key: ByteBuffer, by labelling: any Labelling.Type) -> CausalObject? {
+        guard var found = known[group, key] else { return nil }
+        found.object.page(by: labelling)
+        remember(found, group, key)
+        return found.object
+    }
+
     /// The digest of an object that is stored under the key. O(1) where it is known.
     func digest(of object: CausalObject, _ group: Group, _ key: ByteBuffer) -> UInt64 {
         object.siblings.count > 1 ? known[group, key]?.digest ?? object.digest : object.digest
@@ -77,8 +85,7 @@ final class ObjectStore {
         if let before = known[group, key], try patch(before, to: object, by: event, note, group, key) { return }
         let whole = encoded()
         try apply(Change(group: group, key: key, action: .put(whole), note: note))
-        guard var kept = try? CausalObject(decoding: whole.detached) else { return }
-        if let labelling = object.siblings.labelling { kept.page(by: labelling) }
+        guard let kept = try? CausalObject(decoding: whole.detached) else { return }
         remember(KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes), group, key)
     }
 

@@ -20,17 +20,19 @@ struct MapLeaf {
     ) throws(TypeFault) -> [MapLeaf] {
         var leaves: [MapLeaf] = []
         var paths = NameTable()
-        try siblings.visit { (sibling) throws(TypeFault) in
-            let found: (leaf: Int, head: Int)? = sibling.payload.withUnsafeReadableBytes { payload in
-                // Reading it tells what is wrong.
-                guard let head = MapHead(payload) else { return (leaves.count, 0) }
-                return isWanted(head) ? (paths.insert(head.path), head.size) : nil
+        for page in siblings.pages {
+            for slot in page.indices {
+                let found: (leaf: Int, head: Int)? = page[slot].payload.withUnsafeReadableBytes { payload in
+                    // Reading it tells what is wrong.
+                    guard let head = MapHead(payload) else { return (leaves.count, 0) }
+                    return isWanted(head) ? (paths.insert(head.path), head.size) : nil
+                }
+                guard let found else { continue }
+                if found.leaf == leaves.count {
+                    leaves.append(MapLeaf(path: try path(in: page[slot].payload, mapName), siblings: []))
+                }
+                leaves[found.leaf].siblings.append(page[slot].behind(head: found.head))
             }
-            guard let found else { return }
-            if found.leaf == leaves.count {
-                leaves.append(MapLeaf(path: try path(in: sibling.payload, mapName), siblings: []))
-            }
-            leaves[found.leaf].siblings.append(sibling.behind(head: found.head))
         }
         leaves.sort { $0.path.lexicographicallyPrecedes($1.path) }
         return leaves

@@ -18,15 +18,19 @@ package struct RedisRanking {
         var numbers: [Int?] = []
         numbers.reserveCapacity(object.siblings.count)
         var isPlain: [Bool] = []
-        object.siblings.visit { sibling in
-            sibling.payload.withUnsafeReadableBytes { payload in
-                guard case (.sortedSet, let name)? = RedisEntry.name(in: payload) else { return numbers.append(nil) }
-                let member = members.insert(name)
-                numbers.append(member)
-                guard member == scores.count else { return isPlain[member] = false }
-                let score = RedisEntry.assignedScore(in: payload)
-                scores.append(RedisScore.normal(score ?? 0))
-                isPlain.append(score != nil)
+        for page in object.siblings.pages {
+            for slot in page.indices {
+                page[slot].payload.withUnsafeReadableBytes { payload in
+                    guard case (.sortedSet, let name)? = RedisEntry.name(in: payload) else {
+                        return numbers.append(nil)
+                    }
+                    let member = members.insert(name)
+                    numbers.append(member)
+                    guard member == scores.count else { return isPlain[member] = false }
+                    let score = RedisEntry.assignedScore(in: payload)
+                    scores.append(RedisScore.normal(score ?? 0))
+                    isPlain.append(score != nil)
+                }
             }
         }
         guard isPlain.contains(false) else { return }

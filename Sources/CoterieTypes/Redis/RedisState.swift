@@ -26,19 +26,21 @@ public struct RedisState: Sendable {
         let (isWhole, names) = (selection.names == nil, selection.names ?? NameTable())
         if isWhole { live.reserveCapacity(object.siblings.count) }
         let siblings = isWhole ? object.siblings : RedisUnion.candidates(in: object, named: names)
-        try siblings.visit { (sibling) throws(TypeFault) in
-            let unwanted: RedisFamily? = sibling.payload.withUnsafeReadableBytes { payload in
-                guard !isWhole, let (family, name) = RedisEntry.name(in: payload) else { return nil }
-                return names.number(of: name) == nil ? family : nil
-            }
-            if let unwanted {
-                if unwanted == abridged { return }
-                abridged = abridged ?? unwanted
-            }
-            let entry = try RedisEntry(sibling)
-            live.append(Live(dot: sibling.dot, entry: entry))
-            if case .taken(let parts) = entry {
-                for part in parts where part.last > taken[part.origin]?.last ?? 0 { taken[part.origin] = part }
+        for page in siblings.pages {
+            for slot in page.indices {
+                let unwanted: RedisFamily? = page[slot].payload.withUnsafeReadableBytes { payload in
+                    guard !isWhole, let (family, name) = RedisEntry.name(in: payload) else { return nil }
+                    return names.number(of: name) == nil ? family : nil
+                }
+                if let unwanted {
+                    if unwanted == abridged { continue }
+                    abridged = abridged ?? unwanted
+                }
+                let entry = try RedisEntry(page[slot])
+                live.append(Live(dot: page[slot].dot, entry: entry))
+                if case .taken(let parts) = entry {
+                    for part in parts where part.last > taken[part.origin]?.last ?? 0 { taken[part.origin] = part }
+                }
             }
         }
         family = live.compactMap(\.entry.family).min()

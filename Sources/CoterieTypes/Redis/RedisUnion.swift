@@ -78,9 +78,11 @@ public enum RedisUnion: ReplicatedType {
     /// The fields or members of one family. O(live dots); none is decoded.
     package static func names(of family: RedisFamily, in object: CausalObject) -> NameTable {
         var names = NameTable(expecting: object.siblings.count)
-        object.siblings.visit { sibling in
-            sibling.payload.withUnsafeReadableBytes { payload in
-                if case (family, let name)? = RedisEntry.name(in: payload) { _ = names.insert(name) }
+        for page in object.siblings.pages {
+            for slot in page.indices {
+                page[slot].payload.withUnsafeReadableBytes { payload in
+                    if case (family, let name)? = RedisEntry.name(in: payload) { _ = names.insert(name) }
+                }
             }
         }
         return names
