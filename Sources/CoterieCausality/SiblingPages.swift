@@ -25,7 +25,7 @@ import NIOCore
         payloadBytes = siblings.payloadBytes
     }
 
-    /// Without a branch, so that the processor compares many at once.
+    /// Without a branch, so that the compiler may compare many at once.
     func mayHave(_ name: Label.Name) -> Bool {
         labels.withUnsafeBufferPointer { $0.reduce(0 as UInt32) { $0 | ($1.has(name) ? 1 : 0) } } != 0
     }

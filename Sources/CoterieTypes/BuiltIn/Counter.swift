@@ -180,5 +180,4 @@ extension CounterEntry {
     }
 
     fileprivate static func isClosing(_ sibling: Sibling) -> Bool { sibling.kind == 6 }
-
 }

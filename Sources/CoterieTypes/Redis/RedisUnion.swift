@@ -140,16 +140,18 @@ public enum RedisUnion: ReplicatedType {
     /// Drops lifetimes of strings that are gone: they cannot come back.
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
-        var orphans: [Dot] = []
-        _ = hasUnnamed(object) { sibling in
-            if sibling.kind == RedisEntry.lifetimeKind, case .lifetime(_, let dot?) = try? RedisEntry(sibling),
-                object.context.covers(dot), !object.holds(dot)
-            {
-                orphans.append(sibling.dot)
-            }
-            return false
-        }
-        if !orphans.isEmpty { object.drop(orphans) }
+        if hasUnnamed(object, where: { $0.kind == RedisEntry.lifetimeKind }) { dropOrphans(&object) }
         return 0
+    }
+
+    /// By itself, so that a plain SET counts none of its references.
+    @inline(never)
+    private static func dropOrphans(_ object: inout CausalObject) {
+        var orphans: [Dot] = []
+        for sibling in candidates(in: object, named: NameTable()) where sibling.kind == RedisEntry.lifetimeKind {
+            guard case .lifetime(_, let dot?) = try? RedisEntry(sibling) else { continue }
+            if object.context.covers(dot), !object.holds(dot) { orphans.append(sibling.dot) }
+        }
+        object.drop(orphans)
     }
 }
