@@ -62,7 +62,7 @@ public struct CausalEvent: Hashable, Sendable {
         precondition(!base.covers(run.first), "\(run) is not behind its base \(base)")
         self.run = run
         self.base = base
-        self.dropped = dropped.ascending()
+        self.dropped = dropped.count < 2 ? dropped : dropped.ascending()
         self.payloads = payloads
         self.joined = joined
     }
@@ -114,11 +114,11 @@ extension CausalObject {
 
     /// Does what the event did, whatever was seen. `apply` asks first.
     public mutating func perform(_ event: CausalEvent) {
-        context.merge(event.joined)
+        if !event.joined.isEmpty { context.merge(event.joined) }
         context.observe(event.run.last)
-        // An assignment: one value takes the place of another.
-        if siblings.count == 1, event.payloads.count == 1, event.dropped.first == siblings.dot(at: 0) {
-            siblings = SiblingList([Sibling(dot: event.run.first, payload: event.payloads[0])])
+        // An assignment: one value takes the place of another, or of nothing.
+        if siblings.count <= 1, event.payloads.count == 1, event.dropped.first == siblings.soleDot {
+            siblings = SiblingList(sole: Sibling(dot: event.run.first, payload: event.payloads[0]))
             return
         }
         if !event.joined.isEmpty { drop(siblings.dots(where: event.joined.covers)) }
@@ -138,7 +138,6 @@ extension CausalObject {
 extension [Dot] {
     /// Sorted, each once.
     fileprivate func ascending() -> [Dot] {
-        if count < 2 { return self }
         var result: [Dot] = []
         for dot in sorted() where result.last != dot { result.append(dot) }
         return result

@@ -72,6 +72,15 @@ extension CausalObject {
         return buffer
     }
 
+    /// The same, for bytes that are soon done with.
+    public func encoded(in buffer: inout ReusedBuffer) -> ByteBuffer {
+        let size = encodedSize
+        return buffer.next(atMost: size) {
+            encode(into: &$0)
+            precondition($0.count == size, "an object has fewer bytes than its size says")
+        }
+    }
+
     /// Takes an object off the front and leaves what follows. Payloads are slices that share the buffer's memory, and
     /// keep all of it alive. Where it throws, nothing is taken.
     public init(decoding buffer: inout ByteBuffer) throws(ObjectCodecError) {
@@ -116,7 +125,7 @@ extension CausalObject {
     ) throws(EncodingFault) -> CausalObject {
         let context = try context(from: &cursor)
         if let sibling = Self.soleSibling(at: &cursor, context, of: buffer) {
-            return CausalObject(context: context, siblings: [sibling])
+            return CausalObject(context: context, sole: sibling)
         }
         let count = try headCount(at: &cursor, context)
         var siblings: [Sibling] = []

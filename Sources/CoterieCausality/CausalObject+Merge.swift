@@ -21,13 +21,18 @@ extension CausalObject {
             self = result
         case .concurrent:
             keepUnlessDropped(by: other)
-            siblings.replace([], with: other.siblings(unseenBy: context))
+            if let dot = other.siblings.soleDot, !context.covers(dot) {
+                siblings.insert(other.siblings[0])
+            } else {
+                siblings.replace([], with: other.siblings(unseenBy: context))
+            }
             context.merge(other.context)
         }
     }
 
     /// Both states joined.
     public func merged(with other: CausalObject) -> CausalObject {
+        if context.compare(other.context) == .before, !hasDropped(from: other) { return other }
         var result = self
         result.merge(other)
         return result
@@ -65,13 +70,12 @@ extension CausalObject {
 
     func hasSameDots(as other: CausalObject) -> Bool {
         guard siblings.count == other.siblings.count else { return false }
-        if siblings.count == 1 { return siblings.dot(at: 0) == other.siblings.dot(at: 0) }
+        if let dot = siblings.soleDot { return dot == other.siblings.dot(at: 0) }
         return siblings.lacking(in: other.siblings, atMost: 1).isEmpty
     }
 
     /// Drops the siblings that `other` has seen and holds no longer.
     private mutating func keepUnlessDropped(by other: CausalObject) {
-        guard other.hasDropped(from: self) else { return }
         var next = SiblingList.Place()
         drop(siblings.dots { other.hasDropped($0, near: &next) })
     }

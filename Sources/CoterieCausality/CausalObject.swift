@@ -27,6 +27,11 @@ public struct CausalObject: Hashable, Sendable {
         self.siblings = SiblingList(siblings)
     }
 
+    init(context: VersionVector, sole sibling: Sibling) {
+        self.context = context
+        siblings = SiblingList(sole: sibling)
+    }
+
     /// Deleted: nothing is live, and what was seen is still known.
     public var isMarker: Bool { siblings.isEmpty && !context.isEmpty }
 
@@ -53,11 +58,11 @@ public struct CausalObject: Hashable, Sendable {
             "\(dot) is not fresh: the context is \(context), the client's \(observed); a new incarnation must mint")
         context.merge(observed)
         context.observe(dot)
-        let written = payload.map { [Sibling(dot: dot, payload: $0)] } ?? []
+        let written = payload.map { SiblingList(sole: Sibling(dot: dot, payload: $0)) } ?? SiblingList([])
         if siblings.anySatisfy({ !observed.covers($0.dot) }) {
-            siblings.replace(observed.isEmpty ? [] : siblings.dots(where: observed.covers), with: written)
+            siblings.replace(observed.isEmpty ? [] : siblings.dots(where: observed.covers), with: written.array)
         } else {
-            siblings = SiblingList(written)
+            siblings = written
         }
     }
 
@@ -90,22 +95,23 @@ public struct CausalObject: Hashable, Sendable {
 
 extension CausalObject {
     /// The live dots, ascending.
-    public var liveDots: [Dot] { siblings.count == 1 ? [siblings.dot(at: 0)] : siblings.dots { _ in true } }
+    public var liveDots: [Dot] { siblings.soleDot.map { [$0] } ?? siblings.dots { _ in true } }
 
     /// The events that the object names: its live dots and the last dot of each entry of its context, ascending. These,
     /// and never the dots in between, may enter a clock when the object is received (design, section 4, rule 4).
     public var namedDots: [Dot] {
         var dots: [Dot] = []
         dots.reserveCapacity(siblings.count + context.count)
-        var next = 0
-        for entry in 0 ..< context.count {
-            let last = context.dot(at: entry)
-            while next < siblings.count, siblings.dot(at: next).replica == last.replica {
-                dots.append(siblings.dot(at: next))
-                next += 1
+        var entry = 0
+        siblings.visit { sibling in
+            let dot = sibling.dot
+            while entry < context.count, context.dot(at: entry) <= dot {
+                if context.dot(at: entry) != dot { dots.append(context.dot(at: entry)) }
+                entry += 1
             }
-            if dots.last != last { dots.append(last) }
+            dots.append(dot)
         }
+        for rest in entry ..< context.count { dots.append(context.dot(at: rest)) }
         return dots
     }
 

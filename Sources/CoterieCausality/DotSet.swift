@@ -87,6 +87,10 @@ public struct DotSet: Hashable, Sendable {
 
     /// Where the replica's entry is, or would be.
     private func place(of replica: ReplicaID) -> (position: Int, found: Bool) {
+        // Mostly there is one for each owner.
+        if entries.count <= 4 {
+            for place in entries.indices where entries[place].replica == replica { return (place, true) }
+        }
         let place = entries.indices.partitionPoint { entries[$0].replica < replica }
         return (place, place < entries.count && entries[place].replica == replica)
     }

@@ -1,6 +1,6 @@
-// An object's siblings: an array, or of a large object that a node keeps in memory pages with labels (`SiblingPages`).
+// An object's siblings: a sole one by itself, an array, or of a large object that a node keeps in memory pages with labels (`SiblingPages`).
 //
-// What must hold: **which of the two it is shows in nothing but time**, and in how many `candidates` there are beside those asked for.
+// What must hold: **which of them it is shows in nothing but time**, and in how many `candidates` there are beside those asked for.
 
 import CoteriePrimitives
 import NIOCore
@@ -8,12 +8,14 @@ import NIOCore
 /// Siblings that ascend strictly by dot. To go through them is O(1) for each; to ask for one by its position O(log count) at worst.
 public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
     @usableFromInline enum Storage: Sendable {
+        case sole(Sibling)
         case flat([Sibling])
         case paged(SiblingPages)
     }
 
     @usableFromInline var storage: Storage
 
+    init(sole sibling: Sibling) { storage = .sole(sibling) }
     @inlinable init(_ siblings: [Sibling]) { storage = .flat(siblings) }
     init(_ pages: SiblingPages) { storage = .paged(pages) }
 
@@ -23,6 +25,7 @@ public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
 
     @inlinable @inline(__always) public var count: Int {
         switch storage {
+        case .sole: 1
         case .flat(let siblings): siblings.count
         case .paged(let pages): pages.count
         }
@@ -30,14 +33,16 @@ public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
 
     @inlinable @inline(__always) public subscript(position: Int) -> Sibling {
         switch storage {
+        case .sole(let sibling): CollectionOfOne(sibling)[position]
         case .flat(let siblings): siblings[position]
         case .paged(let pages): pages[position]
         }
     }
 
-    /// Unlike a subscript it counts no reference to the payload.
+    /// Outside of pages it counts no reference to the payload, unlike a subscript.
     @inlinable @inline(__always) func dot(at position: Int) -> Dot {
         switch storage {
+        case .sole(let sibling): CollectionOfOne(sibling.dot)[position]
         case .flat(let siblings): siblings[position].dot
         case .paged(let pages): pages[position].dot
         }
@@ -45,25 +50,32 @@ public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
 
     /// Goes through a list page by page.
     public struct Iterator: IteratorProtocol {
+        @usableFromInline var sole: Sibling?
         @usableFromInline var page = [Sibling]().makeIterator()
         @usableFromInline var pages: Pages
 
-        @inlinable init(_ pages: Pages) { self.pages = pages }
+        @inlinable init(_ list: borrowing SiblingList) {
+            switch list.storage {
+            case .sole(let sibling): (sole, pages) = (sibling, Pages(nil, []))
+            case .flat, .paged: pages = list.pages
+            }
+        }
 
         @inlinable public mutating func next() -> Sibling? {
             if let next = page.next() { return next }
-            guard let siblings = pages.next() else { return nil }
+            guard let siblings = pages.next() else { return sole.take() }
             page = siblings.makeIterator()
             return page.next()
         }
     }
 
-    @inlinable public func makeIterator() -> Iterator { Iterator(pages) }
+    @inlinable public func makeIterator() -> Iterator { Iterator(self) }
 
     /// Looks at them in their order, and in place: an iterator would count a reference to each.
     @inlinable @inline(__always)
     public func anySatisfy<Failure>(_ fits: (Sibling) throws(Failure) -> Bool) throws(Failure) -> Bool {
         switch storage {
+        case .sole(let sibling): return try fits(sibling)
         case .flat(let siblings):
             for slot in siblings.indices where try fits(siblings[slot]) { return true }
         case .paged(let pages):
@@ -87,6 +99,7 @@ public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
     /// The arrays in which they lie. For loops whose body is too long to be inlined into `visit`, where references would be counted after all.
     @inlinable package var pages: Pages {
         switch storage {
+        case .sole(let sibling): Pages([sibling], [])
         case .flat(let siblings): Pages(siblings, [])
         case .paged(let pages): Pages(nil, pages.pages)
         }
@@ -103,8 +116,24 @@ public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
         @inlinable package mutating func next() -> [Sibling]? { only.take() ?? pages.next()?.siblings }
     }
 
-    /// O(1) where they are one.
-    var array: [Sibling] { if case .flat(let siblings) = storage { siblings } else { Array(self) } }
+    /// O(1); of pages O(count).
+    var array: [Sibling] {
+        switch storage {
+        case .sole(let sibling): [sibling]
+        case .flat(let siblings): siblings
+        case .paged: Array(self)
+        }
+    }
+
+    /// The first dot that fits. Of a sole sibling no reference is counted, whatever `fits` does.
+    @inlinable @inline(__always)
+    package func firstDot(where fits: (Dot) -> Bool) -> Dot? {
+        guard let soleDot else { return dots(atMost: 1, where: fits).first }
+        return fits(soleDot) ? soleDot : nil
+    }
+
+    /// Of a list with exactly one sibling, as most are.
+    @inlinable @inline(__always) package var soleDot: Dot? { count == 1 ? dot(at: 0) : nil }
 
     /// The first dots that fit, at most `limit`, which is 1 or more.
     @inlinable @inline(__always)
@@ -127,6 +156,7 @@ public struct SiblingList: RandomAccessCollection, Hashable, Sendable {
 
     var payloadBytes: Int {
         switch storage {
+        case .sole(let sibling): sibling.payload.readableBytes
         case .flat(let siblings): siblings.payloadBytes
         case .paged(let pages): pages.payloadBytes
         }
@@ -139,6 +169,7 @@ extension SiblingList {
     /// Where the first one lies that is not below `dot`. O(log count).
     public func position(of dot: Dot) -> Int {
         switch storage {
+        case .sole(let sibling): sibling.dot < dot ? 1 : 0
         case .flat(let siblings): siblings.position(of: dot)
         case .paged(let pages): pages.position(of: dot)
         }
@@ -159,6 +190,7 @@ extension SiblingList {
     @inline(__always)
     func holds(_ dot: Dot, near next: inout Place) -> Bool {
         switch storage {
+        case .sole(let sibling): sibling.dot == dot
         case .flat(let siblings): siblings.holds(dot, near: &next.slot)
         case .paged(let pages): pages.holds(dot, near: &next)
         }
@@ -177,11 +209,23 @@ extension SiblingList {
         return found
     }
 
+    /// Takes in one that is not there. As `replace`; a second one needs no array of its own.
+    mutating func insert(_ new: Sibling) {
+        switch storage {
+        case .sole(let sibling): storage = .flat(sibling.dot < new.dot ? [sibling, new] : [new, sibling])
+        case .flat, .paged: replace([], with: [new])
+        }
+    }
+
     /// Drops some, as far as they are there, then takes in others, as far as they are not; both ascend. O(count); in pages O(√count) for each, amortised.
     package mutating func replace(_ dropped: [Dot], with added: [Sibling] = []) {
         if dropped.isEmpty, added.isEmpty { return }
         var siblings: [Sibling]
         switch storage {
+        case .sole(let sibling):
+            siblings = []
+            siblings.reserveCapacity(1 + added.count)
+            siblings.append(sibling)
         case .flat(let flat): siblings = flat
         case .paged(let pages): return storage = .paged(pages.replacing(dropped, with: added))
         }
@@ -198,7 +242,7 @@ extension SiblingList {
 extension SiblingList {
     package var isPaged: Bool { if case .paged = storage { true } else { false } }
 
-    /// With more names it takes no longer to look at all payloads.
+    /// From about so many names on it is quicker to look at all payloads: an estimate.
     private static let mostNames = 32
 
     /// At least those whose labels have one of the kinds or of the names, and perhaps all: each must still be looked at.
@@ -216,7 +260,7 @@ extension SiblingList {
     @inlinable @inline(__always)
     public func possibleKinds(by labelling: any Labelling.Type) -> UInt8 {
         switch storage {
-        case .flat: .max
+        case .sole, .flat: .max
         case .paged(let pages): pages.labelling == labelling ? pages.kinds : .max
         }
     }
@@ -225,7 +269,7 @@ extension SiblingList {
     @inlinable @inline(__always)
     package func anySatisfy(kinds: UInt8, by labelling: any Labelling.Type, _ fits: (Sibling) -> Bool) -> Bool {
         switch storage {
-        case .flat: anySatisfy(fits)
+        case .sole, .flat: anySatisfy(fits)
         case .paged: candidates(kinds: kinds, by: labelling).anySatisfy(fits)
         }
     }
@@ -234,6 +278,6 @@ extension SiblingList {
 extension CausalObject {
     /// Puts the siblings into pages, for the requests to come; the state stays the same. O(siblings), and O(1) where they are.
     package mutating func page(by labelling: any Labelling.Type) {
-        if case .flat(let flat) = siblings.storage { siblings = SiblingList(SiblingPages(flat, labelling)) }
+        if !siblings.isPaged { siblings = SiblingList(SiblingPages(siblings.array, labelling)) }
     }
 }

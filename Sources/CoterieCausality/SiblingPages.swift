@@ -121,7 +121,8 @@ import NIOCore
         var (result, dropped, added) = (pages, dropped[...], added[...])
         var capacity = Self.capacity(among: count + added.count)
         // From the end, so that the pages before stay in their places.
-        while let dot = [dropped.last, added.last?.dot].compactMap(\.self).max() {
+        while let one = dropped.last ?? added.last?.dot {
+            let dot = max(one, added.last?.dot ?? one)
             let place = min(page(of: dot), pages.count - 1)
             func isBefore(_ dot: Dot) -> Bool { place > 0 && dot <= pages[place - 1].last }
             let firstDropped = dropped.indices.partitionPoint { isBefore(dropped[$0]) }

@@ -45,6 +45,13 @@ public struct ByteWriter {
     @inlinable @inline(__always)
     public mutating func raw(_ source: ByteBuffer) { source.withUnsafeReadableBytes { raw($0) } }
 
+    /// The next so many bytes, which the caller fills.
+    @inlinable @inline(__always)
+    public mutating func room(_ count: Int) -> UnsafeMutableRawBufferPointer {
+        let place = take(count)
+        return UnsafeMutableRawBufferPointer(start: bytes.baseAddress?.advanced(by: place), count: count)
+    }
+
     /// Where so many bytes go.
     @inlinable @inline(__always)
     mutating func take(_ count: Int) -> Int {

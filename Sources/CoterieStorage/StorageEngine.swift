@@ -191,6 +191,9 @@ public protocol StorageEngine: AnyObject {
     /// Applies a batch: visible to reads at once, durable behind the next barrier. Throws before anything is applied.
     func apply(_ batch: Batch) throws(StorageFailure)
 
+    /// The same as `apply` of a batch with this one put, which is most writes: no batch has to be made.
+    func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure)
+
     /// Asks for all that was applied so far to be made safe. Answered by `StorageEvent.barrierCompleted` or
     /// `.barrierFailed`; barriers of one strength complete in order. One flush is in flight at a time; barriers asked
     /// for meanwhile share the next. Whoever asks for no fsync waits for none.
@@ -224,6 +227,10 @@ public protocol StorageEngine: AnyObject {
 }
 
 extension StorageEngine {
+    public func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
+        try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)]))
+    }
+
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { get(group, key) }
     public func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) {}
     public func prefetch(_ accesses: [Access]) {}

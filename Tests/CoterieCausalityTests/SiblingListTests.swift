@@ -1,4 +1,4 @@
-// Siblings in pages, and in an array, against a set of dots.
+// Siblings in pages, in an array and by themselves, against a set of dots.
 
 import CoteriePrimitives
 import NIOCore
@@ -62,12 +62,46 @@ private enum ByNothing: Labelling {
             let (x, y) = (draws.object(over: [a, b], upTo: 12), draws.object(over: [a, b], upTo: 12))
             try #require(paged(x).encoded() == x.encoded() && paged(x).digest == x.digest)
             try #require(paged(x).namedDots == x.namedDots)
+            try #require(x.namedDots == Set(x.liveDots + x.context.lastDots).sorted())
             try #require(paged(x).isLarger(than: x.encodedSize - 1) && !paged(x).isLarger(than: x.encodedSize))
             for (first, second) in [(paged(x), y), (x, paged(y)), (paged(x), paged(y))] {
                 let merged = first.merged(with: second)
                 try #require(merged == x.merged(with: y) && first.compare(with: second) == x.compare(with: y))
                 try #require(merged.patch(since: first) == x.merged(with: y).patch(since: x))
             }
+        }
+    }
+
+    @Test func aSoleSiblingIsAnArrayOfOne() throws {
+        let one = siblings([b(5)])
+        let sole = SiblingList(sole: one[0])
+        #expect(Array(sole) == one && sole.array == one && Array(sole.pages) == [one] && sole[0] == one[0])
+        #expect(Set([sole, SiblingList(one)]).count == 1 && sole.payloadBytes == one.payloadBytes)
+        let dots = [a(5), b(4), b(5), b(6), c(5)]
+        for dot in dots {
+            #expect(sole.position(of: dot) == one.position(of: dot) && sole.holds(dot) == (dot == b(5)))
+            for dropped in dots {
+                var list = sole
+                list.replace([dropped], with: siblings([dot]))
+                #expect(Array(list) == siblings(Set([b(5)]).subtracting([dropped]).union([dot])))
+            }
+        }
+    }
+
+    /// Decoding makes them.
+    @Test func soleSiblingsDoNotShowInMerges() throws {
+        var draws = SeededGenerator(seed: 2)
+        for _ in 0 ..< 1_000 {
+            let (x, y) = (draws.object(over: [a, b], upTo: 2), draws.object(over: [a, b], upTo: 2))
+            var (first, second) = try (CausalObject(decoding: x.encoded()), CausalObject(decoding: y.encoded()))
+            let live = Set(x.liveDots + y.liveDots).filter { dot in
+                [x, y].allSatisfy { $0.liveDots.contains(dot) || !$0.context.covers(dot) }
+            }
+            let expected = CausalObject(context: x.context.merged(with: y.context), siblings: siblings(live))
+            try #require(first.merged(with: second) == expected)
+            try #require(first.compare(with: second) == paged(x).compare(with: paged(y)))
+            first.merge(second)
+            try #require(first == expected)
         }
     }
 

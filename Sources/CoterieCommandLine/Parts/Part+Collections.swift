@@ -16,6 +16,10 @@ extension Part {
         collection("sorted set of 1,000: add", RedisUnion.self, of: score) {
             use(try perform(score(7), RedisUnion.self, on: $0))
         },
+        // As where the object is not kept in memory.
+        collection("sorted set of 1,000: add, no pages", RedisUnion.self, of: score, isPaged: false) {
+            use(try perform(score(7), RedisUnion.self, on: $0))
+        },
         collection("sorted set of 1,000: count", RedisUnion.self, of: score) {
             use(RedisUnion.names(of: .sortedSet, in: $0))
         },
@@ -35,7 +39,7 @@ extension Part {
     }
 
     private static func collection<T: ReplicatedType>(
-        _ name: String, _ type: T.Type, of entry: @escaping @Sendable (Int) -> T.Operation,
+        _ name: String, _ type: T.Type, of entry: @escaping @Sendable (Int) -> T.Operation, isPaged: Bool = true,
         _ body: @escaping @Sendable (CausalObject) throws -> Void
     ) -> Part {
         Part(name: name, operations: 20) {
@@ -44,7 +48,7 @@ extension Part {
                 let payload = try perform(entry(number), T.self, on: CausalObject()).siblings[0].payload
                 object.write(dot: Dot(dot.replica, UInt64(number + 1)), payload: payload, observed: VersionVector())
             }
-            object.page(by: T.self)
+            if isPaged { object.page(by: T.self) }
             return { for _ in 0 ..< 20 { try body(object) } }
         }
     }

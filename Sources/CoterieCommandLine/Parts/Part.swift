@@ -154,9 +154,7 @@ extension Part {
             let engine = try LogEngine.open(disk: SimulatedDisk(seed: 1))
             let group = Group(partition: PartitionIndex(5), n: 3)
             let keys = (0 ..< 1_000).map { key($0).bytes }
-            return {
-                for key in keys { try engine.apply(Batch([Change(group: group, key: key, action: .put(value))])) }
-            }
+            return { for key in keys { try engine.put(value, note: ByteBuffer(), group, key) } }
         },
         Part(name: "log: get", operations: 1_000) {
             let engine = try LogEngine.open(disk: SimulatedDisk(seed: 1))

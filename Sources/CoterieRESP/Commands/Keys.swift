@@ -76,7 +76,7 @@ extension RESPClient {
     private func change(_ name: ByteBuffer, _ operation: RedisOperation, _ found: Found) -> Step {
         .write(writing(name, operation, seen: found.context)) { (reply) throws(RESPError) in
             if Self.isUnmet(reply) { return .answer(.count(0)) }
-            _ = try Self.written(reply)
+            try Self.checkWritten(reply)
             return .answer(.count(1))
         }
     }

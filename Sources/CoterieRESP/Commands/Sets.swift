@@ -144,7 +144,7 @@ extension RESPClient {
             if source == target { return .answer(.count(1)) }
             let addition = self.writing(target, .addMembers(ElementList(member)), seen: found[1].context)
             return .ask(addition) { (reply) throws(RESPError) in
-                _ = try Self.written(reply)
+                try Self.checkWritten(reply)
                 let removal = RedisOperation.take(ElementList(member), from: .set)
                 return self.write(source, removal, seen: found[0].context) { .count($0.last == nil ? 0 : 1) }
             }

@@ -13,8 +13,9 @@ extension RESPClient {
 
     static func string(in reply: ClientReply, of node: any RESPNode) throws(RESPError) -> RESPValue {
         // The usual case without looking for more.
-        if case .object(let object) = reply.result, let value = RedisUnion.plainString(of: object) {
-            return .bulk(value)
+        switch reply.result {
+        case .object(let object): if let value = RedisUnion.plainString(of: object) { return .bulk(value) }
+        case .stored, .failed: break
         }
         return .bulkOrNull(try string(try Found(reply, at: node.now).content))
     }
@@ -33,7 +34,7 @@ extension RESPClient {
         guard arguments.count > 3 else {
             let request = writing(arguments.key ?? Self.key(arguments[1]), .assign(value))
             return .write(request) { (reply) throws(RESPError) in
-                _ = try Self.written(reply)
+                try Self.checkWritten(reply)
                 return .answer(.ok)
             }
         }
@@ -63,7 +64,7 @@ extension RESPClient {
             let operation = RedisOperation.assign(value, options.lifetime, options.condition)
             return .write(self.writing(name, operation, seen: found.context)) { (reply) throws(RESPError) in
                 if Self.isUnmet(reply) { return .answer(try answer(false, nil)) }
-                _ = try Self.written(reply)
+                try Self.checkWritten(reply)
                 return .answer(try answer(true, nil))
             }
         }
@@ -127,7 +128,7 @@ extension RESPClient {
             writing(arguments[$0], .assign(arguments[$0 + 1]))
         }
         return .askAll(writes) { (replies) throws(RESPError) in
-            for reply in replies { _ = try Self.written(reply) }
+            for reply in replies { try Self.checkWritten(reply) }
             return .answer(.ok)
         }
     }

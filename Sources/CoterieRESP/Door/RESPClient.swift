@@ -59,7 +59,9 @@ final class RESPClient: @unchecked Sendable {
 
     func reading(_ name: ByteBuffer) -> ClientRequest { reading(Self.key(name)) }
 
-    func reading(_ key: ObjectKey) -> ClientRequest { ClientRequest(key: key, operation: .get, options: options) }
+    func reading(_ key: consuming ObjectKey) -> ClientRequest {
+        ClientRequest(key: key, operation: .get, options: options)
+    }
 
     /// What was found, if its time is not over, and what a write must have seen that builds on it.
     struct Found: Sendable {
@@ -158,20 +160,29 @@ final class RESPClient: @unchecked Sendable {
     }
 
     func writing(
-        _ key: ObjectKey, _ operation: RedisOperation, seen: VersionVector? = nil, returnsObject: Bool = false
+        _ key: consuming ObjectKey, _ operation: RedisOperation, seen: VersionVector? = nil, returnsObject: Bool = false
     ) -> ClientRequest {
         var options = options
         options.returnBody = returnsObject
-        var size = 64
-        if case .assign(let value, _, _) = operation { size = value.readableBytes + 24 }
+        let size =
+            switch operation {
+            case .assign(let value, _, _): value.readableBytes + 24
+            default: 64
+            }
         return ClientRequest(
             key: key, operation: .update(operation.canonicalBytes(expecting: size), context: seen, id: nil),
             options: options)
     }
 
     static func written(_ reply: ClientReply) throws(RESPError) -> Written {
+        try checkWritten(reply)
+        let object: CausalObject? = if case .stored(_, let object) = reply.result { object } else { nil }
+        return Written(object: object ?? CausalObject(), last: reply.receipt.written)
+    }
+
+    static func checkWritten(_ reply: ClientReply) throws(RESPError) {
         switch reply.result {
-        case .stored(_, let object): return Written(object: object ?? CausalObject(), last: reply.receipt.written)
+        case .stored: return
         case .failed(let failure): throw RESPError(failure)
         case .object: throw .bad("a write was answered as a read")
         }
@@ -214,7 +225,7 @@ extension RESPClient {
                 {
                     return self.replace(name, selection, until: deadline, decide)
                 }
-                _ = try Self.written(reply)
+                try Self.checkWritten(reply)
                 return .answer(answer)
             }
         }

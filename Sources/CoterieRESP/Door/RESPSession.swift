@@ -250,9 +250,9 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
 
     private func ask(
         _ request: consuming ClientRequest, _ ticket: AnswerQueue.Ticket,
-        _ then: @escaping @Sendable (ClientReply) throws(RESPError) -> Step
+        _ then: consuming @escaping @Sendable (ClientReply) throws(RESPError) -> Step
     ) -> Bool {
-        client.node.perform(request) { reply in
+        client.node.perform(request) { [then = consume then] reply in
             self.client.lastReceipt = reply.receipt
             self.entries += reply.result.entries
             self.goOn(ticket) { () throws(RESPError) in try then(reply) }
@@ -402,8 +402,9 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
 extension ClientResult {
     fileprivate var entries: Int {
         switch self {
-        case .object(let object), .stored(_, let object?): object.siblings.count
-        case .stored, .failed: 0
+        case .object(let object): object.siblings.count
+        case .stored(_, let object): object?.siblings.count ?? 0
+        case .failed: 0
         }
     }
 }

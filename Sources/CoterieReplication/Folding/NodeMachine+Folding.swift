@@ -94,7 +94,7 @@ extension NodeMachine {
         precondition(minted == event.run, "\(minted) was minted where \(event.run) was written")
         do throws(StorageFailure) {
             let dots = folded.isMarker ? event.run.dots + folded.namedDots : event.run.dots
-            try apply(folded, folded.encoded(), knowledge.unhandled(dots, in: group), group, key)
+            try apply(folded, knowledge.unhandled(dots, in: group), group, key)
         } catch {
             effects.append(.note(.writesRefused(error)))
             return true

@@ -44,8 +44,9 @@ public final class Knowledge {
     /// Groups in which a record could not be read, here or where their content came from: their clocks meet no floors.
     /// With each the events that were taken back: the notes of older records, and a summary, go on telling of them.
     private var lossy: [Group: DotSet] = [:]
-    /// Kept for its memory: the store has copied it by the time of the next one.
+    /// Kept for their memory: each is done with by the time of the next one.
     private var lastNote = ByteBuffer()
+    private var lastList: [Dot] = []
 
     public init() {}
 
@@ -86,6 +87,10 @@ public final class Knowledge {
     /// The same of one event and of those that an object names. The order is that of
     /// `namedDots`, behind the event.
     func unhandled(_ event: Dot?, namedBy object: CausalObject, in group: Group) -> [Dot] {
+        // Most writes: the event is all that the object names.
+        if let event, object.context.count == 1, object.context.dot(at: 0) == event, object.siblings.soleDot == event {
+            return hasHandled(event, in: group) ? [] : list(of: event)
+        }
         var named: [Dot] = []
         object.siblings.visit { sibling in
             let dot = sibling.dot
@@ -97,11 +102,17 @@ public final class Knowledge {
         }
         if named.count > 1 { named.sort() }
         if let event, !hasHandled(event, in: group) {
-            if named.isEmpty { return [event] }
+            if named.isEmpty { return list(of: event) }
             named.insert(event, at: 0)
         }
         if named.count > KnowledgeNote.maxDots { named.removeSubrange(KnowledgeNote.maxDots...) }
         return named
+    }
+
+    /// `[dot]`, in the memory of the last such list where nobody holds that any more.
+    func list(of dot: Dot) -> [Dot] {
+        if lastList.isEmpty { lastList = [dot] } else { lastList[0] = dot }
+        return lastList
     }
 
     /// Events of a key are handled: a record that names them has just been applied.

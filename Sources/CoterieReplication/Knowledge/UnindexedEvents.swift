@@ -8,23 +8,23 @@ import NIOCore
 /// Events that their groups' clocks have, and their indexes not yet; each with its key.
 struct UnindexedEvents {
     private var events: [(group: Group, dot: Dot, key: Range<Int>)] = []
-    private var keys: [UInt8] = []
+    private var keys = ByteBuffer()
 
     var isEmpty: Bool { events.isEmpty }
     /// To index more would keep requests waiting.
-    var isFull: Bool { events.count >= 2_048 || keys.count >= 128 << 10 }
+    var isFull: Bool { events.count >= 2_048 || keys.writerIndex >= 128 << 10 }
 
     mutating func add(_ dot: Dot, of key: ByteBuffer, in group: Group) {
-        events.append((group, dot, keys.count ..< keys.count + key.readableBytes))
-        key.withUnsafeReadableBytes { keys.append(contentsOf: $0) }
+        events.append((group, dot, keys.writerIndex ..< keys.writerIndex + key.readableBytes))
+        keys.write(atMost: key.readableBytes) { $0.raw(key) }
     }
 
     /// Hands all on in their order, and forgets them.
     mutating func drain(_ body: (Group, Dot, _ key: UnsafeRawBufferPointer) -> Void) {
-        keys.withUnsafeBytes { keys in
+        keys.withUnsafeReadableBytes { keys in
             for event in events { body(event.group, event.dot, UnsafeRawBufferPointer(rebasing: keys[event.key])) }
         }
         events.removeAll(keepingCapacity: true)
-        keys.removeAll(keepingCapacity: true)
+        keys.clear()
     }
 }

@@ -88,6 +88,8 @@ public final class NodeMachine {
     var minter: Minter
     /// How many writes were minted here as an owner: each is in its object from then on.
     public internal(set) var ownWrites: UInt64 = 0
+    /// The object of the last write: mostly it has left by the next one.
+    var lastEncoded = ReusedBuffer()
     /// Mints what this node writes as a fallback (design, section 4, rule 13).
     var fallbackMinter: FallbackMinter
     public internal(set) var service = Service.starting

@@ -152,7 +152,7 @@ extension NodeMachine {
                 try remove(key, covered: kept.context, sweep.group)
             } else {
                 let fresh = knowledge.unhandled(kept.namedDots, in: sweep.group)
-                try apply(kept, kept.encoded(), fresh, sweep.group, key)
+                try apply(kept, fresh, sweep.group, key)
             }
             counters.dropped += deleted.count
             barriers.await(.told, strength(forcedDurable: false))

@@ -124,7 +124,7 @@ extension NodeMachine {
         }
         let fresh = knowledge.unhandled(event.run.dots + merged.context.lastDots, in: store.group)
         do throws(StorageFailure) {
-            try apply(merged, merged.encoded(), by: event, fresh, store.group, store.key)
+            try apply(merged, by: event, fresh, store.group, store.key)
         } catch {
             refuse(store, error.code, member, &effects)
             return .over
@@ -182,7 +182,7 @@ extension NodeMachine {
         let plan = coordination.plan
         let store = Store(
             exchange: slot, epoch: layout.epoch, round: machine.round, group: plan.group,
-            key: coordination.request.key, object: machine.object.encoded(), event: machine.event,
+            key: coordination.key, object: machine.object.encoded(), event: machine.event,
             durable: plan.options.asked.durable > 0)
         effects.append(.send(.store(store), to: member))
     }

@@ -37,10 +37,10 @@ extension NodeMachine {
     func endWriteOff(_ machine: ReadMachine, _ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         guard case .door(let token) = coordination.target else { preconditionFailure("an operator writes off") }
         var failure = obstacle(toWritingOff: coordination, machine)
-        if failure == nil, corruptKeys[coordination.request.key] != nil {
+        if failure == nil, corruptKeys[coordination.key] != nil {
             do throws(StorageFailure) {
-                try replaceLost(coordination.request.key, coordination.plan.group, by: machine.merged)
-                effects.append(.note(.writtenOff(coordination.request.key)))
+                try replaceLost(coordination.key, coordination.plan.group, by: machine.merged)
+                effects.append(.note(.writtenOff(coordination.key)))
             } catch {
                 failure = Failure(error.code, "\(error)")
             }
@@ -50,7 +50,7 @@ extension NodeMachine {
     }
 
     private func obstacle(toWritingOff coordination: Coordination, _ machine: ReadMachine) -> Failure? {
-        guard let loss = corruptKeys[coordination.request.key] else { return nil }
+        guard let loss = corruptKeys[coordination.key] else { return nil }
         let silent = machine.silent.filter { $0 != me }
         guard silent.isEmpty else {
             let names = silent.map(name(of:)).joined(separator: ", ")

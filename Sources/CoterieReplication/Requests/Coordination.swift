@@ -67,6 +67,9 @@ final class Coordination {
     var request: ClientRequest
     /// Under the layout of its epoch: made anew when another one is adopted.
     var plan: RequestPlan
+    /// Those of `request` and `plan`, which never change: a constant is looked at without counting references.
+    let key: ObjectKey
+    let rule: TypeRule
     let started: Instant
     let deadline: Instant
     var phase: Phase = .arrived
@@ -101,12 +104,18 @@ final class Coordination {
     var lingeringBytes: Int?
 
     init(target: ReplyTarget, request: ClientRequest, plan: RequestPlan, started: Instant, deadline: Instant) {
+        key = request.key
+        rule = plan.rule
         self.target = target
         self.request = request
         self.plan = plan
         self.started = started
         self.deadline = deadline
     }
+
+    /// How many owners fit. By their places: an iterator would count a reference.
+    @inline(__always)
+    func owners(where fits: (MemberNumber) -> Bool) -> Int { plan.owners.indices.count { fits(plan.owners[$0]) } }
 }
 
 /// An object and the round in which it left its store.

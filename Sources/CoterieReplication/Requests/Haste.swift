@@ -19,19 +19,19 @@ struct Haste {
     /// Whether the write does without the slot that is handed over, which counts only when two nodes have it.
     let sparesSuccessor: Bool
 
-    /// O(owners²).
-    init(_ plan: RequestPlan, at me: MemberNumber, sparesNone: Bool) {
-        let asked = plan.options.asked
-        let sparesNone = sparesNone || asked.most >= plan.owners.count || asked.quorum * 2 <= asked.n
-        let spared = sparesNone ? nil : plan.underWay?.place
+    /// `handedOver`: the place of the slot that has a successor. O(owners²).
+    init(_ machine: borrowing WriteMachine, handedOver: Int?, at me: MemberNumber, sparesNone: Bool) {
+        let asked = machine.quorum.asked
+        let sparesNone = sparesNone || asked.most >= machine.owners.count || asked.quorum * 2 <= asked.n
+        let spared = sparesNone ? nil : handedOver
         sparesSuccessor = spared != nil
         guard !sparesNone else { return }
-        let wanted = spared.map { plan.owners[$0] == me } == true ? asked.most : asked.most - 1
+        let wanted = spared.map { machine.owners[$0] == me } == true ? asked.most : asked.most - 1
         // Those whose numbers follow its own, round the ring: each member is counted on by as many as every other.
-        func distance(_ place: Int) -> UInt32 { plan.owners[place].rawValue &- me.rawValue }
-        func isCandidate(_ place: Int) -> Bool { place != spared && plan.owners[place] != me }
-        for place in plan.owners.indices where isCandidate(place) {
-            let nearer = plan.owners.indices.count { isCandidate($0) && distance($0) < distance(place) }
+        func distance(_ place: Int) -> UInt32 { machine.owners[place].rawValue &- me.rawValue }
+        func isCandidate(_ place: Int) -> Bool { place != spared && machine.owners[place] != me }
+        for place in machine.owners.indices where isCandidate(place) {
+            let nearer = machine.owners.indices.count { isCandidate($0) && distance($0) < distance(place) }
             if nearer < wanted { countedOn |= 1 << place }
         }
     }

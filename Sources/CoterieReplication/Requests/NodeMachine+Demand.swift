@@ -31,7 +31,7 @@ extension NodeMachine {
         options.returnBody = true
         options.floor = nil
         let request = ClientRequest(
-            key: coordination.request.key, operation: .update(next.operation, context: nil, id: nil), options: options)
+            key: coordination.key, operation: .update(next.operation, context: nil, id: nil), options: options)
         counters.demands += 1
         owesAnswer(owner, now)
         forwards[id] = slot

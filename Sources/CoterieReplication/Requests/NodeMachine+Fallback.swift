@@ -21,7 +21,7 @@ extension NodeMachine {
         if case .member = coordination.target { return false }
         if disk.isBacklogged { return false }
         let operation = coordination.request.operation
-        return !operation.needsRead && !coordination.plan.rule.needsOwner(operation)
+        return !operation.needsRead && !coordination.rule.needsOwner(operation)
     }
 
     func startFallbackWrite(
@@ -32,7 +32,7 @@ extension NodeMachine {
             return
         }
         coordination.phase = .loading
-        let (plan, key) = (coordination.plan, coordination.request.key)
+        let (plan, key) = (coordination.plan, coordination.key)
         requests.put(coordination, at: slot)
         collect(
             HintCollection(reader: .write(slot), group: plan.group, key: key, left: hintTargets(of: plan.group)[...]),
@@ -67,7 +67,7 @@ extension NodeMachine {
             case .demands(let why, _): throw Failure(.operationRefused, why)
             }
             let encoded = object.encoded()
-            let (key, partition) = (coordination.request.key, coordination.plan.group.partition)
+            let (key, partition) = (coordination.key, coordination.plan.group.partition)
             try putHint(
                 encoded, round: min(found.round ?? rounds.current, rounds.current),
                 epoch: min(found.epoch ?? layout.epoch, layout.epoch), for: target, key, partition,

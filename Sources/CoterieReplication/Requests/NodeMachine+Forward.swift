@@ -193,7 +193,7 @@ extension NodeMachine {
         _ effects: inout Effects
     ) {
         forwards[forwarding.id] = nil
-        if coordination.plan.rule.mayRepeat(coordination.request.operation), coordination.deadline > now.monotonic {
+        if coordination.rule.mayRepeat(coordination.request.operation), coordination.deadline > now.monotonic {
             // Wherever it is performed, its id makes it count once.
             counters.updatesElsewhere += 1
             coordination.isInDoubt = true

@@ -17,7 +17,7 @@ extension NodeMachine {
     func withdrawFromWrites(of key: ObjectKey) {
         for slot in requests.ids {
             guard let coordination = requests[slot], case .writing(let machine) = coordination.phase,
-                !coordination.isFallback, coordination.request.key == key
+                !coordination.isFallback, coordination.key == key
             else { continue }
             machine.ownCopyIsLost(by: me)
         }

@@ -25,44 +25,43 @@ extension NodeMachine {
     func mint(
         _ coordination: Coordination, over local: CausalObject, asFallback: Bool, _ now: Now, _ effects: inout Effects
     ) throws(Failure) -> MintedWrite {
-        let (request, group, rule) = (coordination.request, coordination.plan.group, coordination.plan.rule)
+        let (request, group) = (coordination.request, coordination.plan.group)
         let context = request.operation.context ?? VersionVector()
         let first = try freshDot(over: local, observing: context, in: group, asFallback: asFallback, &effects)
-        let write: Written
+        var object = local
+        var write = Written(run: DotRun(first))
         switch request.operation {
         case .get: preconditionFailure("a get mints nothing")
-        case .put(let content, _, _):
-            write = put(content, observing: context, over: local, under: first, rule, now)
+        case .put(let content, _, _): put(content, observing: context, &object, &write, coordination.rule, now)
         case .delete:
-            try rule.check(context, over: local)
-            write = delete(observing: context, over: local, under: first, rule)
+            try coordination.rule.check(context, over: local)
+            object.write(dot: first, payload: nil, observed: context)
+            write.discarded = coordination.rule.settle(&object)
         case .update(let operation, let context, let id):
-            if !asFallback { folding.note(local, rule, minter.identity, group, request.key, settings) }
+            if !asFallback {
+                folding.note(local, coordination.rule, minter.identity, group, coordination.key, settings)
+            }
             let observed = coordination.actsOn ?? context
             let occasion = Occasion(
                 minter: first.replica,
                 observed: asFallback ? observed : observed.map { notGone($0, over: local, in: group) },
                 now: now.wall, id: settings.omitted.contains(.recognising) ? nil : id,
                 hasReadMajority: coordination.hasReadMajority)
-            switch try update(operation, over: local, under: first, occasion, rule) {
-            case .success(let made):
-                try checkAge(of: id)
-                write = made
-            case .other(let other): return other
-            }
+            if let other = try update(operation, &object, &write, occasion, coordination.rule) { return other }
+            try checkAge(of: id)
         }
-        try checkSize(of: write.object, over: local, rule, request.key, &effects)
+        try checkSize(of: object, over: local, coordination.rule, coordination.key, &effects)
         counters.discardedSiblings += write.discarded
         let count = write.run.count
         let minted = asFallback ? fallbackMinter.mint(count, in: group) : minter.mint(count, in: group)
         if !asFallback {
             ownWrites += 1
-            noteEnd(of: write.object, rule, group, request.key)
+            noteEnd(of: object, coordination.rule, group, coordination.key)
         }
         precondition(minted == write.run, "\(minted) was minted where \(write.run) was written")
         let event = Store.Event(dot: first, previous: local.context[first.replica], count: count)
-        remember(event, of: request.key, rule, over: local, written: write.object, now)
-        return .event(write.object, event, alone: write.event)
+        remember(event, of: coordination.key, coordination.rule, over: local, written: object, now)
+        return .event(consume object, event, alone: write.event.take())
     }
 
     /// The dot that is minted next, under another identity where this one's was seen already: state was lost (INV 2), or somebody
@@ -88,18 +87,12 @@ extension NodeMachine {
     /// For one write.
     private static let mostRenewals = 4
 
-    /// What a write makes, before its dots are minted.
+    /// What a write has done to its object, before its dots are minted.
     private struct Written {
-        let object: CausalObject
-        let run: DotRun
+        var run: DotRun
         var discarded = 0
         /// All that was done, where an update did it to a large object and nothing was settled besides.
         var event: CausalEvent?
-    }
-
-    private enum Performed {
-        case success(Written)
-        case other(MintedWrite)
     }
 
     /// An operation whose name is older than the others remember may have been applied, and folded with others since.
@@ -112,57 +105,49 @@ extension NodeMachine {
     }
 
     private func put(
-        _ content: Content, observing context: VersionVector, over local: CausalObject, under dot: Dot,
+        _ content: Content, observing context: VersionVector, _ object: inout CausalObject, _ write: inout Written,
         _ rule: TypeRule, _ now: Now
-    ) -> Written {
+    ) {
         var content = content
-        content.written = .next(at: now.wall, after: latestTime(of: local))
-        var (object, observed, discarded) = (local, context, 0)
-        if rule == .lastWriterWins {
+        content.written = .next(at: now.wall, after: latestTime(of: object))
+        var observed = context
+        if case .lastWriterWins = rule {
             // It replaces all that is held, seen by its client or not: as `LastWriterWins` does.
-            let unseen = local.siblings.count { !context.covers($0.dot) }
-            discarded = max(0, unseen - rule.hidden(in: local))
-            observed.merge(local.context)
+            var unseen = 0
+            object.siblings.visit { if !context.covers($0.dot) { unseen += 1 } }
+            write.discarded = max(0, unseen - rule.hidden(in: object))
+            observed.merge(object.context)
         }
-        object.write(dot: dot, payload: content.encoded(), observed: observed)
-        return Written(object: object, run: DotRun(dot), discarded: discarded)
+        object.write(dot: write.run.first, payload: content.encoded(), observed: observed)
     }
 
-    private func delete(
-        observing context: VersionVector, over local: CausalObject, under dot: Dot, _ rule: TypeRule
-    ) -> Written {
-        var object = local
-        object.write(dot: dot, payload: nil, observed: context)
-        return Written(object: object, run: DotRun(dot), discarded: rule.settle(&object))
-    }
-
+    /// - Returns: what it came to instead, where that is no event.
     private func update(
-        _ operation: ByteBuffer, over local: CausalObject, under first: Dot, _ occasion: Occasion, _ rule: TypeRule
-    ) throws(Failure) -> Performed {
+        _ operation: ByteBuffer, _ object: inout CausalObject, _ write: inout Written, _ occasion: Occasion,
+        _ rule: TypeRule
+    ) throws(Failure) -> MintedWrite? {
         guard case .typed(let type) = rule else { preconditionFailure("an update of a key of the type \(rule.name)") }
         do throws(TypeFault) {
-            guard var event = try type.event(of: operation, on: local, first: first, occasion) else {
-                return .other(.repeated)
+            guard var event = try type.event(of: operation, on: object, first: write.run.first, occasion) else {
+                return .repeated
             }
             guard event.run.count <= limits.maxUpdateEntries else {
                 throw TypeFault.refused(
                     "the update writes \(event.run.count) entries; at most \(limits.maxUpdateEntries) are allowed: make "
                         + "several updates of it")
             }
-            if engine.isLarge(local) { event = event.detached }
-            var object = local
+            if engine.isLarge(object) { event = event.detached }
             let arrival = object.apply(event)
             precondition(arrival == .applied, "the event of \(event.run) does not fit the object it was made of")
             let count = object.siblings.count
-            let discarded = type.settle(&object)
-            return .success(
-                Written(
-                    object: object, run: event.run, discarded: discarded,
-                    event: object.siblings.count == count && engine.isLarge(object) ? event : nil))
+            write.run = event.run
+            write.discarded = type.settle(&object)
+            if object.siblings.count == count, engine.isLarge(object) { write.event = event }
+            return nil
         } catch {
             switch error {
-            case .behind(let observed): return .other(.behind(observed))
-            case .demands(let why, let demands): return .other(.demands(why, demands))
+            case .behind(let observed): return .behind(observed)
+            case .demands(let why, let demands): return .demands(why, demands)
             case .refused(let why): throw Failure(.operationRefused, why)
             case .malformed, .unknownType: throw Failure(.badOperation, "\(error)")
             }

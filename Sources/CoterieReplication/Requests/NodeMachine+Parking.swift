@@ -11,11 +11,10 @@ extension NodeMachine {
     func park(_ coordination: Coordination, _ slot: UInt64, _ now: Now) -> Bool {
         let until = coordination.parkedUntil ?? min(coordination.deadline, now.monotonic + settings.reconnectGrace)
         guard now.monotonic < until else { return false }
-        let owners = coordination.plan.owners
         let needed = ownersNeeded(coordination)
-        let connected = owners.count { canAnswer($0) }
+        let connected = coordination.owners { canAnswer($0) }
         guard connected < needed, !fallbacksCanHelp(coordination) else { return false }
-        let hopeful = owners.count { canAnswer($0) || mayComeBack($0) }
+        let hopeful = coordination.owners { canAnswer($0) || mayComeBack($0) }
         guard hopeful >= needed else { return false }
         if coordination.parkedUntil == nil { deadlines.insert(slot, at: until) }
         coordination.parkedUntil = until

@@ -14,7 +14,7 @@ extension NodeMachine {
         _ coordination: Coordination, _ slot: UInt64, _ options: ResolvedOptions,
         _ then: Coordination.ThenWhat, _ now: Now, _ effects: inout Effects
     ) {
-        let (group, owners, key) = (coordination.plan.group, coordination.plan.owners, coordination.request.key)
+        let (group, owners, key) = (coordination.plan.group, coordination.plan.owners, coordination.key)
         coordination.asked = now.monotonic
         let machine = readMachine(coordination.plan, options)
         var verdict = Verdict.waiting
@@ -38,7 +38,7 @@ extension NodeMachine {
             if looksAtOwnHints { machine.askItself(me) }
             askFallbacks(missing, coordination, machine, slot, now, &effects)
             for owner in owners where owner != me && !isReachable(owner) {
-                verdict = machine.add(.failed(.insufficientReplicas), from: owner, rule: coordination.plan.rule)
+                verdict = machine.add(.failed(.insufficientReplicas), from: owner, rule: coordination.rule)
             }
         }
         coordination.phase = .arrived
@@ -64,7 +64,7 @@ extension NodeMachine {
         _ effects: inout Effects
     ) {
         let fetch = Fetch(
-            exchange: slot, epoch: layout.epoch, group: coordination.plan.group, key: coordination.request.key,
+            exchange: slot, epoch: layout.epoch, group: coordination.plan.group, key: coordination.key,
             digest: machine.ownDigest, floor: coordination.request.options.floor ?? VersionVector(),
             timeLeft: coordination.deadline - now.monotonic)
         effects.append(.send(.fetch(fetch), to: owner))
@@ -77,7 +77,7 @@ extension NodeMachine {
         let floor = coordination.request.options.floor ?? VersionVector()
         return machine.own(
             answer, round: rounds.current, handled: knowledge.handled(of: floor, in: coordination.plan.group), of: me,
-            rule: coordination.plan.rule)
+            rule: coordination.rule)
     }
 
     /// One owner's answer to a fetch.
@@ -116,7 +116,7 @@ extension NodeMachine {
             verdict = ownAnswered(answer, machine, coordination)
         } else {
             verdict = machine.add(
-                answer, round: round, handled: handled, from: member, rule: coordination.plan.rule)
+                answer, round: round, handled: handled, from: member, rule: coordination.rule)
         }
         progress(coordination, machine, then, verdict, slot, now, &effects)
     }
@@ -186,7 +186,7 @@ extension NodeMachine {
     ) {
         if machine.quorum.fallbacks > 0 { counters.fallbackReads += 1 }
         answer(
-            coordination, .object(coordination.plan.rule.shown(machine.merged)), receipt(coordination, machine, now),
+            coordination, .object(coordination.rule.shown(machine.merged)), receipt(coordination, machine, now),
             &effects)
     }
 
@@ -207,7 +207,7 @@ extension NodeMachine {
     private func writeAfter(
         _ machine: ReadMachine, _ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
-        let found = coordination.plan.rule.shown(machine.merged)
+        let found = coordination.rule.shown(machine.merged)
         switch coordination.request.operation {
         case .get: preconditionFailure("a get is not followed by a write")
         case .put(let content, let context, let condition):
@@ -246,7 +246,7 @@ extension NodeMachine {
         // What was read under an older layout is not stored under a newer one (design, section 4, rule 8).
         guard coordination.plan.epoch == layout.epoch else { return }
         if machine.isLostEverywhere {
-            isLostEverywhere(coordination.request.key, coordination.plan.group, &effects)
+            isLostEverywhere(coordination.key, coordination.plan.group, &effects)
         }
         let stale = machine.stale
         guard !stale.isEmpty else { return }
@@ -260,7 +260,7 @@ extension NodeMachine {
             counters.readRepairs += 1
             let store = Store(
                 exchange: 0, epoch: layout.epoch, round: machine.round, group: coordination.plan.group,
-                key: coordination.request.key, object: encoded, event: nil, durable: false)
+                key: coordination.key, object: encoded, event: nil, durable: false)
             if member == me {
                 // A lost record is laid over only with all that the other owners have. Where they were asked before it was lost
                 // it may hold a write that they had not got yet: they are asked again.

@@ -24,7 +24,7 @@ extension NodeMachine {
     /// look at the connections; failing before anything is applied may.
     func outOfReach(_ coordination: Coordination) -> Failure? {
         let asked = coordination.plan.options.asked
-        var owners = coordination.plan.owners.count { $0 == me || isReachable($0) }
+        var owners = coordination.owners { $0 == me || isReachable($0) }
         if let underWay = coordination.plan.underWay, underWay.successor != me, !isReachable(underWay.successor) {
             let owner = coordination.plan.owners[underWay.place]
             if owner == me || isReachable(owner) { owners -= 1 }
@@ -70,7 +70,7 @@ extension NodeMachine {
         let plan = coordination.plan
         let store = Store(
             exchange: slot, epoch: layout.epoch, round: machine.round, group: plan.group,
-            key: coordination.request.key, object: machine.object.encoded(), event: nil,
+            key: coordination.key, object: machine.object.encoded(), event: nil,
             durable: plan.options.asked.durable > 0, hintFor: owner)
         effects.append(.send(.store(store), to: member))
     }
@@ -138,7 +138,7 @@ extension NodeMachine {
         let group = coordination.plan.group
         collect(
             HintCollection(
-                reader: .read(slot), group: group, key: coordination.request.key, left: hintTargets(of: group)[...]),
+                reader: .read(slot), group: group, key: coordination.key, left: hintTargets(of: group)[...]),
             now, &effects)
     }
 
@@ -150,7 +150,7 @@ extension NodeMachine {
         let plan = coordination.plan
         guard let member = machine.nextFallback(where: { $0 != me && isWell($0) }) else { return false }
         let fetch = Fetch(
-            exchange: slot, epoch: layout.epoch, group: plan.group, key: coordination.request.key, digest: nil,
+            exchange: slot, epoch: layout.epoch, group: plan.group, key: coordination.key, digest: nil,
             hints: true, timeLeft: coordination.deadline - now.monotonic)
         effects.append(.send(.fetch(fetch), to: member))
         return true

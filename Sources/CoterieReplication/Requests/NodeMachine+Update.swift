@@ -35,7 +35,7 @@ extension NodeMachine {
         if !found.object.isInTheState(of: local) {
             let store = Store(
                 exchange: 0, epoch: layout.epoch, round: found.round, group: coordination.plan.group,
-                key: coordination.request.key, object: found.object.encoded(), event: nil, durable: false)
+                key: coordination.key, object: found.object.encoded(), event: nil, durable: false)
             merge(store, over: local.isEmpty ? .absent : .object(local), me, now, &effects)
         }
         if service == .serving {

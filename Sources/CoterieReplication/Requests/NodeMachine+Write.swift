@@ -15,7 +15,7 @@ extension NodeMachine {
     func startWrite(
         _ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
-        let local = load(coordination.plan.group, coordination.request.key, &effects)
+        let local = load(coordination.plan.group, coordination.key, &effects)
         write(coordination, over: local, slot, now, &effects)
     }
 
@@ -44,10 +44,10 @@ extension NodeMachine {
         case .pending(let ticket):
             coordination.phase = .loading
             requests.put(coordination, at: slot)
-            loads.insert(.write(slot), coordination.plan.group, coordination.request.key, ticket)
+            loads.insert(.write(slot), coordination.plan.group, coordination.key, ticket)
         case .corrupt:
             // A failed read is never treated as absent (INV 1): another owner takes it, and this one is restored.
-            restore(coordination.plan.group, coordination.request.key, now, &effects)
+            restore(coordination.plan.group, coordination.key, now, &effects)
             startForward(coordination, slot, now, &effects)
         }
     }
@@ -68,13 +68,13 @@ extension NodeMachine {
         do throws(Failure) {
             switch try mint(coordination, over: local, asFallback: false, now, &effects) {
             case .event(let object, let event, nil):
-                let encoded = object.encoded()
+                let encoded = object.encoded(in: &lastEncoded)
                 try store(object, encoded, event, coordination)
                 spread(coordination, object, encoded, event, keptFor: nil, slot, now, &effects)
             case .event(let object, let event, let alone?):
-                try store(object, object.encoded(), by: alone, event, coordination)
-                let digest = engine.digest(of: object, coordination.plan.group, coordination.request.key.bytes)
-                sendQuestions(about: coordination.request.key, now, &effects)
+                try store(object, nil, by: alone, event, coordination)
+                let digest = engine.digest(of: object, coordination.plan.group, coordination.key.bytes)
+                sendQuestions(about: coordination.key, now, &effects)
                 spread(coordination, object, alone.encoded(), digest: digest, event, keptFor: nil, slot, now, &effects)
             case .repeated:
                 counters.repeatedUpdates += 1
@@ -88,16 +88,17 @@ extension NodeMachine {
     }
 
     private func store(
-        _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, by alone: CausalEvent? = nil,
+        _ object: CausalObject, _ encoded: ByteBuffer?, by alone: CausalEvent? = nil,
         _ event: Store.Event, _ coordination: Coordination
     ) throws(Failure) {
         // What a delete covers is everywhere before its marker goes: also what only its client had seen.
-        let minted = settings.omitted.contains(.wholeRuns) ? [event.dot] : event.run.dots
+        let minted =
+            event.count == 1 || settings.omitted.contains(.wholeRuns) ? knowledge.list(of: event.dot) : event.run.dots
         let fresh =
             object.isMarker
             ? knowledge.unhandled(minted + object.namedDots, in: coordination.plan.group) : minted
         do throws(StorageFailure) {
-            try apply(object, encoded(), by: alone, fresh, coordination.plan.group, coordination.request.key)
+            try apply(object, encoded: encoded, by: alone, fresh, coordination.plan.group, coordination.key)
         } catch {
             throw Failure(error.code, "nothing was written: \(error)")
         }
@@ -111,42 +112,51 @@ extension NodeMachine {
         _ event: Store.Event?, keptFor target: MemberNumber?, round: UInt64? = nil, _ slot: UInt64, _ now: Now,
         _ effects: inout Effects
     ) {
-        let plan = coordination.plan
-        let durable = plan.options.asked.durable > 0
+        let (group, options, underWay) = (
+            coordination.plan.group, coordination.plan.options, coordination.plan.underWay
+        )
+        let durable = options.asked.durable > 0
         let round = round ?? rounds.current
         coordination.asked = now.monotonic
         coordination.isFallback = target != nil
-        let store = Store(
-            exchange: slot, epoch: layout.epoch, round: round, group: plan.group,
-            key: coordination.request.key,
-            object: encoded, digest: digest, event: event, durable: durable)
         let machine = WriteMachine(
-            owners: plan.owners, underWay: settings.omitted.contains(.bothOfASlot) ? nil : plan.underWay,
-            fallbacks: fallbacks(for: plan.group, plan.options), object: object, event: event,
+            owners: coordination.plan.owners, underWay: settings.omitted.contains(.bothOfASlot) ? nil : underWay,
+            fallbacks: fallbacks(for: group, options), object: object, event: event,
             round: round, observed: coordination.request.operation.context ?? VersionVector(),
-            quorum: WriteQuorum(asked: plan.options.asked, durableOwnersOnly: plan.options.durableOwnersOnly))
+            quorum: WriteQuorum(asked: options.asked, durableOwnersOnly: options.durableOwnersOnly))
         if let target { machine.standIn(me, for: target) }
         var verdict = Verdict.waiting
-        let areAllQuick = plan.owners.allSatisfy { $0 == me || peers[$0]?.isQuick(at: now.monotonic) ?? false }
+        let areAllQuick = machine.owners.allSatisfy { $0 == me || peers[$0]?.isQuick(at: now.monotonic) ?? false }
         var isUpdate = false
         if case .update = coordination.request.operation { isUpdate = true }
-        let haste = Haste(plan, at: me, sparesNone: spansZones || !areAllQuick || !ownPace.isQuick(at: now.monotonic))
-        let urgent = Message.store(store)
-        func send(to member: MemberNumber, patiently: Bool) {
-            guard patiently else { return effects.append(.send(urgent, to: member)) }
-            let message = Message.store(store.patient(leavesAtOnce: isUpdate))
-            effects.append(isUpdate ? .send(message, to: member) : .sendPatiently(message, to: member))
+        let haste = Haste(
+            machine, handedOver: underWay?.place, at: me,
+            sparesNone: spansZones || !areAllQuick || !ownPace.isQuick(at: now.monotonic))
+        // For an owner that the write does not count on it waits once: an update there, all else on its way.
+        func message(isPatient: Bool) -> Message {
+            .store(
+                Store(
+                    exchange: slot, epoch: layout.epoch, round: round, group: group, key: coordination.key,
+                    object: encoded, digest: digest, event: event, durable: durable, isPatient: isPatient,
+                    mayPutOffFsync: isPatient && isUpdate))
         }
-        for (place, owner) in plan.owners.enumerated() where owner != me {
+        func send(to member: MemberNumber, patiently: Bool) {
+            let message = message(isPatient: patiently)
+            effects.append(
+                patiently && !isUpdate
+                    ? .sendPatiently(consume message, to: member) : .send(consume message, to: member))
+        }
+        for place in machine.owners.indices where machine.owners[place] != me {
+            let owner = machine.owners[place]
             if areAllQuick || isReachable(owner) { send(to: owner, patiently: haste.spares(place)) }
             if !areAllQuick, !isWell(owner), owner != target {
                 standIn(for: owner, machine, coordination, slot, &effects)
             }
         }
         machine.countedOn = haste.countedOn
-        if let successor = plan.underWay?.successor {
+        if let successor = underWay?.successor {
             if successor == me {
-                toItself.append(haste.sparesSuccessor ? .store(store.patient(leavesAtOnce: isUpdate)) : urgent)
+                toItself.append(message(isPatient: haste.sparesSuccessor))
             } else if isReachable(successor) {
                 send(to: successor, patiently: haste.sparesSuccessor)
             } else {
@@ -154,11 +164,12 @@ extension NodeMachine {
             }
         }
         if !areAllQuick {
-            for owner in plan.owners where owner != me && !isReachable(owner) {
+            for owner in machine.owners where owner != me && !isReachable(owner) {
                 verdict = machine.add(.failed, from: owner)
             }
         }
-        acknowledge(.ownWrite(slot), of: plan.group, strength(forcedDurable: durable))
+        coordination.phase = .writing(machine)
+        acknowledge(.ownWrite(slot), of: group, strength(forcedDurable: durable))
         progress(coordination, machine, verdict, slot, now, &effects)
     }
 
@@ -205,7 +216,6 @@ extension NodeMachine {
             requests.put(coordination, at: slot)
             return
         }
-        coordination.phase = .arrived
         if answer != .failed { noteTime(.write, of: coordination, by: member, now) }
         if answer == .failed, machine.isWaiting(for: member) {
             let owner = machine.target(of: member)
@@ -227,17 +237,11 @@ extension NodeMachine {
         _ now: Now, _ effects: inout Effects
     ) {
         switch verdict {
-        case .waiting:
-            coordination.phase = .writing(machine)
-            requests.put(coordination, at: slot)
+        case .waiting: requests.put(coordination, at: slot)
         case .enough where mustAskAgain(machine): askAgain(machine, of: coordination, slot, now, &effects)
         case .enough:
             if machine.countedOn != 0 { notePace(of: machine, asked: coordination.asked ?? now.monotonic, now) }
-            let result: ClientResult =
-                coordination.plan.options.returnBody
-                ? .stored(context: machine.object.context, object: coordination.plan.rule.shown(machine.object))
-                : .stored(context: machine.contextForClient, object: nil)
-            answer(coordination, result, receipt(coordination, machine, now), &effects)
+            answer(coordination, result(of: coordination, machine), receipt(coordination, machine, now), &effects)
             end(slot, coordination)
         case .failed:
             let failure = Failure(.insufficientReplicas, machine.quorum.shortfall, outcome: .unknown)
@@ -286,19 +290,15 @@ extension NodeMachine {
         end(slot, coordination)
     }
 
+    private func result(of coordination: Coordination, _ machine: WriteMachine) -> ClientResult {
+        coordination.plan.options.returnBody
+            ? .stored(context: machine.object.context, object: coordination.rule.shown(machine.object))
+            : .stored(context: machine.contextForClient, object: nil)
+    }
+
     private func receipt(_ coordination: Coordination, _ machine: WriteMachine, _ now: Now) -> Receipt {
         receipt(
             of: coordination, machine.quorum.asked, met: machine.quorum.stored, metPrimary: machine.quorum.primary,
             metDurable: machine.quorum.durable, responders: machine.responders, written: machine.run?.last, now)
-    }
-}
-
-extension Store {
-    /// For an owner that the write does not count on. It waits once: on its way, or there.
-    fileprivate func patient(leavesAtOnce: Bool) -> Store {
-        var store = self
-        store.isPatient = true
-        store.mayPutOffFsync = leavesAtOnce
-        return store
     }
 }

@@ -67,6 +67,14 @@ enum TypeRule: Sendable {
         }
     }
 
+    /// How payloads are labelled in the pages of a large object; nil: it is not kept in pages.
+    var labelling: (any Labelling.Type)? {
+        switch self {
+        case .siblings, .lastWriterWins: nil
+        case .typed(let type): type.labelling
+        }
+    }
+
     /// See `ReplicatedType.end(of:)`.
     func end(of object: CausalObject) -> WallTime? {
         switch self {

@@ -71,28 +71,26 @@ struct ReadingsOfParts {
 }
 
 extension ObjectStore {
-    /// Reads a patched object, each of its records with `get`. Where all are read back, and are those of `known`, they need not be
-    /// put together again.
-    func read(
-        _ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], known: KnownObject? = nil,
-        _ get: (Group, ByteBuffer) -> ReadResult
-    ) -> ReadResult {
-        let reading = Self.reading(group, key, numbers, get)
-        if let known, reading.isOf(known) {
-            remember(known, group, key)
-            return .found(known.object.encoded())
-        }
+    /// Reads a patched object, each of its records with `get`.
+    func read(_ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], _ get: (Group, ByteBuffer) -> ReadResult)
+        -> ReadResult
+    {
+        result(of: Self.reading(group, key, numbers, get))
+    }
+
+    /// Nil where all records are at hand, sound and those of `known`: they need not be put together, and it stays known for longer.
+    func read(_ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], unless known: KnownObject) -> ReadResult? {
+        let reading = Self.reading(group, key, numbers, engine.get)
+        guard reading.isOf(known) else { return result(of: reading) }
+        remember(known, group, key)
+        return nil
+    }
+
+    private func result(of reading: ReadingsOfParts.Reading) -> ReadResult {
         if !reading.parts.contains(where: { $0?.isPending == true }) { return assembled(reading) }
         let ticket = readings.nextTicket()
         readings.begin(reading, for: ticket)
         return .pending(ticket)
-    }
-
-    /// Whether all its records are at hand and sound. Then it stays known for longer.
-    func isReadBack(_ known: KnownObject, _ group: Group, _ key: ByteBuffer) -> Bool {
-        guard Self.reading(group, key, patchNumbers(group, key), engine.get).isOf(known) else { return false }
-        remember(known, group, key)
-        return true
     }
 
     private static func reading(

@@ -26,8 +26,6 @@ final class ObjectStore {
     /// Objects of several values with at least so many bytes are large.
     private let largeBytes: Int
     private var known: KnownObjects
-    /// Empty between two writes; kept for its memory.
-    private var single = Batch()
     var readings = ReadingsOfParts()
 
     init(_ engine: any StorageEngine, largeBytes: Int, knownBytes: Int) {
@@ -48,11 +46,14 @@ final class ObjectStore {
     @inline(__always)
     func object(_ group: Group, _ key: ByteBuffer) -> CausalObject? { known.isEmpty ? nil : known[group, key]?.object }
 
-    /// The same in pages, and so it is kept from now on (`CausalObject.page(by:)`).
-    func paged(_ group: Group, _ key: ByteBuffer, by labelling: any Labelling.Type) -> CausalObject? {
-        guard var found = known[group, key] else { return nil }
-        found.object.page(by: labelling)
-        remember(found, group, key)
+    /// The same in pages, where it has a labelling, and so it is kept from now on (`CausalObject.page(by:)`).
+    @inline(__always)
+    func object(_ group: Group, _ key: ByteBuffer, pagedBy labelling: () -> (any Labelling.Type)?) -> CausalObject? {
+        guard !known.isEmpty, var found = known[group, key] else { return nil }
+        if !found.object.siblings.isPaged, let labelling = labelling() {
+            found.object.page(by: labelling)
+            remember(found, group, key)
+        }
         return found.object
     }
 
@@ -61,40 +62,35 @@ final class ObjectStore {
         object.siblings.count > 1 ? known[group, key]?.digest ?? object.digest : object.digest
     }
 
-    /// Whether a large object is known to have this digest. Its records are read, so that rot is found, but not put together.
+    /// What `get` finds; nil where a large object is known to have this digest. Its records are read all the same, so that rot is
+    /// found, but not put together.
     @inline(__always)
-    func holds(digest: UInt64, _ group: Group, _ key: ByteBuffer) -> Bool {
-        guard !known.isEmpty, let object = known[group, key], object.digest == digest else { return false }
-        return isReadBack(object, group, key)
+    func get(_ group: Group, _ key: ByteBuffer, unless digest: UInt64?) -> ReadResult? {
+        guard !known.isEmpty, let object = known[group, key], object.digest == digest else { return get(group, key) }
+        return read(group, key, patchNumbers(group, key), unless: object)
     }
 
     /// Stores an object: the whole, or of a large one what has changed.
     ///
     /// - Parameters:
-    ///   - encoded: its bytes, made only where they are needed.
+    ///   - encoded: its bytes, where they are at hand.
     ///   - event: what has made it of the stored state, where that is known; `detached`.
     ///   - note: what the record tells beside it (`KnowledgeNote`).
     func put(
-        _ object: CausalObject, _ encoded: @autoclosure () -> ByteBuffer, by event: CausalEvent? = nil,
+        _ object: CausalObject, _ encoded: ByteBuffer?, by event: CausalEvent? = nil,
         note: ByteBuffer, _ group: Group, _ key: ByteBuffer
     ) throws(StorageFailure) {
         guard isLarge(object) else {
-            try apply(Change(group: group, key: key, action: .put(encoded()), note: note))
-            return
+            switch encoded {
+            case let encoded?: return try put(encoded, note: note, group, key)
+            case nil: return try put(object.encoded(), note: note, group, key)
+            }
         }
         if let before = known[group, key], try patch(before, to: object, by: event, note, group, key) { return }
-        let whole = encoded()
-        try apply(Change(group: group, key: key, action: .put(whole), note: note))
+        let whole = encoded ?? object.encoded()
+        try put(whole, note: note, group, key)
         guard let kept = try? CausalObject(decoding: whole.detached) else { return }
         remember(KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes), group, key)
-    }
-
-    private func apply(_ change: consuming Change) throws(StorageFailure) {
-        var batch = exchange(&single, with: Batch())
-        batch.changes.append(change)
-        try apply(batch)
-        batch.changes.removeLast()
-        single = consume batch
     }
 
     /// Writes what has changed; false where the whole should be written instead.
@@ -203,18 +199,28 @@ extension ObjectStore: StorageEngine {
         } else {
             try engine.apply(Batch(batch.changes + removals, metadata: batch.metadata))
         }
-        if known.isEmpty, readings.isEmpty { return }
-        for change in batch.changes {
-            _ = known.take(change.group, change.key)
-            readings.changed(change.key, change.group)
+        for change in batch.changes { replaced(change.group, change.key) }
+    }
+
+    func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
+        guard Self.patches(of: group, in: engine) == nil else {
+            return try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)]))
         }
+        try engine.put(value, note: note, group, key)
+        replaced(group, key)
+    }
+
+    private func replaced(_ group: Group, _ key: ByteBuffer) {
+        if !known.isEmpty { forget(group, key) }
+        readings.changed(key, group)
     }
 
     /// An object with its patches, or any other record.
     func get(_ group: Group, _ key: ByteBuffer) -> ReadResult {
         let numbers = patchNumbers(group, key)
         if numbers.isEmpty { return engine.get(group, key) }
-        return read(group, key, numbers, known: known[group, key]) { engine.get($0, $1) }
+        guard let known = known[group, key] else { return read(group, key, numbers) { engine.get($0, $1) } }
+        return read(group, key, numbers, unless: known) ?? .found(known.object.encoded())
     }
 
     func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult {

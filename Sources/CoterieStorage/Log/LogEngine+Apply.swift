@@ -5,11 +5,7 @@ import NIOCore
 
 extension LogEngine {
     public func apply(_ batch: Batch) throws(StorageFailure) {
-        mayHaveWork = true
-        if case .readOnly(let failure) = writability {
-            noteRefusal()
-            throw failure
-        }
+        try checkWritable()
         let bytes = try batch.recordBytes(within: settings.limits)
         guard bytes > 0 else { return }
         var left = batch.changes.count + batch.metadata.count
@@ -30,6 +26,24 @@ extension LogEngine {
         account(written: Int(queue.appliedEnd - start))
     }
 
+    public func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
+        try checkWritable()
+        let bytes = try settings.limits.recordBytes(key: key, note: note, valueBytes: value.readableBytes)
+        try settings.limits.check(changeBytes: bytes)
+        makeRoom(for: bytes)
+        write(value, note: note, group, key, flags: RecordHead.first | RecordHead.last)
+        if compaction.quietRests > 0 { compaction.wake(settings) }
+        account(written: bytes)
+    }
+
+    private func checkWritable() throws(StorageFailure) {
+        mayHaveWork = true
+        if case .readOnly(let failure) = writability {
+            noteRefusal()
+            throw failure
+        }
+    }
+
     /// Seals the active segment where a batch of so many bytes would not fit.
     func makeRoom(for bytes: Int) {
         guard queue.mustRoll(for: bytes, segmentBytes: settings.segmentBytes) else { return }
@@ -44,22 +58,32 @@ extension LogEngine {
     }
 
     private func write(_ change: Change, flags: UInt8) {
-        change.key.withUnsafeReadableBytes { key in
-            change.note.withUnsafeReadableBytes { note in
-                switch change.action {
-                case .put(let value):
-                    value.withUnsafeReadableBytes { value in
-                        let location = append(.put, flags, change.group, key, note, value)
-                        counters.acceptedBytes += key.count + value.count
-                        setLive(change.group, key, location)
-                    }
-                case .remove:
-                    let nothing = UnsafeRawBufferPointer(start: nil, count: 0)
-                    let location = append(.remove, flags, change.group, key, note, nothing)
-                    segments.update(location.segment) { $0.removalBytes += Int(location.length) }
-                    counters.acceptedBytes += key.count
-                    if let old = index.remove(change.group, key) { segments.becameDead(old) }
+        switch change.action {
+        case .put(let value): write(value, note: change.note, change.group, change.key, flags: flags)
+        case .remove: writeRemoval(note: change.note, change.group, change.key, flags: flags)
+        }
+    }
+
+    private func write(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer, flags: UInt8) {
+        key.withUnsafeReadableBytes { key in
+            note.withUnsafeReadableBytes { note in
+                value.withUnsafeReadableBytes { value in
+                    let location = append(.put, flags, group, key, note, value)
+                    counters.acceptedBytes += key.count + value.count
+                    setLive(group, key, location)
                 }
+            }
+        }
+    }
+
+    private func writeRemoval(note: ByteBuffer, _ group: Group, _ key: ByteBuffer, flags: UInt8) {
+        key.withUnsafeReadableBytes { key in
+            note.withUnsafeReadableBytes { note in
+                let nothing = UnsafeRawBufferPointer(start: nil, count: 0)
+                let location = append(.remove, flags, group, key, note, nothing)
+                segments.update(location.segment) { $0.removalBytes += Int(location.length) }
+                counters.acceptedBytes += key.count
+                if let old = index.remove(group, key) { segments.becameDead(old) }
             }
         }
     }
@@ -107,29 +131,35 @@ extension LogEngine {
     }
 }
 
+extension StorageLimits {
+    /// What one change takes in the log; throws where a part of it exceeds a limit.
+    @inline(__always)
+    fileprivate func recordBytes(key: ByteBuffer, note: ByteBuffer, valueBytes value: Int) throws(StorageFailure) -> Int
+    {
+        let (key, note) = (key.readableBytes, note.readableBytes)
+        guard key <= maxKeyBytes else { throw .keyTooLarge(bytes: key, limit: maxKeyBytes) }
+        guard note <= Self.maxNoteBytes else { throw .valueTooLarge(bytes: note, limit: Self.maxNoteBytes) }
+        guard value <= maxValueBytes else { throw .valueTooLarge(bytes: value, limit: maxValueBytes) }
+        return LogFormat.recordHeadLength + key + note + value
+    }
+
+    /// Throws where the changes of one batch take too much together.
+    fileprivate func check(changeBytes bytes: Int) throws(StorageFailure) {
+        let limit = min(maxBatchBytes, Self.longestBatch)
+        guard bytes <= limit else { throw .valueTooLarge(bytes: bytes, limit: limit) }
+    }
+}
+
 extension Batch {
     /// What the batch's records take in the log; throws where a part of it exceeds a limit.
     func recordBytes(within limits: StorageLimits) throws(StorageFailure) -> Int {
         var total = 0
         for place in changes.indices {
-            let key = changes[place].key.readableBytes
-            guard key <= limits.maxKeyBytes else {
-                throw .keyTooLarge(bytes: key, limit: limits.maxKeyBytes)
-            }
-            let note = changes[place].note.readableBytes
-            guard note <= StorageLimits.maxNoteBytes else {
-                throw .valueTooLarge(bytes: note, limit: StorageLimits.maxNoteBytes)
-            }
             var value = 0
             if case .put(let bytes) = changes[place].action { value = bytes.readableBytes }
-            guard value <= limits.maxValueBytes else {
-                throw .valueTooLarge(bytes: value, limit: limits.maxValueBytes)
-            }
-            total += LogFormat.recordHeadLength + key + note + value
+            total += try limits.recordBytes(key: changes[place].key, note: changes[place].note, valueBytes: value)
         }
-        guard total <= limits.maxBatchBytes else {
-            throw .valueTooLarge(bytes: total, limit: limits.maxBatchBytes)
-        }
+        try limits.check(changeBytes: total)
         // Metadata is the node's own, and no caller's: only the format bounds it.
         for change in metadata {
             let name = change.name.utf8.count

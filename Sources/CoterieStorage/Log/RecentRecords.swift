@@ -27,6 +27,7 @@ struct RecentRecords: ~Copyable {
     private var lap = 0
     /// Sets of `ways` places, the newest put first. No two of a set have one tag, so a key has one place at most.
     private var table: [Put] = []
+    private var copies = ReusedBuffer()
 
     /// A put's position, and a tag of 12 bits of its key's hash, by which most others are told apart without a look at them.
     private struct Put {
@@ -70,12 +71,12 @@ struct RecentRecords: ~Copyable {
 
     /// The value of a key; nil where it is not found here. O(its bytes).
     @inline(__always)
-    func value(of key: ByteBuffer, in group: Group) -> ByteBuffer? {
+    mutating func value(of key: ByteBuffer, in group: Group) -> ByteBuffer? {
         copy(of: key, in: group) { record, raw in record.value(in: raw) }
     }
 
     /// The same with head, key and note, as the log has it.
-    func record(of key: ByteBuffer, in group: Group) -> ByteBuffer? {
+    mutating func record(of key: ByteBuffer, in group: Group) -> ByteBuffer? {
         copy(of: key, in: group) { record, raw in raw.part(record.start, record.head.length) }
     }
 
@@ -85,7 +86,7 @@ struct RecentRecords: ~Copyable {
     }
 
     @inline(__always)
-    private func copy(
+    private mutating func copy(
         of key: ByteBuffer, in group: Group, _ part: (ParsedRecord, UnsafeRawBufferPointer) -> UnsafeRawBufferPointer
     ) -> ByteBuffer? {
         guard !table.isEmpty else { return nil }
@@ -94,7 +95,8 @@ struct RecentRecords: ~Copyable {
             return ring.withVeryUnsafeBytes { raw in
                 let record = ParsedRecord(head: RecordHead(.put, in: raw, at: start), start: start)
                 guard record.isOf(key, in: group, raw), record.bodyIsIntact(in: raw) else { return nil }
-                return ByteBuffer(copying: part(record, raw))
+                let part = part(record, raw)
+                return copies.next(atMost: part.count) { $0.raw(part) }
             }
         }
     }

@@ -100,12 +100,12 @@ struct WriteQueue: ~Copyable {
         guard let active else { preconditionFailure("a record needs a segment") }
         let offset = tailEnd
         let length = head.length
-        tail.writeWithUnsafeMutableBytes(minimumWritableBytes: length) { raw in
+        tail.write(atMost: length) {
+            let raw = $0.room(length)
             head.write(key: key, to: raw, segment: active, offset: offset)
             raw.write(note, at: LogFormat.recordHeadLength + key.count)
             raw.write(value, at: LogFormat.recordHeadLength + key.count + note.count)
-            recent.keep(UnsafeRawBufferPointer(raw).part(0, length), head, key)
-            return length
+            recent.keep(UnsafeRawBufferPointer(raw), head, key)
         }
         appliedEnd += UInt64(length)
         return Location(segment: active, offset: offset, length: UInt32(length), checksum: head.bodyChecksum)

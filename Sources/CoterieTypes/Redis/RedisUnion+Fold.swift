@@ -18,6 +18,12 @@ extension RedisUnion {
 
     /// Whether there is a note that the minter has to discharge.
     public static func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool {
+        hasUnnamed(object) { $0.kind == RedisEntry.takenKind } && hasNote(for: minter, in: object)
+    }
+
+    /// By itself, as `dropOrphans` is.
+    @inline(never)
+    private static func hasNote(for minter: ReplicaID, in object: CausalObject) -> Bool {
         hasUnnamed(object) { sibling in
             guard sibling.kind == RedisEntry.takenKind,
                 case .taken(let parts) = try? RedisEntry(sibling)

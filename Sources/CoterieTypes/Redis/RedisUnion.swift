@@ -50,12 +50,14 @@ public enum RedisUnion: ReplicatedType {
         _ value: ByteBuffer, _ object: CausalObject, _ occasion: Occasion
     ) -> TypeChange? {
         var latest: HybridTime?
-        if let only = object.siblings.first {
-            guard object.siblings.count == 1, only.kind == RedisEntry.plainKind,
-                let time: UInt64 = only.payload.getInteger(at: only.payload.readerIndex + 2)
-            else { return nil }
+        let takesMore = object.siblings.anySatisfy { sibling in
+            guard latest == nil, sibling.kind == RedisEntry.plainKind,
+                let time: UInt64 = sibling.payload.getInteger(at: sibling.payload.readerIndex + 2)
+            else { return true }
             latest = HybridTime(rawValue: time)
+            return false
         }
+        if takesMore { return nil }
         let time = HybridTime.next(at: occasion.now, after: latest)
         return TypeChange(
             drops: object.liveDots, payloads: [RedisEntry.plain(value, at: time)])

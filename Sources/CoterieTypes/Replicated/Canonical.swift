@@ -20,8 +20,8 @@ extension Canonical {
     }
 
     /// Reads bytes that are one value and nothing else. `what` names them in errors.
-    public init(decoding bytes: ByteBuffer, as what: String) throws(TypeFault) {
-        var reader = TypeReader(bytes, of: what)
+    public init(decoding bytes: borrowing ByteBuffer, as what: borrowing String) throws(TypeFault) {
+        var reader = TypeReader(copy bytes, of: copy what)
         try self.init(from: &reader)
         try reader.expectEnd()
     }
@@ -35,8 +35,8 @@ public struct TypeReader {
     public let what: String
 
     public init(_ bytes: ByteBuffer, of what: String) {
-        self.bytes = bytes
         start = bytes.readerIndex
+        self.bytes = bytes
         self.what = what
     }
 

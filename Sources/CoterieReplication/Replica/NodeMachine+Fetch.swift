@@ -1,0 +1,146 @@
+// The replica answers the reads of other coordinators: with its object, or with its word that it has the same.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieRing
+import CoterieStorage
+import CoterieWire
+import NIOCore
+
+extension NodeMachine {
+    /// A read of another coordinator.
+    func receive(_ fetch: Fetch, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        if isEarly(fetch.epoch, .fetch(fetch), from: member, now, &effects) { return }
+        counters.fetches += 1
+        if let timeLeft = fetch.timeLeft, isOver(timeLeft, now) {
+            // Nothing is read for it. That this node lives is told all the same, in a few bytes: a silent one is suspected.
+            counters.expired += 1
+            answer(fetch, .refused(.overloaded), member, &effects)
+            return
+        }
+        if fetch.hints {
+            answerFromHints(fetch, from: member, now, &effects)
+            return
+        }
+        if let code = objection(toReading: fetch.group, fetch.key, epoch: fetch.epoch, from: member, &effects) {
+            answer(fetch, .refused(code), member, &effects)
+        } else if let result = engine.get(fetch.group, fetch.key.bytes, unless: fetch.digest) {
+            answerFetch(fetch, from: member, result, &effects)
+        } else {
+            counters.digestHits += 1
+            answer(fetch, .same, member, &effects)
+        }
+    }
+
+    /// Reads of another coordinator, which has the keys itself.
+    func receive(_ confirm: Confirm, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        if isEarly(confirm.epoch, .confirm(confirm), from: member, now, &effects) { return }
+        counters.fetches += confirm.keys.count
+        let isOver = isOver(confirm.timeLeft, now)
+        if isOver { counters.expired += confirm.keys.count }
+        var confirmed = Confirmed(exchange: confirm.exchange, epoch: layout.epoch, round: rounds.current)
+        var bytes = 0
+        for (place, key) in confirm.keys.enumerated() {
+            // A key that many ask for at once is read once: of a large object that is all its bytes.
+            if place > 0, key.digest == confirm.keys[place - 1].digest, key == confirm.keys[place - 1],
+                confirmed.exceptions.last?.place != UInt32(place - 1)
+            {
+                if key.digest != 0 { counters.digestHits += 1 }
+                continue
+            }
+            var status = isOver ? .refused(.overloaded) : compare(key, epoch: confirm.epoch, from: member, &effects)
+            if case .same = status { continue }
+            if case .object(let object) = status {
+                if bytes + object.readableBytes <= Self.mostReturned {
+                    bytes += object.readableBytes
+                } else {
+                    status = nil
+                }
+            }
+            confirmed.exceptions.append(Confirmed.Exception(place: UInt32(place), status: status))
+        }
+        effects.append(.send(.confirmed(confirmed), to: member))
+    }
+
+    /// Of objects that differ so many bytes are returned with the answer; others are asked for by themselves.
+    private static let mostReturned = 64 << 10
+
+    /// Nil where the record lies on disk.
+    private func compare(
+        _ key: Confirm.Key, epoch: Epoch, from member: MemberNumber, _ effects: inout Effects
+    ) -> FetchReply.Status? {
+        let n = layout.typeIndex(of: key.key).map { layout.bucketTypes[$0].n } ?? 1
+        let group = Group(partition: key.partition, n: UInt8(n))
+        if let code = objection(toReading: group, key.key, epoch: epoch, from: member, &effects) {
+            return .refused(code)
+        }
+        guard let result = engine.get(group, key.key.bytes, unless: key.digest) else {
+            counters.digestHits += 1
+            return .same
+        }
+        let status = status(of: result, key.key, comparedWith: key.digest, &effects)
+        if key.digest == 0, status == .absent { return .same }
+        return status
+    }
+
+    private func objection(
+        toReading group: Group, _ key: ObjectKey, epoch: Epoch, from member: MemberNumber, _ effects: inout Effects
+    ) -> ErrorCode? {
+        if let code = objection(to: group, key, epoch: epoch, from: member, &effects),
+            code != .notOwner || !settings.omitted.contains(.readsFromOwners)
+        {
+            return code
+        }
+        return objectionToReading
+    }
+
+    /// Why this replica is not read now, whatever the key.
+    var objectionToReading: ErrorCode? {
+        guard service == .serving else { return .notInSync }
+        return disk.isBacklogged ? .overloaded : nil
+    }
+
+    /// Answers from the stored bytes: the object is not taken apart.
+    func answerFetch(
+        _ fetch: Fetch, from member: MemberNumber, _ result: ReadResult, _ effects: inout Effects
+    ) {
+        if case .pending(let ticket) = result {
+            loads.insert(.fetch(fetch, from: member), fetch.group, fetch.key, ticket)
+        } else if let status = status(of: result, fetch.key, comparedWith: fetch.digest, &effects) {
+            answer(fetch, status, member, &effects)
+        }
+    }
+
+    /// What another coordinator is told of a record; nil while it is read.
+    private func status(
+        of result: ReadResult, _ key: ObjectKey, comparedWith digest: UInt64?, _ effects: inout Effects
+    ) -> FetchReply.Status? {
+        switch result {
+        case .pending: return nil
+        case .absent: return .absent
+        case .corrupt(let fault):
+            lost(key, fault, &effects)
+            return .refused(.corrupt)
+        case .found(let bytes):
+            do throws(ObjectCodecError) {
+                // No digest was sent, no digest is needed.
+                guard let digest, try CausalObject.digest(ofEncoded: bytes) == digest else { return .object(bytes) }
+                counters.digestHits += 1
+                return .same
+            } catch {
+                _ = interpret(result, key, &effects)
+                return .refused(.corrupt)
+            }
+        }
+    }
+
+    func answer(
+        _ fetch: Fetch, _ status: FetchReply.Status, _ member: MemberNumber,
+        _ effects: inout Effects
+    ) {
+        let reply = FetchReply(
+            exchange: fetch.exchange, epoch: layout.epoch, round: rounds.current, status: status,
+            handled: knowledge.handled(of: fetch.floor, in: fetch.group))
+        effects.append(.send(.fetchReply(reply), to: member))
+    }
+}

@@ -1,0 +1,56 @@
+// What the store knows of a large object, beside its records.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieStorage
+import NIOCore
+import Testing
+
+@testable import CoterieReplication
+
+@Suite struct ObjectStoreTests {
+    private let engine = ToyEngine()
+    private let group = Group(partition: PartitionIndex(1), n: 3)
+    private let key = ObjectKey(type: "sets", bucket: "b", key: "k").bytes
+
+    /// A base and so many patches.
+    private func stored(patches: Int) throws -> (ObjectStore, CausalObject) {
+        let store = ObjectStore(engine, largeBytes: 64, knownBytes: 1 << 20)
+        let replica = ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 1))
+        var object = CausalObject()
+        for counter in 1 ... 50 + UInt64(patches) {
+            object.write(dot: Dot(replica, counter), payload: ByteBuffer(integer: counter), observed: VersionVector())
+            if counter >= 50 { try store.put(object, nil, note: ByteBuffer(), group, key) }
+        }
+        try #require(store.patchNumbers(group, key).count == patches)
+        return (store, object)
+    }
+
+    private func settle(_ store: ObjectStore) -> [StorageEvent] {
+        var events: [StorageEvent] = []
+        while let work = store.nextWork() {
+            store.complete(DiskCompletion(id: work.id, outcome: .done([])), into: &events)
+        }
+        return events
+    }
+
+    @Test(arguments: [0, 2]) func recordsThatHaveToBeWaitedForAreReadOnce(patches: Int) throws {
+        let (store, object) = try stored(patches: patches)
+        #expect(store.get(group, key, unless: object.digest) == nil)
+        #expect(store.get(group, key, unless: object.digest ^ 1) == .found(object.encoded()))
+        engine.readsAreSlow = true
+        guard case .pending(let ticket) = store.get(group, key, unless: object.digest) else {
+            Issue.record("it has not waited for the disk")
+            return
+        }
+        #expect(settle(store) == [.loaded(ticket, .found(object.encoded()))])
+    }
+
+    @Test(arguments: [0, 2]) func aSmallObjectTakesThePlaceOfAll(patches: Int) throws {
+        var (store, object) = try stored(patches: patches)
+        object.retain { $0.dot.counter == 1 }
+        try store.put(object, nil, note: ByteBuffer(), group, key)
+        #expect(store.object(group, key) == nil && store.patchNumbers(group, key).isEmpty)
+        #expect(store.get(group, key) == .found(object.encoded()))
+    }
+}
