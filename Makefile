@@ -8,7 +8,7 @@
 # make format     the formatter's will
 # make bench      a cluster of three beside redis-server under one load: ratios, CPU, latency, doors; what is asked and what is met (BENCH_FLAGS=--quick)
 # make scale      how speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys, large collections, faults, memory, expiry, long commands and many keys (SCALE_FLAGS="--keys 10000000")
-# make parts      what single parts take, in instructions and allocations, against their budget (PARTS_FLAGS=--renew)
+# make parts      what single parts take, in instructions, allocations and references, against their budget (PARTS_FLAGS=--renew)
 # make profile    notes what runs often, for the optimiser (after large changes; takes as long as a build from nothing)
 # make start-order   notes what a node runs when it starts, for the linker (after make profile; half a minute)
 # make sim        a minute of simulated clusters under faults, seeds from the commit (FROM=n: from there); planted bugs; changing layouts and members; two bad disks; the types' laws

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What parts of the store take, in instructions and allocations for each operation: `make parts`.
+"""What parts of the store take, in instructions, allocations and counted references for each operation: `make parts`.
 
 Instructions are counted by valgrind, not timed: they are the same on a busy machine. The budget beside this file says how many
 each part may take; whoever makes a part dearer by more than the allowance says so by renewing it (`--renew`).
@@ -18,6 +18,9 @@ import tempfile
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
 # Of the budget: what compilers and libraries may differ in.
 ALLOWANCE = 0.10
+# Calls that are counted. A reference takes few instructions and much time: it is counted atomically.
+CALLS = {"allocations": "malloc|calloc|posix_memalign|aligned_alloc", "references": "swift_retain|swift_retain_n"}
+MEASURES = ("instructions", *CALLS)
 
 
 def main():
@@ -46,7 +49,7 @@ def main():
 def is_over(part, budget):
     if budget is None:
         return True
-    return any(part[what] > budget[what] * (1 + ALLOWANCE) + 1 for what in ("instructions", "allocations"))
+    return any(part[what] > budget[what] * (1 + ALLOWANCE) + 1 for what in MEASURES)
 
 
 def for_valgrind(coterie, scratch):
@@ -57,7 +60,7 @@ def for_valgrind(coterie, scratch):
 
 
 def count(coterie):
-    """Each part's instructions and allocations for one operation."""
+    """Each part's measures for one operation."""
     with tempfile.TemporaryDirectory() as scratch:
         binary = for_valgrind(coterie, scratch)
         listed = subprocess.run([binary, "storage", "parts", "--list"], check=True, capture_output=True, text=True)
@@ -72,12 +75,12 @@ def count(coterie):
 
 
 def difference(once, twice, operations):
-    (instructions, allocations) = (more - less for more, less in zip(twice, once))
-    return {"instructions": round(instructions / operations), "allocations": round(allocations / operations, 1)}
+    instructions, *calls = ((more - less) / operations for more, less in zip(twice, once))
+    return {"instructions": round(instructions)} | {what: round(each, 1) for what, each in zip(CALLS, calls)}
 
 
 def profile(binary, name, times, path):
-    """Instructions of the loop, and allocations of the whole run."""
+    """Instructions of the loop, and `CALLS` of the whole run."""
     command = [
         "valgrind", "--tool=callgrind", "--collect-atstart=no", "--toggle-collect=*measuredPart*",
         "--compress-strings=no", f"--callgrind-out-file={path}", binary, "storage", "parts", "--only", name,
@@ -90,19 +93,16 @@ def profile(binary, name, times, path):
         sys.exit(f"{' '.join(command)}\nended with {run.returncode}:\n{run.stderr[-4000:]}")
     text = pathlib.Path(path).read_text()
     # A call's line stands behind the name of what is called.
-    calls = re.findall(r"^cfn=(?:malloc|calloc|posix_memalign|aligned_alloc)\ncalls=(\d+)", text, re.MULTILINE)
-    return int(re.search(r"^(?:totals|summary): (\d+)", text, re.MULTILINE).group(1)), sum(map(int, calls))
+    calls = (re.findall(rf"^cfn=(?:{names})\ncalls=(\d+)", text, re.MULTILINE) for names in CALLS.values())
+    return int(re.search(r"^(?:totals|summary): (\d+)", text, re.MULTILINE).group(1)), *(sum(map(int, each)) for each in calls)
 
 
 def table(counted, budget):
     width = max(map(len, counted))
-    print(f"{'for one operation':<{width}}  {'instructions':>12}  {'budget':>8}  {'allocations':>11}  {'budget':>6}")
+    print(f"{'for one operation':<{width}}", *(f"{what:>13}  {'budget':>8}" for what in MEASURES))
     for name, part in counted.items():
         allowed = budget.get(name, {})
-        print(
-            f"{name:<{width}}  {part['instructions']:>12,}  {allowed.get('instructions', 0):>8,}"
-            f"  {part['allocations']:>11}  {allowed.get('allocations', 0):>6}"
-        )
+        print(f"{name:<{width}}", *(f"{part[what]:>13,}  {allowed.get(what, 0):>8,}" for what in MEASURES))
 
 
 if __name__ == "__main__":
