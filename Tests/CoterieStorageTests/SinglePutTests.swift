@@ -34,7 +34,8 @@ import Testing
                 engine.settle(on: disk)
                 return try disk.list().sorted().map(disk.content)
             }
-            try #require(files[0] == files[1], "step \(step)")
+            let areAlike = files[0] == files[1]
+            try #require(areAlike, "step \(step): files of \(files.map { $0.compactMap { $0?.count } }) bytes")
         }
         #expect(wasFull && disks[0].operations.removals > 0)
     }
