@@ -73,6 +73,13 @@ import Testing
         expectOK(try SimulationRun(seed: seed, options: options).run())
     }
 
+    /// It had kept them for members that were lost since, and only another member or layout would have made it look at them.
+    @Test func theLastMemberDeliversItsHintsAfterARestart() throws {
+        var options = SimulationRun.Options()
+        (options.changesLayouts, options.changesMembers) = (true, true)
+        expectOK(try SimulationRun(seed: 2_251_572_990_335, options: options).run())
+    }
+
     /// What was found since somebody lists buckets meanwhile.
     ///
     /// - 6000897: a record that could not be read, then could, and then could not again was replaced by what the others had held

@@ -71,6 +71,8 @@ extension NodeMachine {
         if case .interval(let interval) = settings.durability { begin(.flush, every: interval) }
         tell(.start, now, &effects)
         resumeTransition(now, &effects)
+        // Some may be for slots that are its own by now, and no other member may ever connect.
+        wakeHints(now, &effects)
         recordStart(&effects)
     }
 
