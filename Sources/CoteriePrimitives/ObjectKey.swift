@@ -93,6 +93,15 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
         return component(from: ends.bucket, to: ends.key)
     }
 
+    /// Its `typePrefix` and its `bucketPrefix`, as slices. O(length), no allocation.
+    public var prefixes: (type: ByteBuffer, bucket: ByteBuffer) {
+        let ends = ends
+        var prefixes = (type: bytes, bucket: bytes)
+        prefixes.type.moveWriterIndex(to: bytes.readerIndex + ends.type)
+        prefixes.bucket.moveWriterIndex(to: bytes.readerIndex + ends.bucket)
+        return prefixes
+    }
+
     /// The hash that places the key on the ring.
     public func hash(with key: HashKey) -> UInt64 {
         bytes.withUnsafeReadableBytes { stableHash($0, key: key) }

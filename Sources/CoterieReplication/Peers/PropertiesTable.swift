@@ -11,6 +11,8 @@ import NIOCore
 /// All overrides that this node knows.
 struct PropertiesTable {
     private var byBucket: [ByteBuffer: PropertiesUpdate] = [:]
+    /// Those of whole types once more, by `typePrefix`: that is a part of each key, unlike the prefix of the empty bucket.
+    private var byType: [ByteBuffer: BucketProperties] = [:]
 
     init() {}
 
@@ -21,7 +23,7 @@ struct PropertiesTable {
         decoder.append(record)
         while let frame = try? decoder.next() {
             if case .properties(let update)? = try? Message.decode(kind: frame.kind, body: frame.body) {
-                byBucket[update.bucket] = update
+                keep(update)
             }
         }
     }
@@ -47,22 +49,32 @@ struct PropertiesTable {
         }
         var update = update
         update.bucket = update.bucket.detached
-        byBucket[update.bucket] = update
+        keep(update)
         return true
+    }
+
+    private mutating func keep(_ update: PropertiesUpdate) {
+        byBucket[update.bucket] = update
+        // The prefix may come from a peer, and be none.
+        let first = ObjectKey(encoded: ObjectKey(in: update.bucket, key: ByteBuffer()).bytes)
+        if let first, first.bucket.readableBytes == 0 { byType[first.prefixes.type] = update.properties }
     }
 
     /// What holds for a key: the type's own, its overrides, the bucket's overrides.
     func effective(for key: ObjectKey, of type: BucketType) -> BucketProperties {
         if byBucket.isEmpty { return type.properties }
-        return effective(bucket: ObjectKey.bucketPrefix(type: key.type, bucket: key.bucket), of: type)
+        return effective(key.prefixes, of: type)
     }
 
     func effective(bucket: ByteBuffer, of type: BucketType) -> BucketProperties {
-        let typePrefix = ObjectKey.bucketPrefix(type: ByteBuffer(string: type.name), bucket: ByteBuffer())
+        effective((ObjectKey.typePrefix(ByteBuffer(string: type.name)), bucket), of: type)
+    }
+
+    private func effective(_ prefixes: (type: ByteBuffer, bucket: ByteBuffer), of type: BucketType) -> BucketProperties
+    {
         var properties = type.properties
-        for prefix in [typePrefix, bucket] {
-            if let update = byBucket[prefix] { properties = properties.merging(overrides: update.properties) }
-        }
+        if let overrides = byType[prefixes.type] { properties = properties.merging(overrides: overrides) }
+        if let update = byBucket[prefixes.bucket] { properties = properties.merging(overrides: update.properties) }
         return properties
     }
 }

@@ -1,0 +1,35 @@
+// Which of an operator's overrides hold for a key.
+
+import CoteriePrimitives
+import CoterieReplication
+import CoterieRing
+import CoterieWire
+import NIOCore
+import Testing
+
+@Suite struct PropertiesTests {
+    @Test func thoseOfItsBucketComeBeforeThoseOfItsType() throws {
+        let cluster = try TestCluster()
+        func set(_ bucket: String, r: Quorum?, token: UInt64) {
+            let prefix = ObjectKey(type: "default", bucket: bucket, key: "k").prefixes.bucket
+            let change = PropertiesChange(bucket: prefix, properties: r.map { BucketProperties(r: $0) })
+            cluster.feed(.setProperties(ReplyToken(rawValue: token), change), to: MemberNumber(1))
+            cluster.settle()
+        }
+        func quorums() -> [Int?] {
+            [("default", "a\0"), ("default", "a"), ("sets", "a\0")].map {
+                let request = ClientRequest(key: ObjectKey(type: $0, bucket: $1, key: "k"), operation: .get)
+                return cluster.call(2, request).receipt.asked.quorum
+            }
+        }
+        set("a\0", r: .one, token: 900)
+        #expect(quorums() == [1, 2, 2])
+        set("", r: .all, token: 901)
+        #expect(quorums() == [1, 3, 2])
+        cluster.restart(2)
+        cluster.settle()
+        #expect(quorums() == [1, 3, 2])
+        set("", r: nil, token: 902)
+        #expect(quorums() == [1, 2, 2])
+    }
+}
