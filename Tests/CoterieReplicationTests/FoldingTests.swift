@@ -42,6 +42,20 @@ extension TestCluster {
         #expect(cluster.sizes.allSatisfy { $0 < 40 } && Set(cluster.sizes).count == 1, "\(cluster.sizes)")
     }
 
+    /// Nobody writes it again, so it has to be remembered.
+    @Test func aLargeCounterIsFoldedWhenItsOwnerIsBack() throws {
+        var settings = ReplicationSettings.fastRounds()
+        (settings.foldedEntries, settings.largeObjectBytes) = (8, 100)
+        let cluster = try TestCluster(settings: settings)
+        cluster.kill(3)
+        for _ in 0 ..< 60 { #expect(cluster.call(1, add(1)).isStored) }
+        cluster.pass(.seconds(10))
+        #expect(cluster.sizes[0] == 60)
+        cluster.restart(3)
+        cluster.pass(.seconds(30))
+        #expect(cluster.sizes.allSatisfy { $0 < 14 } && cluster.value() == 60, "\(cluster.sizes)")
+    }
+
     @Test func whatEarlierLivesLeftIsFoldedToo() throws {
         var settings = ReplicationSettings.fastRounds()
         settings.foldedEntries = 8

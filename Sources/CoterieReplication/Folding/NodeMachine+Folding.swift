@@ -49,6 +49,8 @@ extension NodeMachine {
         guard case .object(let object) = load(candidate.group, candidate.key, &effects),
             type.isWorthFolding(object, by: minter.identity, entries: settings.foldedEntries)
         else { return false }
+        // Nothing is settled meanwhile, and the object grows: to find that out at each tick would keep all requests waiting.
+        if engine.isLarge(object), layout.holders(of: candidate.group).contains(where: isAway) { return true }
         if !minter.isAhead(object.context, in: candidate.group), let occasion = occasion(in: candidate.group),
             let change = try? type.fold(object, occasion)
         {
@@ -61,6 +63,8 @@ extension NodeMachine {
             minter: minter.identity, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true })
         return (try? type.fold(object, later)) != nil
     }
+
+    private func isAway(_ member: MemberNumber) -> Bool { member != me && !isReachable(member) }
 
     /// What is known of a group's owners; nil where one of them has told nothing, or something that is not here yet.
     private func occasion(in group: Group) -> FoldOccasion? {
