@@ -33,6 +33,10 @@ extension NodeMachine {
     }
 
     private func reason(_ target: MemberNumber, _ delivery: HintDelivery?, at now: Instant) -> String {
+        // What is for others by now does not wait for it.
+        if hints.waiting[target]?.partitions.keys.allSatisfy({ isForOthers(target, $0) }) == true {
+            return delivery?.waitsForBudget == true ? budgetReason : "they go to those who have its slots now"
+        }
         if !isReachable(target) { return "it is not connected" }
         if !isWell(target) { return "it is silent" }
         guard let delivery else { return "" }

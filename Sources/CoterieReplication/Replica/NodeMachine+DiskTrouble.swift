@@ -72,7 +72,7 @@ extension NodeMachine {
     /// Passes on or refuses a write that the own disk stands in the way of. False where it is to be tried here.
     func avoidDisk(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) -> Bool {
         guard !diskTakesMore || disk.reads.isStalled else { return false }
-        let othersWillDo = coordination.plan.owners.count(where: isWell) >= coordination.plan.options.asked.most
+        let othersWillDo = coordination.owners(where: isWell) >= coordination.plan.options.asked.most
         switch coordination.target {
         case .door where othersWillDo, .connection where othersWillDo:
             startForward(coordination, slot, now, &effects)

@@ -67,7 +67,7 @@ final class Coordination {
     var request: ClientRequest
     /// Under the layout of its epoch: made anew when another one is adopted.
     var plan: RequestPlan
-    /// Those of `request` and `plan`, which never change: a constant is looked at without counting references.
+    /// Copies of what never changes in `request` and `plan`: a constant is looked at without counting references.
     let key: ObjectKey
     let rule: TypeRule
     let started: Instant

@@ -36,7 +36,7 @@ extension NodeMachine {
             let store = Store(
                 exchange: 0, epoch: layout.epoch, round: found.round, group: coordination.plan.group,
                 key: coordination.key, object: found.object.encoded(), event: nil, durable: false)
-            merge(store, over: local.isEmpty ? .absent : .object(local), me, now, &effects)
+            merge(store, over: .object(local), me, now, &effects)
         }
         if service == .serving {
             startWrite(coordination, slot, now, &effects)
