@@ -68,7 +68,7 @@ extension CausalObject {
         !siblings.holds(dot, near: &next) && context.covers(dot)
     }
 
-    func hasSameDots(as other: CausalObject) -> Bool {
+    package func hasSameDots(as other: CausalObject) -> Bool {
         guard siblings.count == other.siblings.count else { return false }
         if let dot = siblings.soleDot { return dot == other.siblings.dot(at: 0) }
         return siblings.lacking(in: other.siblings, atMost: 1).isEmpty

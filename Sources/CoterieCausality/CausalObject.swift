@@ -91,6 +91,9 @@ public struct CausalObject: Hashable, Sendable {
 
     /// The same of these dots, which ascend, without a look at the others.
     package mutating func drop(_ dots: [Dot]) { siblings.replace(dots) }
+
+    /// The object with only these of its siblings, which ascend. O(1).
+    package func keeping(_ siblings: [Sibling]) -> CausalObject { CausalObject(context: context, siblings: siblings) }
 }
 
 extension CausalObject {

@@ -223,7 +223,7 @@ extension Condition {
 }
 
 extension RequestOptions {
-    fileprivate var mostBytes: Int { 14 * 20 + (floor.map(ByteWriter.size) ?? 0) }
+    fileprivate var mostBytes: Int { 14 * 20 + (floor.map(ByteWriter.size) ?? 0) + (projection?.mostBytes ?? 0) }
 
     fileprivate func encode(into out: inout ByteWriter) {
         if !counts.isEmpty {
@@ -242,6 +242,7 @@ extension RequestOptions {
         out.field(12, varint: returnBody ? 1 : 0)
         out.field(13, varint: head ? 1 : 0)
         if let floor { out.present(14, vector: floor) }
+        if let projection { out.present(15) { projection.encode(into: &$0) } }
     }
 
     fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
@@ -262,6 +263,7 @@ extension RequestOptions {
             case 12: returnBody = try reader.bool()
             case 13: head = try reader.bool()
             case 14: floor = try reader.vector()
+            case 15: projection = try reader.message(Projection.init(decoding:))
             default: try reader.skip()
             }
         }

@@ -156,6 +156,9 @@ extension Fetch {
         if !floor.isEmpty { out.writeOptional(7, floor) }
         if hints { out.write(atMost: 20) { $0.field(8, varint: 1) } }
         if let timeLeft { out.writePresent(9, zigzag: timeLeft.nanoseconds) }
+        if let projection {
+            out.write(atMost: projection.mostBytes) { $0.present(10) { projection.encode(into: &$0) } }
+        }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -168,6 +171,7 @@ extension Fetch {
         var floor = VersionVector()
         var hints = false
         var timeLeft: TimeSpan?
+        var projection: Projection?
         while try reader.next() {
             switch reader.field {
             case 1: exchange = try reader.varint()
@@ -179,6 +183,7 @@ extension Fetch {
             case 7: floor = try reader.vector()
             case 8: hints = try reader.bool()
             case 9: timeLeft = try reader.span()
+            case 10: projection = try reader.message(Projection.init(decoding:))
             default: try reader.skip()
             }
         }
@@ -187,6 +192,7 @@ extension Fetch {
         self.init(
             exchange: exchange, epoch: epoch, group: Group(partition: partition, n: n), key: key, digest: digest,
             floor: floor, hints: hints, timeLeft: timeLeft)
+        self.projection = projection
     }
 }
 
@@ -222,11 +228,12 @@ extension FetchReply {
 }
 
 extension FetchReply.Status {
-    /// One of the fields 4 to 7.
+    /// One of the fields 4 to 7, or 9.
     func encode(into out: inout ByteBuffer) {
         switch self {
         case .same: out.writePresent(4, varint: 1)
         case .object(let object): out.writeField(5, bytes: object)
+        case .projection(let object): out.writeField(9, bytes: object)
         case .absent: out.writePresent(6, varint: 1)
         case .refused(let code): out.writePresent(7, varint: UInt64(code.rawValue))
         }
@@ -239,6 +246,7 @@ extension FetchReply.Status {
         case 5: self = .object(try reader.slice())
         case 6 where try reader.bool(): self = .absent
         case 7: self = .refused(try reader.errorCode())
+        case 9: self = .projection(try reader.slice())
         default:
             try reader.skip()
             return nil

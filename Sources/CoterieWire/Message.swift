@@ -270,6 +270,9 @@ public struct Fetch: Hashable, Sendable {
     /// How much patience is left with the request that it is for; nil where its sender does not say.
     public var timeLeft: TimeSpan?
 
+    /// Of a large object only this is needed.
+    package var projection: Projection?
+
     public init(
         exchange: UInt64, epoch: Epoch, group: Group, key: ObjectKey, digest: UInt64?,
         floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan? = nil
@@ -290,6 +293,8 @@ public struct FetchReply: Hashable, Sendable {
         case same
         /// The encoded `CausalObject`; a marker too.
         case object(ByteBuffer)
+        /// The same with only those siblings that the fetch's projection asks for. Never to be stored.
+        case projection(ByteBuffer)
         case absent
         case refused(ErrorCode)
     }

@@ -52,6 +52,8 @@ public struct RequestOptions: Hashable, Sendable {
     public var head = false
     /// A floor: each of its entries must be met by what answers a read.
     public var floor: VersionVector?
+    /// Which entries are wanted of the object that the answer brings; nil: all.
+    package var projection: Projection?
 
     /// One, or none where nothing is chosen. They would be half of a request's bytes, which are copied at each of its steps.
     @usableFromInline var counts: [Counts] = []

@@ -11,12 +11,22 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
-from clusters import cluster
+from clusters import Target, cluster
 from loads import Meter, fill, fill_hash, redis_row
 
 
 def by_size(target, sizes=(100, 1_000, 10_000)):
     return [row for size in sizes for row in of_redis(target, size) + of_riak(target, size)] + [of_a_counter(target)]
+
+
+def by_node(target, size=10_000, count=3_000):
+    """One hash through each node in turn. Of five, two are no owners of it."""
+    fill_hash(target, "hash", size)
+    return [
+        redis_row(Target(target.name, target.pids, [port]), f"{words.split()[0]} at n{number}", count, f"-r {size} {words}")
+        for words in ("HSET hash __rand_int__ w", "HGET hash __rand_int__")
+        for number, port in enumerate(target.ports, 1)
+    ]
 
 
 def of_redis(target, size, count=1_000):
@@ -101,6 +111,11 @@ def varint(number):
 if __name__ == "__main__":
     if len(sys.argv) < 3:
         sys.exit(__doc__)
-    with tempfile.TemporaryDirectory() as scratch, cluster(sys.argv[1], f"{scratch}/three", 3) as three:
-        for each in by_size(three, map(int, sys.argv[2:])):
-            print(f"{each['name']:<24}{each['perSecond']:>8,}/s{each['processorMicroseconds']:>10,.0f} µs")
+    sizes = list(map(int, sys.argv[2:]))
+    with tempfile.TemporaryDirectory() as scratch:
+        with cluster(sys.argv[1], f"{scratch}/three", 3) as three:
+            rows = by_size(three, sizes)
+        with cluster(sys.argv[1], f"{scratch}/five", 5) as five:
+            rows += by_node(five, max(sizes))
+    for each in rows:
+        print(f"{each['name']:<24}{each['perSecond']:>8,}/s{each['processorMicroseconds']:>10,.0f} µs")

@@ -41,9 +41,22 @@ final class NodeBehindDoor: RESPNode {
 
     func perform(_ request: ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool {
         fake.state.withLock { $0.clock = now.milliseconds }
-        let reply = fake.performNow(request)
+        let reply = Self.least(of: fake.performNow(request), for: request)
         waiting.withLock { $0.append { done(reply) } }
         return request.operation.isWrite && state.withLock { $0.isOwner }
+    }
+
+    /// However small the key is: so each command shows that it asks for all that it needs.
+    private static func least(of reply: ClientReply, for request: ClientRequest) -> ClientReply {
+        guard let names = request.options.projection?.names else { return reply }
+        var reply = reply
+        switch reply.result {
+        case .object(let object): reply.result = .object(RedisUnion.projection(of: object, onto: names))
+        case .stored(let context, let object):
+            reply.result = .stored(context: context, object: object.map { RedisUnion.projection(of: $0, onto: names) })
+        case .failed: break
+        }
+        return reply
     }
 
     func expect(_ keys: [ExpectedKey]) { change { $0.announced.append((fake.requests.count, keys.map(\.isWrite))) } }

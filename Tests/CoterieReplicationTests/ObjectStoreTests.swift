@@ -36,10 +36,15 @@ import Testing
 
     @Test(arguments: [0, 2]) func recordsThatHaveToBeWaitedForAreReadOnce(patches: Int) throws {
         let (store, object) = try stored(patches: patches)
-        #expect(store.get(group, key, unless: object.digest) == nil)
-        #expect(store.get(group, key, unless: object.digest ^ 1) == .found(object.encoded()))
-        engine.readsAreSlow = true
-        guard case .pending(let ticket) = store.get(group, key, unless: object.digest) else {
+        for _ in 0 ..< 2 {
+            guard case .known(object, object.digest) = store.find(group, key, pagedBy: { nil }) else {
+                Issue.record("it is not known, or was read twice in one tick")
+                return
+            }
+            engine.readsAreSlow = true
+        }
+        store.tickEnded()
+        guard case .read(.pending(let ticket)) = store.find(group, key, pagedBy: { nil }) else {
             Issue.record("it has not waited for the disk")
             return
         }

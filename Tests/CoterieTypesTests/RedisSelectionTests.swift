@@ -41,13 +41,8 @@ import Testing
             if seed.isMultiple(of: 2) { keepers[place].page() }
             let object = keepers[place].object
             let whole = try RedisState(object)
-            for name in names {
-                let part = try RedisState(object, .named([name]))
-                try #require(part.family == whole.family && part.until == whole.until)
-                try #require(part.text(of: .field(name)) == whole.text(of: .field(name)))
-                try #require(part.score(of: name) == whole.score(of: name))
-                try #require(part.hasMember(name) == whole.hasMember(name))
-            }
+            for name in names { try compare(RedisState(object, .named([name])), with: whole, name) }
+            try compareProjections(of: keepers.map(\.object))
             try compareCollections(of: object, with: RedisValue(whole).content)
             let family = families.first { $0 == whole.family && draws.chance(4, in: 5) } ?? families[draws.below(3)]
             let operation = operation(on: family, &draws)
@@ -65,6 +60,29 @@ import Testing
             }
             _ = try? keepers[place].perform(operation)
         }
+    }
+
+    /// The law of `Projecting`; an object's projection agrees with itself at least.
+    private func compareProjections(of objects: [CausalObject]) throws {
+        let flat = try CausalObject(decoding: objects[0].encoded())
+        for other in objects {
+            var merged = objects[0].merged(with: other)
+            RedisUnion.settle(&merged)
+            let whole = try RedisState(merged)
+            for name in names {
+                let parts = [objects[0], other, flat].map { RedisUnion.projection(of: $0, onto: [name]) }
+                try #require(parts[0] == parts[2])
+                guard parts[0].liveDots == parts[1].liveDots else { continue }
+                try compare(RedisState(parts[0]), with: whole, name)
+            }
+        }
+    }
+
+    private func compare(_ part: RedisState, with whole: RedisState, _ name: ByteBuffer) throws {
+        try #require(part.family == whole.family && part.until == whole.until)
+        try #require(part.text(of: .field(name)) == whole.text(of: .field(name)))
+        try #require(part.score(of: name) == whole.score(of: name))
+        try #require(part.hasMember(name) == whole.hasMember(name))
     }
 
     private func compareCollections(of object: CausalObject, with content: RedisValue.Content) throws {

@@ -123,8 +123,11 @@ struct RandomMessages {
         options.returnBody = flag()
         options.head = flag()
         options.floor = maybe { $0.vector() }
+        options.projection = projection()
         return options
     }
+
+    private mutating func projection() -> Projection? { flag() ? Projection(onto: list { $0.bytes() }) : nil }
 
     mutating func operation() -> Operation {
         switch generator.below(4) {
@@ -226,7 +229,7 @@ struct RandomMessages {
     }
 
     private mutating func status() -> FetchReply.Status {
-        generator.pick([.same, .object(bytes()), .absent, .refused(errorCode())]) ?? .same
+        generator.pick([.same, .object(bytes()), .projection(bytes()), .absent, .refused(errorCode())]) ?? .same
     }
 
     private mutating func nextOfReplicas(_ kind: MessageKind) -> Message {
@@ -238,11 +241,12 @@ struct RandomMessages {
                     status: flag() ? .stored(durable: flag()) : flag() ? .refused(errorCode()) : .lacksBase,
                     others: list { $0.generator.next() }))
         case .fetch:
-            return .fetch(
-                Fetch(
-                    exchange: number(), epoch: epoch(), group: group(), key: key(), digest: maybe { $0.number() },
-                    floor: vector(), hints: flag(),
-                    timeLeft: maybe { TimeSpan(nanoseconds: Int64(bitPattern: $0.number())) }))
+            var fetch = Fetch(
+                exchange: number(), epoch: epoch(), group: group(), key: key(), digest: maybe { $0.number() },
+                floor: vector(), hints: flag(),
+                timeLeft: maybe { TimeSpan(nanoseconds: Int64(bitPattern: $0.number())) })
+            fetch.projection = projection()
+            return .fetch(fetch)
         case .fetchReply:
             return .fetchReply(
                 FetchReply(exchange: number(), epoch: epoch(), round: number(), status: status(), handled: vector()))

@@ -165,6 +165,8 @@ enum Samples {
     private static var replicas: [(String, Message)] {
         let e = Epoch(4)
         let write = Store.Event(dot: Dot(minter, 7), previous: 3)
+        var projecting = Fetch(exchange: 300, epoch: e, group: group, key: key, digest: nil)
+        projecting.projection = Projection(onto: [ByteBuffer(string: "a"), ByteBuffer()])
         return [
             (
                 "store",
@@ -233,6 +235,11 @@ enum Samples {
             ),
             ("fetch-same", .fetchReply(FetchReply(exchange: 300, epoch: e, round: 1, status: .same))),
             ("fetch-object", .fetchReply(FetchReply(exchange: 300, epoch: e, status: .object(object.encoded())))),
+            ("fetch-projecting", .fetch(projecting)),
+            (
+                "fetch-projection",
+                .fetchReply(FetchReply(exchange: 300, epoch: e, status: .projection(object.encoded())))
+            ),
             ("fetch-absent", .fetchReply(FetchReply(exchange: 300, epoch: e, status: .absent))),
             ("fetch-refused", .fetchReply(FetchReply(exchange: 300, epoch: e, status: .refused(.notInSync)))),
             (

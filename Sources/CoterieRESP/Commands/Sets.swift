@@ -92,7 +92,7 @@ extension RESPClient {
         let count: Int64? = if arguments.count > 2 { try arguments.whole(2) } else { nil }
         // With a negative one a member may come more than once: so many bytes are made of few.
         guard count ?? 0 >= -1_000_000 else { throw .bad("value is out of range") }
-        return read(arguments[1], .outline) { (found) throws(RESPError) in
+        return read(arguments[1], .undecoded) { (found) throws(RESPError) in
             let members = try found.names(of: .set)
             guard let count else { return .answer(.bulkOrNull(self.pick(1, of: members).first)) }
             if count >= 0 { return .answer(.array(self.pick(Int(count), of: members).map { .bulk($0) })) }
@@ -114,7 +114,7 @@ extension RESPClient {
         guard arguments.count < 4 else { throw .syntax }
         guard arguments.count == 2 else {
             let count = try arguments.size(2, "value")
-            return replace(arguments[1], .outline) { (found) throws(RESPError) in
+            return replace(arguments[1], .undecoded) { (found) throws(RESPError) in
                 let picked = self.pick(count, of: try found.names(of: .set))
                 let answer = RESPValue.set(picked.map { .bulk($0) })
                 // Who gets fewer than were asked for is told that there were no others.
@@ -123,7 +123,7 @@ extension RESPClient {
                     ? .nothing(answer) : .write(.take(ElementList(picked), from: .set), answer, if: rule)
             }
         }
-        return read(arguments[1], .outline) { (found) throws(RESPError) in
+        return read(arguments[1], .undecoded) { (found) throws(RESPError) in
             guard let picked = self.pick(1, of: try found.names(of: .set)).first else { return .answer(.null) }
             let operation = RedisOperation.take(ElementList(picked), from: .set)
             return .write(self.writing(arguments[1], operation, seen: found.context)) { (reply) throws(RESPError) in

@@ -57,7 +57,11 @@ final class RESPClient: @unchecked Sendable {
 
     static func key(_ name: ByteBuffer) -> ObjectKey { ObjectKey(in: bucket, key: name) }
 
-    func reading(_ name: ByteBuffer) -> ClientRequest { reading(Self.key(name)) }
+    func reading(_ name: ByteBuffer, _ selection: RedisSelection = .all) -> ClientRequest {
+        var options = options
+        options.projection = selection.projection
+        return ClientRequest(key: Self.key(name), operation: .get, options: options)
+    }
 
     func reading(_ key: consuming ObjectKey) -> ClientRequest {
         ClientRequest(key: key, operation: .get, options: options)
@@ -68,9 +72,11 @@ final class RESPClient: @unchecked Sendable {
         /// Nil where nothing is there.
         private let state: RedisState?
         private let object: CausalObject
+        private let isWhole: Bool
 
         init(_ reply: ClientReply, _ selection: RedisSelection = .all, at now: WallTime) throws(RESPError) {
             object = try RESPClient.object(reply)
+            isWhole = selection.sufficientNames == nil
             let state = try RESPClient.state(of: object, selection)
             self.state = state.isThere(at: now) ? state : nil
         }
@@ -87,14 +93,19 @@ final class RESPClient: @unchecked Sendable {
             return state
         }
 
-        /// All its fields or members, whatever was selected.
-        func names(of family: RedisFamily) throws(RESPError) -> NameTable {
-            try state(of: family) == nil ? NameTable() : RedisUnion.names(of: family, in: object)
+        private var whole: CausalObject {
+            precondition(isWhole, "only a part of the key was asked for")
+            return object
         }
 
-        /// All its scores, whatever was selected.
+        /// All its fields or members; `undecoded` is enough.
+        func names(of family: RedisFamily) throws(RESPError) -> NameTable {
+            try state(of: family) == nil ? NameTable() : RedisUnion.names(of: family, in: whole)
+        }
+
+        /// All its scores, likewise.
         func ranking() throws(RESPError) -> RedisRanking {
-            let shown = try state(of: .sortedSet) == nil ? CausalObject() : object
+            let shown = try state(of: .sortedSet) == nil ? CausalObject() : whole
             do throws(TypeFault) { return try RedisRanking(shown) } catch { throw .bad("\(error)") }
         }
     }
@@ -119,19 +130,21 @@ final class RESPClient: @unchecked Sendable {
         _ name: ByteBuffer, _ selection: RedisSelection = .all,
         _ then: @escaping @Sendable (Found) throws(RESPError) -> Step
     ) -> Step {
-        .ask(reading(name)) { (reply) throws(RESPError) in try then(try Found(reply, selection, at: self.node.now)) }
+        .ask(reading(name, selection)) { (reply) throws(RESPError) in
+            try then(try Found(reply, selection, at: self.node.now))
+        }
     }
 
     /// Answers how many fields or members the key has.
     func count(_ name: ByteBuffer, _ family: RedisFamily) -> Step {
-        read(name, .outline) { (found) throws(RESPError) in .answer(.count(try found.names(of: family).count)) }
+        read(name, .undecoded) { (found) throws(RESPError) in .answer(.count(try found.names(of: family).count)) }
     }
 
     func readAll(
         _ names: some Sequence<ByteBuffer>, _ selection: RedisSelection = .all,
         _ then: @escaping @Sendable ([Found]) throws(RESPError) -> Step
     ) -> Step {
-        .askAll(names.map { reading($0) }) { (replies) throws(RESPError) in
+        .askAll(names.map { reading($0, selection) }) { (replies) throws(RESPError) in
             var found: [Found] = []
             for reply in replies { found.append(try Found(reply, selection, at: self.node.now)) }
             return try then(found)
@@ -142,7 +155,7 @@ final class RESPClient: @unchecked Sendable {
 
     /// What a write made.
     struct Written: Sendable {
-        /// The key as it is afterwards, where that was asked for.
+        /// The key as it is afterwards, where that was asked for: at least what the operation names.
         let object: CausalObject
         /// The last dot of the write; nil where it changed nothing.
         let last: Dot?
@@ -164,6 +177,7 @@ final class RESPClient: @unchecked Sendable {
     ) -> ClientRequest {
         var options = options
         options.returnBody = returnsObject
+        if returnsObject { options.projection = operation.selection.projection }
         let size =
             switch operation {
             case .assign(let value, _, _): value.readableBytes + 24
@@ -196,6 +210,10 @@ final class RESPClient: @unchecked Sendable {
             .answer(try then(try Self.written(reply)))
         }
     }
+}
+
+extension RedisSelection {
+    fileprivate var projection: Projection? { sufficientNames.flatMap(Projection.init(onto:)) }
 }
 
 /// What a command makes of what it has found.

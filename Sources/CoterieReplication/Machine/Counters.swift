@@ -45,6 +45,9 @@ public struct Counters: Equatable, Sendable {
     public var digestHits = 0
     /// Reads that needed no more than another owner's word.
     public var confirmedReads = 0
+    /// Reads that were answered with a part of a large object; those that began anew, since replicas differed in it.
+    public var projectedReads = 0
+    public var projectionMismatches = 0
     /// Requests, and parts of them, whose time was up before anything was done: dropped.
     public var expired = 0
     /// How often background work had to wait for its budget; how often that was cut because requests were slow.
@@ -113,6 +116,7 @@ public struct Counters: Equatable, Sendable {
             ("background_cuts", backgroundCuts), ("read_repairs", readRepairs),
             ("read_repairs_skipped", readRepairsSkipped),
             ("stores", stores), ("fetches", fetches), ("digest_hits", digestHits), ("confirmed_reads", confirmedReads),
+            ("projected_reads", projectedReads), ("projection_mismatches", projectionMismatches),
             ("stale_epochs", staleEpochs),
             ("discarded_siblings", discardedSiblings), ("sibling_warnings", siblingWarnings),
             ("identity_renewals", renewals), ("corrupt_records", faults), ("causality_faults", causalityFaults),

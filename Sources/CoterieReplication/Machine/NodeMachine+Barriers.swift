@@ -136,6 +136,7 @@ extension NodeMachine {
             takeBarrier(.written, barriers.forWritten, now)
             barriers.forWritten.removeAll(keepingCapacity: true)
         }
+        engine.tickEnded()
         while let work = engine.nextWork() { effects.append(.disk(work)) }
         lookAtDisk(now)
         hedgeLateReads(now, &effects)

@@ -23,12 +23,16 @@ extension NodeMachine {
             return
         }
         if let code = objection(toReading: fetch.group, fetch.key, epoch: fetch.epoch, from: member, &effects) {
-            answer(fetch, .refused(code), member, &effects)
-        } else if let result = engine.get(fetch.group, fetch.key.bytes, unless: fetch.digest) {
-            answerFetch(fetch, from: member, result, &effects)
-        } else {
+            return answer(fetch, .refused(code), member, &effects)
+        }
+        switch engine.find(fetch.group, fetch.key.bytes, pagedBy: { rule(of: fetch.key).labelling }) {
+        case .read(let result): answerFetch(fetch, from: member, result, &effects)
+        case .known(_, let digest) where digest == fetch.digest:
             counters.digestHits += 1
             answer(fetch, .same, member, &effects)
+        case .known(let object, _):
+            let part = project(object, of: fetch.key, fetch.projection)
+            answer(fetch, part.map { .projection($0.encoded()) } ?? .object(object.encoded()), member, &effects)
         }
     }
 
@@ -65,7 +69,7 @@ extension NodeMachine {
     /// Of objects that differ so many bytes are returned with the answer; others are asked for by themselves.
     private static let mostReturned = 64 << 10
 
-    /// Nil where the record lies on disk.
+    /// Nil where the record lies on disk, or a projection of what differs may do.
     private func compare(
         _ key: Confirm.Key, epoch: Epoch, from member: MemberNumber, _ effects: inout Effects
     ) -> FetchReply.Status? {
@@ -74,13 +78,15 @@ extension NodeMachine {
         if let code = objection(toReading: group, key.key, epoch: epoch, from: member, &effects) {
             return .refused(code)
         }
-        guard let result = engine.get(group, key.key.bytes, unless: key.digest) else {
+        switch engine.find(group, key.key.bytes, pagedBy: { nil }) {
+        case .read(let result):
+            let status = status(of: result, key.key, comparedWith: key.digest, &effects)
+            return key.digest == 0 && status == .absent ? .same : status
+        case .known(_, key.digest):
             counters.digestHits += 1
             return .same
+        case .known(let object, _): return rule(of: key.key).projects ? nil : .object(object.encoded())
         }
-        let status = status(of: result, key.key, comparedWith: key.digest, &effects)
-        if key.digest == 0, status == .absent { return .same }
-        return status
     }
 
     private func objection(
@@ -139,7 +145,7 @@ extension NodeMachine {
         _ effects: inout Effects
     ) {
         let reply = FetchReply(
-            exchange: fetch.exchange, epoch: layout.epoch, round: rounds.current, status: status,
+            exchange: fetch.exchange, epoch: layout.epoch, round: rounds.current, status: projected(status, for: fetch),
             handled: knowledge.handled(of: fetch.floor, in: fetch.group))
         effects.append(.send(.fetchReply(reply), to: member))
     }

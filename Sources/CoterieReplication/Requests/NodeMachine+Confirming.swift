@@ -199,10 +199,9 @@ extension NodeMachine {
         coordination.asked = question.sent
         coordination.lookAt = isAnswered ? nil : whenToLook(coordination)
         let slot = reserve(for: coordination)
-        let machine = readMachine(plan, plan.options)
-        _ = machine.own(
-            read.object.isEmpty ? .absent : .object(read.object), round: question.round, handled: VersionVector(),
-            of: me, rule: plan.rule)
+        let machine = readMachine(plan, plan.options, read.request.options.projection)
+        _ = ownAnswered(
+            read.object.isEmpty ? .absent : .object(read.object), round: question.round, machine, coordination)
         machine.lossesBefore = question.losses
         for owner in plan.owners where owner != me && owner != question.owner { _ = machine.leaveOut(owner) }
         if isAnswered {

@@ -117,7 +117,9 @@ extension NodeMachine {
             for advert in adverts.adverts { knowledge.update(advert.group) { $0.isUnadvertised = true } }
         case .fetchReply(let reply):
             // Too much waits for that member, or the object is too long: it asks somebody else sooner than in vain.
-            if case .object = reply.status {
+            switch reply.status {
+            case .same, .absent, .refused: break
+            case .object, .projection:
                 var refusal = reply
                 refusal.status = .refused(.overloaded)
                 effects.append(.send(.fetchReply(refusal), to: member))

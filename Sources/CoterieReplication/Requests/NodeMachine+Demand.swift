@@ -30,6 +30,8 @@ extension NodeMachine {
         var options = coordination.request.options
         options.returnBody = true
         options.floor = nil
+        // What it answers is stored here.
+        options.projection = nil
         let request = ClientRequest(
             key: coordination.key, operation: .update(next.operation, context: nil, id: nil), options: options)
         counters.demands += 1

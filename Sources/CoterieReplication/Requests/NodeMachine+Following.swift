@@ -61,7 +61,8 @@ extension NodeMachine {
             rule: plan.rule, options: plan.options, epoch: layout.epoch)
     }
 
-    private func renumber(_ coordination: Coordination, _ slot: UInt64, _ now: Now) -> UInt64 {
+    /// Gives a request another number: answers to what it has asked so far count for nothing.
+    func renumber(_ coordination: Coordination, _ slot: UInt64, _ now: Now) -> UInt64 {
         requests.release(slot)
         coordination.plan = planned(coordination.plan)
         coordination.lookAt = whenToLook(coordination, from: now.monotonic)

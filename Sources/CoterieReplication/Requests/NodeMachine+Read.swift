@@ -16,7 +16,8 @@ extension NodeMachine {
     ) {
         let (group, owners, key) = (coordination.plan.group, coordination.plan.owners, coordination.key)
         coordination.asked = now.monotonic
-        let machine = readMachine(coordination.plan, options)
+        let machine = readMachine(
+            coordination.plan, options, then == .answer ? coordination.request.options.projection : nil)
         var verdict = Verdict.waiting
         if owners.contains(me) {
             switch ownAnswer(group, key, &effects) {
@@ -46,10 +47,11 @@ extension NodeMachine {
         if looksAtOwnHints { lookAtOwnHints(coordination, slot, now, &effects) }
     }
 
-    func readMachine(_ plan: RequestPlan, _ options: ResolvedOptions) -> ReadMachine {
+    func readMachine(_ plan: RequestPlan, _ options: ResolvedOptions, _ projection: Projection?) -> ReadMachine {
         let quorum = ReadQuorum(
             asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum)
-        return ReadMachine(owners: plan.owners, fallbacks: fallbacks(for: plan.group, options), quorum: quorum)
+        return ReadMachine(
+            owners: plan.owners, fallbacks: fallbacks(for: plan.group, options), quorum: quorum, projection: projection)
     }
 
     /// Asks an owner by itself who could not tell at once.
@@ -63,20 +65,26 @@ extension NodeMachine {
         from owner: MemberNumber, _ machine: ReadMachine, _ coordination: Coordination, _ slot: UInt64, _ now: Now,
         _ effects: inout Effects
     ) {
-        let fetch = Fetch(
+        var fetch = Fetch(
             exchange: slot, epoch: layout.epoch, group: coordination.plan.group, key: coordination.key,
             digest: machine.ownDigest, floor: coordination.request.options.floor ?? VersionVector(),
             timeLeft: coordination.deadline - now.monotonic)
+        fetch.projection = machine.projection
         effects.append(.send(.fetch(fetch), to: owner))
     }
 
-    /// The coordinator's own replica has answered.
-    private func ownAnswered(
-        _ answer: ReplicaAnswer, _ machine: ReadMachine, _ coordination: Coordination
+    /// The coordinator's own replica has answered, now or in an earlier `round`.
+    func ownAnswered(
+        _ answer: ReplicaAnswer, round: UInt64? = nil, _ machine: ReadMachine, _ coordination: Coordination
     ) -> Verdict {
+        var answer = answer
+        if case .object(let object) = answer, let part = project(object, of: coordination.key, machine.projection) {
+            answer = .projection(part)
+        }
         let floor = coordination.request.options.floor ?? VersionVector()
         return machine.own(
-            answer, round: rounds.current, handled: knowledge.handled(of: floor, in: coordination.plan.group), of: me,
+            answer, round: round ?? rounds.current, handled: knowledge.handled(of: floor, in: coordination.plan.group),
+            of: me,
             rule: coordination.rule)
     }
 
@@ -126,6 +134,7 @@ extension NodeMachine {
         _ coordination: Coordination, _ machine: ReadMachine, _ then: Coordination.ThenWhat,
         _ verdict: Verdict, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
+        if machine.needsWhole { return readWhole(coordination, slot, now, &effects) }
         var looksAtOwnHints = false
         if !machine.isDecided, then.needsQuorum {
             let isComplete = machine.waiting + machine.leftOut == 0
@@ -185,6 +194,7 @@ extension NodeMachine {
         _ coordination: Coordination, _ machine: ReadMachine, _ now: Now, _ effects: inout Effects
     ) {
         if machine.quorum.fallbacks > 0 { counters.fallbackReads += 1 }
+        if machine.isProjected { counters.projectedReads += 1 }
         answer(
             coordination, .object(coordination.rule.shown(machine.merged)), receipt(coordination, machine, now),
             &effects)

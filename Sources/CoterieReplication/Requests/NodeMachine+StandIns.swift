@@ -149,9 +149,10 @@ extension NodeMachine {
     ) -> Bool {
         let plan = coordination.plan
         guard let member = machine.nextFallback(where: { $0 != me && isWell($0) }) else { return false }
-        let fetch = Fetch(
+        var fetch = Fetch(
             exchange: slot, epoch: layout.epoch, group: plan.group, key: coordination.key, digest: nil,
             hints: true, timeLeft: coordination.deadline - now.monotonic)
+        fetch.projection = machine.projection
         effects.append(.send(.fetch(fetch), to: member))
         return true
     }

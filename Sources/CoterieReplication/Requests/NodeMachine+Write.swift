@@ -291,9 +291,11 @@ extension NodeMachine {
     }
 
     private func result(of coordination: Coordination, _ machine: WriteMachine) -> ClientResult {
-        coordination.plan.options.returnBody
-            ? .stored(context: machine.object.context, object: coordination.rule.shown(machine.object))
-            : .stored(context: machine.contextForClient, object: nil)
+        guard coordination.plan.options.returnBody else {
+            return .stored(context: machine.contextForClient, object: nil)
+        }
+        let part = project(machine.object, of: coordination.key, coordination.request.options.projection)
+        return .stored(context: machine.object.context, object: part ?? coordination.rule.shown(machine.object))
     }
 
     private func receipt(_ coordination: Coordination, _ machine: WriteMachine, _ now: Now) -> Receipt {

@@ -10,6 +10,8 @@ import CoterieWire
 /// What one replica answered to a read.
 enum ReplicaAnswer: Equatable {
     case object(CausalObject)
+    /// The part of its object that was asked for.
+    case projection(CausalObject)
     /// It holds what the coordinator's own replica holds.
     case same
     case absent
@@ -25,12 +27,8 @@ extension ReplicaAnswer {
         case .same: self = .same
         case .absent: self = .absent
         case .refused(let code): self = .failed(code)
-        case .object(let bytes):
-            do throws(ObjectCodecError) {
-                self = .object(try CausalObject(decoding: bytes))
-            } catch {
-                self = .failed(.corrupt)
-            }
+        case .object(let bytes): self = (try? .object(CausalObject(decoding: bytes))) ?? .failed(.corrupt)
+        case .projection(let bytes): self = (try? .projection(CausalObject(decoding: bytes))) ?? .failed(.corrupt)
         }
     }
 }
@@ -44,6 +42,8 @@ final class ReadMachine {
         case waiting
         /// It holds an object with this digest; 0 stands for none.
         case holds(UInt64)
+        /// It holds an object, of which it has told a projection.
+        case projects
         /// It says that it holds none: repaired if others have the object.
         case lacks
         /// It holds a record that cannot be read: a lost replica of this key, not an empty one.
@@ -58,7 +58,15 @@ final class ReadMachine {
     private var mergedDigest: UInt64 = 0
     private(set) var responders: [Responder] = []
     /// The digest that replicas answer `same` to.
-    private(set) var ownDigest: UInt64?
+    var ownDigest: UInt64? { if case .holds(let digest) = ownStanding { digest } else { nil } }
+    /// How a replica stands that answers `same`. Before the own one has told an object, that is a fault of the peer's.
+    private var ownStanding = Standing.failed
+    /// What replicas may answer with instead of the whole (NodeMachine+Projecting.swift).
+    let projection: Projection?
+    /// Whether one has: then `merged` is a projection too.
+    private(set) var isProjected = false
+    /// Whether two answers were unlike, in all that was known of both.
+    private var answersDiffer = false
     /// The oldest round in which any of the answers left a store: that of what is merged.
     private(set) var round = UInt64.max
     /// What the clocks of those that answered have handled of the floor.
@@ -81,7 +89,8 @@ final class ReadMachine {
     /// Fallbacks that were asked and have not answered.
     private var asked: [MemberNumber] = []
 
-    init(owners: [MemberNumber], fallbacks: [MemberNumber] = [], quorum: ReadQuorum) {
+    init(owners: [MemberNumber], fallbacks: [MemberNumber] = [], quorum: ReadQuorum, projection: Projection? = nil) {
+        self.projection = projection
         self.owners = owners
         self.fallbacks = fallbacks
         self.quorum = quorum
@@ -94,7 +103,7 @@ final class ReadMachine {
     var canLeaveOut: Bool {
         standings.allSatisfy {
             switch $0 {
-            case .waiting, .holds: true
+            case .waiting, .holds, .projects: true
             case .leftOut, .lacks, .corrupt, .failed: false
             }
         }
@@ -125,11 +134,14 @@ final class ReadMachine {
         return !isDecided || merged.isEmpty || standings.contains { !isSettled($0) }
     }
 
+    /// Whether projections do not do: they tell no answer, or some replica is to be repaired.
+    var needsWhole: Bool { isProjected && (answersDiffer || standings.contains { $0 == .lacks || $0 == .corrupt }) }
+
     /// Whether it holds what was merged, or was not asked.
     private func isSettled(_ standing: Standing) -> Bool {
         switch standing {
-        case .holds(let digest): digest == mergedDigest
-        case .leftOut: true
+        case .holds(let digest): digest == mergedDigest || isProjected
+        case .leftOut, .projects: true
         case .waiting, .lacks, .corrupt, .failed: false
         }
     }
@@ -139,9 +151,10 @@ final class ReadMachine {
         _ answer: ReplicaAnswer, round: UInt64, handled: VersionVector, of member: MemberNumber, rule: TypeRule
     ) -> Verdict {
         let verdict = add(answer, round: round, handled: handled, from: member, rule: rule)
-        if case .object = answer, let index = owners.firstIndex(of: member), case .holds(let digest) = standings[index]
-        {
-            ownDigest = digest
+        switch owners.firstIndex(of: member).map({ standings[$0] }) {
+        case .holds(let digest): ownStanding = .holds(digest)
+        case .projects: ownStanding = .projects
+        default: break
         }
         return verdict
     }
@@ -163,6 +176,8 @@ final class ReadMachine {
         from member: MemberNumber, rule: TypeRule
     ) -> Verdict {
         guard isWaiting(for: member) else { return quorum.verdict }
+        // A fault of the peer's, and it might be stored.
+        if projection == nil, case .projection = answer { return add(.failed(.badRequest), from: member, rule: rule) }
         waiting -= 1
         if answer.isOfAStore {
             self.round = min(self.round, round)
@@ -176,10 +191,13 @@ final class ReadMachine {
             standings[index] = .holds(digest)
             merge(object, digest, rule: rule)
             counted = object.isEmpty ? .notFound : .value
+        case .projection(let part):
+            standings[index] = .projects
+            merge(projection: part, rule: rule)
+            counted = .value
         case .same:
-            // Only an answer to a digest that was sent; anything else is a fault of the peer's.
-            standings[index] = ownDigest.map { .holds($0) } ?? .failed
-            counted = ownDigest == nil ? .failed : .value
+            standings[index] = ownStanding
+            counted = ownStanding == .failed ? .failed : .value
         case .absent:
             standings[index] = .lacks
             counted = .notFound
@@ -197,11 +215,16 @@ final class ReadMachine {
         _ answer: ReplicaAnswer, fromFallback member: MemberNumber, rule: TypeRule
     ) -> Verdict {
         if let index = asked.firstIndex(of: member) { asked.remove(at: index) }
-        guard case .object(let object) = answer, !object.isEmpty else { return quorum.add(.failed, role: .fallback) }
-        // Hints are kept as they came.
-        var settled = object
-        rule.settle(&settled)
-        merge(settled, settled.digest, rule: rule)
+        switch answer {
+        case .object(var object) where !object.isEmpty:
+            // Hints are kept as they came.
+            rule.settle(&object)
+            merge(object, object.digest, rule: rule)
+        case .projection(var part):
+            rule.settle(&part)
+            merge(projection: part, rule: rule)
+        default: return quorum.add(.failed, role: .fallback)
+        }
         if !isDecided { responders.append(Responder(member: member, role: .fallback, answer: .value)) }
         return quorum.add(.value, role: .fallback)
     }
@@ -247,14 +270,15 @@ final class ReadMachine {
 
     /// The replicas whose answer lacks something of the merged object. Never one that is ahead: `merged` includes it. Nor
     /// two whose records are lost: each would read all owners to restore its own, fail on the other, and repair that.
+    /// None where `merged` is a projection.
     var stale: [MemberNumber] {
-        guard !merged.isEmpty else { return [] }
+        guard !merged.isEmpty, !isProjected else { return [] }
         return owners.indices.compactMap { index in
             switch standings[index] {
             case .holds(let held): held == mergedDigest ? nil : owners[index]
             case .lacks: owners[index]
             case .corrupt: standings.count { $0 == .corrupt } == 1 ? owners[index] : nil
-            case .leftOut, .waiting, .failed: nil
+            case .leftOut, .waiting, .projects, .failed: nil
             }
         }
     }
@@ -265,7 +289,7 @@ final class ReadMachine {
         owners.indices.allSatisfy { index in
             switch standings[index] {
             case .holds, .lacks: true
-            case .leftOut, .waiting, .corrupt, .failed: owners[index] == member
+            case .leftOut, .waiting, .projects, .corrupt, .failed: owners[index] == member
             }
         }
     }
@@ -290,13 +314,25 @@ final class ReadMachine {
     }
 
     private func merge(_ object: CausalObject, _ digest: UInt64, rule: TypeRule) {
-        if merged.isEmpty {
+        if isProjected {
+            merge(projection: project(object, rule), rule: rule)
+        } else if merged.isEmpty {
             // Owners have settled what they hold.
             (merged, mergedDigest) = (object, digest)
         } else if mergedDigest != digest {
             merged.merge(object)
             rule.settle(&merged)
             mergedDigest = merged.digest
+            answersDiffer = true
         }
+    }
+
+    private func merge(projection part: CausalObject, rule: TypeRule) {
+        if !isProjected { (merged, isProjected) = (merged.isEmpty ? part : project(merged, rule), true) }
+        if merged.hasSameDots(as: part) { merged.merge(part) } else { answersDiffer = true }
+    }
+
+    private func project(_ object: CausalObject, _ rule: TypeRule) -> CausalObject {
+        projection.flatMap { rule.project(object, $0) } ?? object
     }
 }

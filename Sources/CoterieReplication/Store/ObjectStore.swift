@@ -26,6 +26,8 @@ final class ObjectStore {
     /// Objects of several values with at least so many bytes are large.
     private let largeBytes: Int
     private var known: KnownObjects
+    /// Known objects whose records were found sound in this tick.
+    private var checked: Set<KnownObjects.Place> = []
     var readings = ReadingsOfParts()
 
     init(_ engine: any StorageEngine, largeBytes: Int, knownBytes: Int) {
@@ -49,12 +51,16 @@ final class ObjectStore {
     /// The same in pages, where it has a labelling, and so it is kept from now on (`CausalObject.page(by:)`).
     @inline(__always)
     func object(_ group: Group, _ key: ByteBuffer, pagedBy labelling: () -> (any Labelling.Type)?) -> CausalObject? {
-        guard !known.isEmpty, var found = known[group, key] else { return nil }
+        known.isEmpty ? nil : paged(group, key, by: labelling)?.object
+    }
+
+    private func paged(_ group: Group, _ key: ByteBuffer, by labelling: () -> (any Labelling.Type)?) -> KnownObject? {
+        guard var found = known[group, key] else { return nil }
         if !found.object.siblings.isPaged, let labelling = labelling() {
             found.object.page(by: labelling)
             remember(found, group, key)
         }
-        return found.object
+        return found
     }
 
     /// The digest of an object that is stored under the key. O(1) where it is known.
@@ -62,13 +68,26 @@ final class ObjectStore {
         object.siblings.count > 1 ? known[group, key]?.digest ?? object.digest : object.digest
     }
 
-    /// What `get` finds; nil where a large object is known to have this digest. Its records are read all the same, so that rot is
-    /// found, but not put together.
-    @inline(__always)
-    func get(_ group: Group, _ key: ByteBuffer, unless digest: UInt64?) -> ReadResult? {
-        guard !known.isEmpty, let object = known[group, key], object.digest == digest else { return get(group, key) }
-        return read(group, key, patchNumbers(group, key), unless: object)
+    /// See `find`.
+    enum Found {
+        case known(CausalObject, digest: UInt64)
+        case read(ReadResult)
     }
+
+    /// What `get` finds, or a large object as it is known. Its records are read all the same, once in a tick, so that rot is
+    /// found; but they are not put together.
+    @inline(__always)
+    func find(_ group: Group, _ key: ByteBuffer, pagedBy labelling: () -> (any Labelling.Type)?) -> Found {
+        guard !known.isEmpty, let found = paged(group, key, by: labelling) else { return .read(get(group, key)) }
+        let place = KnownObjects.Place(group: group, key: key)
+        if !checked.contains(place) {
+            if let other = read(group, key, patchNumbers(group, key), unless: found) { return .read(other) }
+            checked.insert(place)
+        }
+        return .known(found.object, digest: found.digest)
+    }
+
+    func tickEnded() { if !checked.isEmpty { checked = [] } }
 
     /// Stores an object: the whole, or of a large one what has changed.
     ///
@@ -203,7 +222,7 @@ extension ObjectStore: StorageEngine {
     }
 
     func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
-        guard Self.patches(of: group, in: engine) == nil else {
+        guard patchNumbers(group, key).isEmpty else {
             return try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)]))
         }
         try engine.put(value, note: note, group, key)

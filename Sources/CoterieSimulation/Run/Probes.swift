@@ -20,7 +20,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     // Requests.
     case forwarded, replayed, digestHit, confirmedRead, hedgedRead, readRepair, repairSkipped, siblings, manySiblings,
         discardedSibling
-    case markerRead
+    case markerRead, projectedRead, projectionMismatch
     case unknownOutcome, overloaded, timeout, insufficientReplicas, preconditionFailed, tooManySiblings, ownerLost
     case notInSync, shuttingDown, gracefulStop, expired
     case listed, listingRefused
@@ -113,6 +113,8 @@ extension ProbeCounts {
         reach(.replayed, times: counters.replayed - old.replayed)
         reach(.digestHit, times: counters.digestHits - old.digestHits)
         reach(.confirmedRead, times: counters.confirmedReads - old.confirmedReads)
+        reach(.projectedRead, times: counters.projectedReads - old.projectedReads)
+        reach(.projectionMismatch, times: counters.projectionMismatches - old.projectionMismatches)
         reach(.readRepair, times: counters.readRepairs - old.readRepairs)
         reach(.repairSkipped, times: counters.readRepairsSkipped - old.readRepairsSkipped)
         reach(.expired, times: counters.expired - old.expired)

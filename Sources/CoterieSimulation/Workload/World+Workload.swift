@@ -71,6 +71,16 @@ extension World {
         if isOfTypeToCome(key), !workloadDraws.chance(1, in: 20) { return think(index, atLeast: 5_000_000) }
         operationsLeft -= 1
         ask(request, key: key, next, session: index)
+        if requests.kinds[key] == .redis { askForProjection(beside: request) }
+    }
+
+    /// The laws speak of whole objects, so it is not recorded. They tell if it does harm, or if a part is stored for the whole.
+    private func askForProjection(beside request: ClientRequest) {
+        let node = members[statistics.operations % members.count]
+        guard node.state != .down else { return }
+        var read = ClientRequest(key: request.key, operation: .get, options: request.options)
+        read.options.projection = Projection(onto: request.operation.isWrite ? [] : [ByteBuffer(string: "a")])
+        callDoor(of: node, as: .projection(node: node.index)) { .client($0, read) }
     }
 
     private func ask(_ request: ClientRequest, key: Int, _ next: Session.Next, session index: Int) {
@@ -142,6 +152,7 @@ extension World {
         case .convergence(let key, _): converged(key, reply)
         case .layout: note("proposed", caller.node, reply.result.line)
         case .writeOff: note("writeOff", caller.node, reply.result.line)
+        case .projection: note("projected", caller.node, reply.result.line)
         case .step(let step, _): stepAnswered(step, .reply(reply))
         }
     }
@@ -156,7 +167,7 @@ extension World {
             case .session(let index, let call, _):
                 answered(index, call: call, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
             case .convergence(let key, _): convergence?.asked.remove(key)
-            case .layout, .writeOff: break
+            case .layout, .writeOff, .projection: break
             case .step(let step, _):
                 stepAnswered(step, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
             }

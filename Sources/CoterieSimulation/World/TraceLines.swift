@@ -25,6 +25,7 @@ extension Message {
         case .fetchReply(let reply):
             switch reply.status {
             case .object(let bytes): "#\(reply.exchange) \(Self.object(bytes))"
+            case .projection(let bytes): "#\(reply.exchange) a projection: \(Self.object(bytes))"
             case .same, .absent, .refused: "#\(reply.exchange) \(reply.status)"
             }
         case .confirm(let confirm): "#\(confirm.exchange) \(confirm.keys.count) keys"

@@ -1,4 +1,4 @@
-// Most commands are about few of a key's fields or members. The others need not be decoded.
+// Most commands are about few of a key's fields or members. The others need neither be sent nor decoded.
 
 import CoterieCausality
 import NIOCore
@@ -6,17 +6,24 @@ import NIOCore
 /// The names of fields or members that are wanted.
 public struct RedisSelection: Sendable {
     /// Nil: all.
-    let names: NameTable?
+    let names: [ByteBuffer]?
+    /// Whether entries are looked at that are not decoded.
+    private(set) var needsOthers = false
+
+    /// The names onto which the key may be projected; nil where the whole is needed.
+    package var sufficientNames: [ByteBuffer]? { needsOthers ? nil : names }
 
     /// The whole key.
     public static var all: Self { Self(names: nil) }
     /// Only whether the key is there, as what, and until when.
-    public static var outline: Self { Self(names: NameTable()) }
-    /// These. O(their bytes).
-    public static func named(_ names: some Sequence<ByteBuffer>) -> Self { Self(names: NameTable(names)) }
+    public static var outline: Self { Self(names: []) }
+    /// The whole key, to count or rank its entries where they lie: only the outline is decoded.
+    public static var undecoded: Self { Self(names: [], needsOthers: true) }
+    /// These. O(names).
+    public static func named(_ names: some Sequence<ByteBuffer>) -> Self { Self(names: Array(names)) }
 }
 
-extension RedisUnion {
+extension RedisUnion: Projecting {
     /// The label's kind of all that is no field and no member. Those have a kind for each family.
     private static let unnamed: UInt8 = 1
 
@@ -39,11 +46,37 @@ extension RedisUnion {
         some.replace([], with: all.lacking(in: some, atMost: 1))
         return some
     }
+
+    /// The entries that have one of the names or none, and of the others the first of each family: those tell that the key is there, and as what.
+    package static func projection(of object: CausalObject, onto names: [ByteBuffer]) -> CausalObject {
+        let names = NameTable(names)
+        var kept: [Sibling] = []
+        var shown: UInt8 = 0
+        for page in candidates(in: object, named: names).pages {
+            for slot in page.indices {
+                if let family = family(of: page[slot], unlessIn: names) {
+                    guard shown & 1 << family.rawValue == 0 else { continue }
+                    shown |= 1 << family.rawValue
+                }
+                kept.append(page[slot])
+            }
+        }
+        return object.keeping(kept)
+    }
+
+    /// The family of a field or member that has another name than these.
+    @inline(__always)
+    static func family(of sibling: Sibling, unlessIn names: NameTable) -> RedisFamily? {
+        sibling.payload.withUnsafeReadableBytes { payload in
+            guard let (family, name) = RedisEntry.name(in: payload) else { return nil }
+            return names.number(of: name) == nil ? family : nil
+        }
+    }
 }
 
 extension RedisOperation {
     /// What it looks at, of a key that has not ended and hides nothing.
-    var selection: RedisSelection {
+    package var selection: RedisSelection {
         switch self {
         case .add(_, let cell, _): cell.family == .string ? .all : .named(CollectionOfOne(cell.name))
         case .setFields(let pairs), .setScores(let pairs): .named(pairs.lazy.map(\.name))

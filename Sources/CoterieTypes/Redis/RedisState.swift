@@ -23,16 +23,12 @@ public struct RedisState: Sendable {
     /// Decodes what is selected, and enough else to tell the key's family and end: of what is not selected one entry at least, so that
     /// the key is still there when all that is selected is taken away. O(live dots) at worst.
     public init(_ object: CausalObject, _ selection: RedisSelection = .all) throws(TypeFault) {
-        let (isWhole, names) = (selection.names == nil, selection.names ?? NameTable())
+        let (isWhole, names) = (selection.names == nil, NameTable(selection.names ?? []))
         if isWhole { live.reserveCapacity(object.siblings.count) }
         let siblings = isWhole ? object.siblings : RedisUnion.candidates(in: object, named: names)
         for page in siblings.pages {
             for slot in page.indices {
-                let unwanted: RedisFamily? = page[slot].payload.withUnsafeReadableBytes { payload in
-                    guard !isWhole, let (family, name) = RedisEntry.name(in: payload) else { return nil }
-                    return names.number(of: name) == nil ? family : nil
-                }
-                if let unwanted {
+                if !isWhole, let unwanted = RedisUnion.family(of: page[slot], unlessIn: names) {
                     if unwanted == abridged { continue }
                     abridged = abridged ?? unwanted
                 }

@@ -16,6 +16,7 @@ public final class AnyReplicatedType: Sendable {
     /// See `ReplicatedType.ending`.
     public let ending: ByteBuffer?
     package let labelling: any Labelling.Type
+    package let projecting: (any Projecting.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
     private let applying: @Sendable (ByteBuffer, CausalObject, Occasion) throws(TypeFault) -> TypeChange
     private let reading: @Sendable (CausalObject) throws(TypeFault) -> ByteBuffer
@@ -35,6 +36,7 @@ public final class AnyReplicatedType: Sendable {
         settles = type.settles
         folds = type.folds
         labelling = type
+        projecting = type as? any Projecting.Type
         let what = "an operation of the type \(type.name)"
         inspecting = { (bytes) throws(TypeFault) in T.traits(of: try T.Operation(decoding: bytes, as: what)) }
         applying = { (bytes, object, occasion) throws(TypeFault) in

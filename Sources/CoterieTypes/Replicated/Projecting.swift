@@ -1,0 +1,13 @@
+// Types whose readers can do with a part of an object (<doc:Types>, "Projections").
+
+import CoterieCausality
+import NIOCore
+
+/// A type with named entries.
+package protocol Projecting: Sendable {
+    /// The object with its whole context, and those of its siblings that tell all about the entries of these names.
+    ///
+    /// It depends on the state alone, not on pages. Where the projections of two settled objects have the same siblings, these tell of
+    /// the names what the settled merge of the objects does. **It must never be stored**: its context would remove all that it leaves out.
+    static func projection(of object: CausalObject, onto names: [ByteBuffer]) -> CausalObject
+}
