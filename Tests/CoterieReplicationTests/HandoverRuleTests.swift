@@ -543,6 +543,7 @@ import Testing
         #expect(cluster[successor].machine.hintsWaiting == 1)
         handover.finalise(at: owner)
         cluster.pass(.seconds(3))
+        #expect(cluster.status(successor).hints.map(\.waitsFor) == ["they go to those who have its slots now"])
         cluster.swallow { message, _, _ in message.isOfAntiEntropy }
         cluster.pass(.seconds(60))
         #expect(cluster[successor].machine.hintsWaiting == 0)
