@@ -28,7 +28,11 @@ public struct RedisState: Sendable {
         let siblings = isWhole ? object.siblings : RedisUnion.candidates(in: object, named: names)
         for page in siblings.pages {
             for slot in page.indices {
-                if !isWhole, let unwanted = RedisUnion.family(of: page[slot], unlessIn: names) {
+                let unwanted: RedisFamily? = page[slot].payload.withUnsafeReadableBytes { payload in
+                    guard !isWhole, let (family, name) = RedisEntry.name(in: payload) else { return nil }
+                    return names.number(of: name) == nil ? family : nil
+                }
+                if let unwanted {
                     if unwanted == abridged { continue }
                     abridged = abridged ?? unwanted
                 }
