@@ -65,11 +65,7 @@ struct RecentRecords: ~Copyable {
         }
         for place in (first ..< (former ?? first + Self.ways - 1)).reversed() { table[place + 1] = table[place] }
         table[first] = Put(hash, at: end)
-        ring.withVeryUnsafeMutableBytes { [start = end - lap] in
-            $0.write(record, at: start)
-            // The next record's place was last touched a lap ago.
-            UnsafeRawBufferPointer($0).prefetch(at: start + record.count + 64, count: Self.prefetched)
-        }
+        ring.withVeryUnsafeMutableBytes { [start = end - lap] in $0.write(record, at: start) }
         end += record.count
     }
 
