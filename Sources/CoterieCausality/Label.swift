@@ -23,6 +23,10 @@ public struct Label: Hashable, Sendable {
 
     @inline(__always)
     func has(_ name: Name) -> Bool { bits & ~0xff == name.bits }
+
+    /// One of 2 to the `width`, 1 to 24; the same for equal names. Checksums of similar names are not spread evenly, hence the product.
+    @inline(__always)
+    func bucket(width: Int) -> Int { Int(((bits >> 8) &* 0x9e37_79b1) &>> UInt32(truncatingIfNeeded: 32 &- width)) }
 }
 
 /// A way to label payloads.

@@ -256,6 +256,15 @@ extension SiblingList {
         return names.count > Self.mostNames ? self : SiblingList(pages.labelled(kinds: kinds, names: names))
     }
 
+    /// The positions of siblings of these kinds whose labels tell that no other has their name, and at least the rest of these kinds.
+    /// O(siblings), without a look at a payload.
+    package func separatingUnique(kinds: UInt8, by labelling: any Labelling.Type) -> (unique: [Int], rest: SiblingList)
+    {
+        guard case .paged(let pages) = storage, pages.labelling == labelling else { return ([], self) }
+        let (unique, rest) = pages.separatingUnique(kinds: kinds)
+        return (unique, SiblingList(rest))
+    }
+
     /// At least the kinds that some label has, and perhaps all. O(1).
     @inlinable @inline(__always)
     public func possibleKinds(by labelling: any Labelling.Type) -> UInt8 {

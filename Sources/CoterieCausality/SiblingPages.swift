@@ -115,6 +115,33 @@ import NIOCore
         return found
     }
 
+    /// See `SiblingList.separatingUnique`. With 32 buckets or more for each sibling, one in 32 at most shares its own by chance.
+    func separatingUnique(kinds: UInt8) -> (unique: [Int], rest: [Sibling]) {
+        let width = min(24, max(6, Int.bitWidth - count.leadingZeroBitCount + 5))
+        var buckets = Array(repeating: (taken: UInt64(0), shared: UInt64(0)), count: 1 << (width - 6))
+        for page in pages {
+            for label in page.labels {
+                let bucket = label.bucket(width: width)
+                let bit = 1 &<< UInt64(bucket & 63) as UInt64
+                buckets[bucket >> 6].shared |= buckets[bucket >> 6].taken & bit
+                buckets[bucket >> 6].taken |= bit
+            }
+        }
+        var (unique, rest): ([Int], [Sibling]) = ([], [])
+        unique.reserveCapacity(count)
+        for (start, page) in zip(starts, pages) {
+            for (slot, label) in page.labels.enumerated() where label.kinds & kinds != 0 {
+                let bucket = label.bucket(width: width)
+                if buckets[bucket >> 6].shared &>> UInt64(bucket & 63) & 1 == 0 {
+                    unique.append(start + slot)
+                } else {
+                    rest.append(page.siblings[slot])
+                }
+            }
+        }
+        return (unique, rest)
+    }
+
     /// See `SiblingList.replace(_:with:)`.
     func replacing(_ dropped: [Dot], with added: [Sibling]) -> SiblingPages {
         if pages.isEmpty { return SiblingPages(added, labelling) }

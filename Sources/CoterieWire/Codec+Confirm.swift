@@ -6,7 +6,7 @@ import NIOCore
 
 extension Confirm {
     func encode(into out: inout ByteBuffer) {
-        let size = keys.reduce(0) { $0 + $1.key.bytes.readableBytes }
+        let size = keys.reduce(0) { $0 + $1.bytes }
         out.write(atMost: 80 * (keys.count + 1) + size) {
             $0.field(1, varint: exchange)
             $0.field(2, varint: epoch.rawValue)
@@ -16,6 +16,7 @@ extension Confirm {
                     $0.field(1, varint: UInt64(key.partition.rawValue))
                     $0.present(2, bytes: key.key.bytes)
                     $0.present(3, fixed64: key.digest)
+                    if let projection = key.projection { $0.present(4) { projection.encode(into: &$0) } }
                 }
             }
         }
@@ -40,17 +41,19 @@ extension Confirm.Key {
         var partition = PartitionIndex(0)
         var key: ObjectKey?
         var digest: UInt64?
+        var projection: Projection?
         while try reader.next() {
             switch reader.field {
             case 1: partition = try reader.partition()
             case 2: key = try reader.key()
             case 3: digest = try reader.fixed64()
+            case 4: projection = try reader.message(Projection.init(decoding:))
             default: try reader.skip()
             }
         }
         guard let key else { throw .missingField(2) }
         guard let digest else { throw .missingField(3) }
-        self.init(partition: partition, key: key, digest: digest)
+        self.init(partition: partition, key: key, digest: digest, projection: projection)
     }
 }
 

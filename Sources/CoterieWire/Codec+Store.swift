@@ -191,8 +191,7 @@ extension Fetch {
         guard let key else { throw .missingField(5) }
         self.init(
             exchange: exchange, epoch: epoch, group: Group(partition: partition, n: n), key: key, digest: digest,
-            floor: floor, hints: hints, timeLeft: timeLeft)
-        self.projection = projection
+            floor: floor, hints: hints, timeLeft: timeLeft, projection: projection)
     }
 }
 

@@ -11,12 +11,18 @@ public struct Confirm: Hashable, Sendable {
         public var key: ObjectKey
         /// The `CausalObject.digest` of what the asker holds.
         public var digest: UInt64
+        /// Where a large object differs, only this is needed.
+        public var projection: Projection?
 
-        public init(partition: PartitionIndex, key: ObjectKey, digest: UInt64) {
+        public init(partition: PartitionIndex, key: ObjectKey, digest: UInt64, projection: Projection? = nil) {
             self.partition = partition
             self.key = key
             self.digest = digest
+            self.projection = projection
         }
+
+        /// Of its key and its names, at most.
+        package var bytes: Int { key.bytes.readableBytes + (projection?.mostBytes ?? 0) }
     }
     public var exchange: UInt64
     public var epoch: Epoch

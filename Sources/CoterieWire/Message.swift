@@ -271,11 +271,12 @@ public struct Fetch: Hashable, Sendable {
     public var timeLeft: TimeSpan?
 
     /// Of a large object only this is needed.
-    package var projection: Projection?
+    public var projection: Projection?
 
     public init(
         exchange: UInt64, epoch: Epoch, group: Group, key: ObjectKey, digest: UInt64?,
-        floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan? = nil
+        floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan? = nil,
+        projection: Projection? = nil
     ) {
         self.exchange = exchange
         self.epoch = epoch
@@ -284,6 +285,7 @@ public struct Fetch: Hashable, Sendable {
         self.digest = digest
         self.floor = floor
         self.hints = hints
+        self.projection = projection
         self.timeLeft = timeLeft
     }
 }
@@ -297,6 +299,14 @@ public struct FetchReply: Hashable, Sendable {
         case projection(ByteBuffer)
         case absent
         case refused(ErrorCode)
+
+        /// The encoded object or projection, where it brings one.
+        package var content: ByteBuffer? {
+            switch self {
+            case .object(let bytes), .projection(let bytes): bytes
+            case .same, .absent, .refused: nil
+            }
+        }
     }
     public var exchange: UInt64
     public var epoch: Epoch

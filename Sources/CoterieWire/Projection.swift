@@ -4,7 +4,7 @@ import CoteriePrimitives
 import NIOCore
 
 /// The names of the entries that an answer is wanted for. It may bring more, or the whole.
-package struct Projection: Hashable, Sendable {
+public struct Projection: Hashable, Sendable {
     package let names: [ByteBuffer]
 
     /// They go to each owner that is asked, also for a small object. Who names more is sent the whole.
@@ -22,7 +22,7 @@ package struct Projection: Hashable, Sendable {
 
 extension Projection {
     /// As a field.
-    var mostBytes: Int { names.reduce(20) { $0 + 20 + $1.readableBytes } }
+    package var mostBytes: Int { names.reduce(20) { $0 + 20 + $1.readableBytes } }
 
     func encode(into out: inout ByteWriter) { for name in names { out.present(1, bytes: name) } }
 

@@ -45,10 +45,15 @@ def cluster(coterie, directory, nodes, settings=(), environment=None):
     try:
         # Redis' clients come 1000 ports below the peers. Nodes are told of as they come up, and their ports ascend.
         ports = sorted(int(port) - 1_000 for port in re.findall(r"peer \S+:(\d+)", told))
-        pids = [int(open(f"{directory}/n{i + 1}/pid", encoding="utf-8").read().split()[0]) for i in range(nodes)]
+        pids = [pid_of(directory, f"n{i + 1}") for i in range(nodes)]
         yield Target(ALL_NODES, pids, ports, directory)
     finally:
         subprocess.run([coterie, "local", "down", "--data", directory], check=True, stdout=subprocess.DEVNULL)
+
+
+def pid_of(directory, node):
+    with open(f"{directory}/{node}/pid", encoding="utf-8") as file:
+        return int(file.read().split()[0])
 
 
 def inflict(options, target, fault):

@@ -10,9 +10,12 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from types import SimpleNamespace
 
-from clusters import Target, cluster
+from clusters import Target, cluster, inflict, pid_of
 from loads import Meter, fill, fill_hash, redis_row
+
+OF_A_FIELD = ("HSET hash __rand_int__ w", "HGET hash __rand_int__")
 
 
 def by_size(target, sizes=(100, 1_000, 10_000)):
@@ -24,9 +27,23 @@ def by_node(target, size=10_000, count=3_000):
     fill_hash(target, "hash", size)
     return [
         redis_row(Target(target.name, target.pids, [port]), f"{words.split()[0]} at n{number}", count, f"-r {size} {words}")
-        for words in ("HSET hash __rand_int__ w", "HGET hash __rand_int__")
+        for words in OF_A_FIELD
         for number, port in enumerate(target.ports, 1)
     ]
+
+
+def without_each(options, target, size=10_000, count=3_000):
+    """The same hash through n1, while each of the others is away in turn. For an owner a fallback stands in."""
+    rows = []
+    for name in (f"n{number}" for number in range(2, len(target.ports) + 1)):
+        inflict(options, target, f"kill {name}")
+        others = [pid_of(target.directory, f"n{n}") for n in range(1, len(target.ports) + 1) if f"n{n}" != name]
+        rows += [
+            redis_row(Target(target.name, others, target.ports), f"{words.split()[0]} without {name}", count, f"-r {size} {words}")
+            for words in OF_A_FIELD
+        ]
+        inflict(options, target, f"start {name}")
+    return rows
 
 
 def of_redis(target, size, count=1_000):
@@ -116,6 +133,6 @@ if __name__ == "__main__":
         with cluster(sys.argv[1], f"{scratch}/three", 3) as three:
             rows = by_size(three, sizes)
         with cluster(sys.argv[1], f"{scratch}/five", 5) as five:
-            rows += by_node(five, max(sizes))
+            rows += by_node(five, max(sizes)) + without_each(SimpleNamespace(coterie=sys.argv[1]), five, max(sizes))
     for each in rows:
         print(f"{each['name']:<24}{each['perSecond']:>8,}/s{each['processorMicroseconds']:>10,.0f} µs")

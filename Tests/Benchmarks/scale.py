@@ -53,6 +53,7 @@ def main():
             curves["entries of one collection"] = large_collections.by_size(three)
         with cluster(options.coterie, f"{scratch}/five", nodes=5) as five:
             curves["a large hash through each node"] = large_collections.by_node(five)
+            curves["a large hash while a node is away"] = large_collections.without_each(options, five)
         curves["one node or link fails"] = faults(options, f"{scratch}/faults")
         curves["a node is cut off from the others"] = cut_off(options, f"{scratch}/cut")
         curves["the disk of the clients' node"] = disks(options, f"{scratch}/disks")

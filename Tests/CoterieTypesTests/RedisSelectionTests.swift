@@ -43,6 +43,7 @@ import Testing
             let whole = try RedisState(object)
             for name in names { try compare(RedisState(object, .named([name])), with: whole, name) }
             try compareProjections(of: keepers.map(\.object))
+            for name in names { try compareMerges(of: keepers.map(\.object), name) }
             try compareCollections(of: object, with: RedisValue(whole).content)
             let family = families.first { $0 == whole.family && draws.chance(4, in: 5) } ?? families[draws.below(3)]
             let operation = operation(on: family, &draws)
@@ -78,6 +79,19 @@ import Testing
         }
     }
 
+    private func compareMerges(of objects: [CausalObject], _ name: ByteBuffer) throws {
+        var (whole, part) = (objects[0], RedisUnion.projection(of: objects[0], onto: [name]))
+        for other in objects.dropFirst() {
+            whole.merge(other)
+            RedisUnion.settle(&whole)
+            guard let both = RedisUnion.merge(part, RedisUnion.projection(of: other, onto: [name]), onto: [name]) else {
+                return
+            }
+            part = both
+            try compare(RedisState(part), with: RedisState(whole), name)
+        }
+    }
+
     private func compare(_ part: RedisState, with whole: RedisState, _ name: ByteBuffer) throws {
         try #require(part.family == whole.family && part.until == whole.until)
         try #require(part.text(of: .field(name)) == whole.text(of: .field(name)))
@@ -87,7 +101,7 @@ import Testing
 
     private func compareCollections(of object: CausalObject, with content: RedisValue.Content) throws {
         func names(_ family: RedisFamily) -> [ByteBuffer] {
-            RedisUnion.names(of: family, in: object).sorted { $0.isOrderedBefore($1) }
+            RedisNames(of: family, in: object).sorted { $0.isOrderedBefore($1) }
         }
         switch content {
         case .hash(let pairs): try #require(names(.hash) == pairs.map(\.name))

@@ -241,17 +241,20 @@ struct RandomMessages {
                     status: flag() ? .stored(durable: flag()) : flag() ? .refused(errorCode()) : .lacksBase,
                     others: list { $0.generator.next() }))
         case .fetch:
-            var fetch = Fetch(
-                exchange: number(), epoch: epoch(), group: group(), key: key(), digest: maybe { $0.number() },
-                floor: vector(), hints: flag(),
-                timeLeft: maybe { TimeSpan(nanoseconds: Int64(bitPattern: $0.number())) })
-            fetch.projection = projection()
-            return .fetch(fetch)
+            return .fetch(
+                Fetch(
+                    exchange: number(), epoch: epoch(), group: group(), key: key(), digest: maybe { $0.number() },
+                    floor: vector(), hints: flag(),
+                    timeLeft: maybe { TimeSpan(nanoseconds: Int64(bitPattern: $0.number())) }, projection: projection())
+            )
         case .fetchReply:
             return .fetchReply(
                 FetchReply(exchange: number(), epoch: epoch(), round: number(), status: status(), handled: vector()))
         case .confirm:
-            let keys = list { Confirm.Key(partition: $0.group().partition, key: $0.key(), digest: $0.number()) }
+            let keys = list {
+                Confirm.Key(
+                    partition: $0.group().partition, key: $0.key(), digest: $0.number(), projection: $0.projection())
+            }
             return .confirm(Confirm(exchange: number(), epoch: epoch(), keys: keys, timeLeft: span()))
         case .confirmed:
             let exceptions = list { random in

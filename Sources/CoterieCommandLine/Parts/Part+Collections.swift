@@ -21,7 +21,7 @@ extension Part {
             use(try perform(score(7), RedisUnion.self, on: $0))
         },
         collection("sorted set of 1,000: count", RedisUnion.self, of: score) {
-            use(RedisUnion.names(of: .sortedSet, in: $0))
+            use(RedisNames(of: .sortedSet, in: $0))
         },
         collection("sorted set of 1,000: best 10", RedisUnion.self, of: score) {
             use(try RedisRanking($0).page(offset: 0, limit: 10, isReversed: true))

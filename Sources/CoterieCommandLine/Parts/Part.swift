@@ -60,7 +60,30 @@ extension Part {
                 key: key($0, type: RedisUnion.name),
                 operation: .update(RedisOperation.assign(value).canonicalBytes(), context: nil, id: nil))
         },
+        ofAField("hash of 1,000: HGET") { _ in .get },
+        ofAField("hash of 1,000: HSET") { assigning([$0]) },
     ]
+
+    private static func assigning(_ names: [ByteBuffer]) -> CoterieWire.Operation {
+        .update(RedisOperation.fields(names.map { RedisPair($0, value) }).canonicalBytes(), context: nil, id: nil)
+    }
+
+    private static func ofAField(
+        _ name: String, _ operation: @escaping @Sendable (ByteBuffer) -> CoterieWire.Operation
+    ) -> Part {
+        Part(name: name, operations: 16) {
+            let (circle, key) = (try MachineCircle(), key(0, type: RedisUnion.name))
+            let names = (0 ..< 1_000).map { ByteBuffer(string: "field \($0)") }
+            circle.perform([ClientRequest(key: key, operation: assigning(names))])
+            let batch = names.suffix(16).map { name in
+                var request = ClientRequest(key: key, operation: operation(name))
+                request.options.projection = Projection(onto: [name])
+                return request
+            }
+            circle.perform(batch)
+            return { circle.perform(batch) }
+        }
+    }
 
     private static func writes(_ name: String, _ request: @escaping @Sendable (Int) -> ClientRequest) -> Part {
         Part(name: name, operations: 320) {

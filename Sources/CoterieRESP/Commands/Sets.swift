@@ -103,7 +103,7 @@ extension RESPClient {
     }
 
     /// So many different ones, or all.
-    private func pick(_ count: Int, of members: NameTable) -> [ByteBuffer] {
+    private func pick(_ count: Int, of members: RedisNames) -> [ByteBuffer] {
         var numbers = Array(members.indices)
         let count = min(count, numbers.count)
         for place in 0 ..< count { numbers.swapAt(place, place + draw(numbers.count - place)) }

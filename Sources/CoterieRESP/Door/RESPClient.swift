@@ -99,8 +99,8 @@ final class RESPClient: @unchecked Sendable {
         }
 
         /// All its fields or members; `undecoded` is enough.
-        func names(of family: RedisFamily) throws(RESPError) -> NameTable {
-            try state(of: family) == nil ? NameTable() : RedisUnion.names(of: family, in: whole)
+        func names(of family: RedisFamily) throws(RESPError) -> RedisNames {
+            RedisNames(of: family, in: try state(of: family) == nil ? CausalObject() : whole)
         }
 
         /// All its scores, likewise.

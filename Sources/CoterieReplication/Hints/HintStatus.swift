@@ -35,10 +35,14 @@ extension NodeMachine {
     private func reason(_ target: MemberNumber, _ delivery: HintDelivery?, at now: Instant) -> String {
         // What is for others by now does not wait for it.
         if hints.waiting[target]?.partitions.keys.allSatisfy({ isForOthers(target, $0) }) == true {
-            return delivery?.waitsForBudget == true ? budgetReason : "they go to those who have its slots now"
+            let hindrance = hindrance(delivery, at: now)
+            return "they go to those who have its slots now" + (hindrance.isEmpty ? "" : ": \(hindrance)")
         }
         if !isReachable(target) { return "it is not connected" }
-        if !isWell(target) { return "it is silent" }
+        return isWell(target) ? hindrance(delivery, at: now) : "it is silent"
+    }
+
+    private func hindrance(_ delivery: HintDelivery?, at now: Instant) -> String {
         guard let delivery else { return "" }
         if delivery.waitsForBudget { return budgetReason }
         guard let code = delivery.lastRefusal else { return "" }

@@ -85,7 +85,6 @@ extension NodeMachine {
                     encoded, round: round, epoch: epoch, for: target, store.key, store.group.partition,
                     over: existing?.name, now, &effects)
             }
-            guard store.exchange != 0 else { return }
             barriers.await(
                 .store(exchange: store.exchange, to: member, isPatient: false), strength(forcedDurable: store.durable))
         } catch {

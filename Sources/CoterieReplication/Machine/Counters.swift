@@ -45,7 +45,7 @@ public struct Counters: Equatable, Sendable {
     public var digestHits = 0
     /// Reads that needed no more than another owner's word.
     public var confirmedReads = 0
-    /// Reads that were answered with a part of a large object; those that began anew, since replicas differed in it.
+    /// Reads that were answered with a part of a large object; those that were made anew with the whole, since replicas differed in it.
     public var projectedReads = 0
     public var projectionMismatches = 0
     /// Requests, and parts of them, whose time was up before anything was done: dropped.
@@ -96,6 +96,8 @@ public struct Counters: Equatable, Sendable {
     public var hintsKept = 0
     public var hintsDelivered = 0
     public var hintsDropped = 0
+    /// Of large objects that were written here: left to a later one.
+    public var hintsPutOff = 0
     /// Hints that their targets refused, each time; those whose record was lost.
     public var hintsRefused = 0
     public var hintsLost = 0
@@ -131,6 +133,7 @@ public struct Counters: Equatable, Sendable {
             ("hedged_reads", hedgedReads), ("hints_kept", hintsKept),
             ("hints_delivered", hintsDelivered),
             ("hints_dropped", hintsDropped), ("hints_refused", hintsRefused), ("hints_lost", hintsLost),
+            ("hints_put_off", hintsPutOff),
         ]
             + ErrorCode.allCases.compactMap { code in failures[code].map { ("failed_\(code)", $0) } }
     }

@@ -87,6 +87,8 @@ public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
     case handover
     /// Writes that do not count on this owner have waited long enough for an fsync.
     case patience
+    /// Hints of large objects that were put off are sent to their fallbacks.
+    case hintPauses
 }
 
 /// A change of properties by an operator.

@@ -108,6 +108,8 @@ public final class NodeMachine {
     var parked: [UInt64] = []
     /// Requests that are answered and kept for late answers.
     var lingering = Lingering()
+    /// Keys that were read whole since the last tick of anti-entropy, because their projections differed.
+    var repairedWhole: Set<ObjectKey> = []
     var hedging = Hedging()
     var confirmations: Confirmations
     var deadlines = DeadlineQueue()
@@ -133,6 +135,8 @@ public final class NodeMachine {
     var hintTicks = 0
     /// Targets of hints that were not taken since there was room.
     var hintsRefusedFor: Set<MemberNumber> = []
+    /// Of hints that this node has others keep. Their timer is set while there are any.
+    var hintPauses: [HintPause.Subject: HintPause] = [:]
     var remembered: RememberedRequests
     var forwards: [RequestID: UInt64] = [:]
     var nextForward: UInt64 = 0
@@ -385,6 +389,7 @@ public final class NodeMachine {
         case .membership: tell(.timer, now, &effects)
         case .reclaim: reclaim(now, &effects)
         case .hints: deliverHints(now, &effects)
+        case .hintPauses: endHintPauses(now, &effects)
         case .background: resumeBackground(now, &effects)
         case .chain: chainIsDue(now, &effects)
         case .handover: tendTransition(now, &effects)

@@ -25,7 +25,7 @@ extension NodeMachine {
         if let code = objection(toReading: fetch.group, fetch.key, epoch: fetch.epoch, from: member, &effects) {
             return answer(fetch, .refused(code), member, &effects)
         }
-        switch engine.find(fetch.group, fetch.key.bytes, pagedBy: { rule(of: fetch.key).labelling }) {
+        switch engine.find(fetch.group, fetch.key.bytes, pagedBy: { labelling(fetch.key, fetch.projection) }) {
         case .read(let result): answerFetch(fetch, from: member, result, &effects)
         case .known(_, let digest) where digest == fetch.digest:
             counters.digestHits += 1
@@ -46,7 +46,8 @@ extension NodeMachine {
         var bytes = 0
         for (place, key) in confirm.keys.enumerated() {
             // A key that many ask for at once is read once: of a large object that is all its bytes.
-            if place > 0, key.digest == confirm.keys[place - 1].digest, key == confirm.keys[place - 1],
+            if place > 0, key.digest == confirm.keys[place - 1].digest, key.key == confirm.keys[place - 1].key,
+                key.partition == confirm.keys[place - 1].partition,
                 confirmed.exceptions.last?.place != UInt32(place - 1)
             {
                 if key.digest != 0 { counters.digestHits += 1 }
@@ -54,7 +55,7 @@ extension NodeMachine {
             }
             var status = isOver ? .refused(.overloaded) : compare(key, epoch: confirm.epoch, from: member, &effects)
             if case .same = status { continue }
-            if case .object(let object) = status {
+            if let object = status?.content {
                 if bytes + object.readableBytes <= Self.mostReturned {
                     bytes += object.readableBytes
                 } else {
@@ -69,7 +70,7 @@ extension NodeMachine {
     /// Of objects that differ so many bytes are returned with the answer; others are asked for by themselves.
     private static let mostReturned = 64 << 10
 
-    /// Nil where the record lies on disk, or a projection of what differs may do.
+    /// Nil where the record lies on disk, or what differs is too much to be returned.
     private func compare(
         _ key: Confirm.Key, epoch: Epoch, from member: MemberNumber, _ effects: inout Effects
     ) -> FetchReply.Status? {
@@ -78,15 +79,23 @@ extension NodeMachine {
         if let code = objection(toReading: group, key.key, epoch: epoch, from: member, &effects) {
             return .refused(code)
         }
-        switch engine.find(group, key.key.bytes, pagedBy: { nil }) {
+        switch engine.find(group, key.key.bytes, pagedBy: { labelling(key.key, key.projection) }) {
         case .read(let result):
             let status = status(of: result, key.key, comparedWith: key.digest, &effects)
-            return key.digest == 0 && status == .absent ? .same : status
+            return key.digest == 0 && status == .absent
+                ? .same : status.map { projected($0, of: key.key, key.projection) }
         case .known(_, key.digest):
             counters.digestHits += 1
             return .same
-        case .known(let object, _): return rule(of: key.key).projects ? nil : .object(object.encoded())
+        case .known(let object, _):
+            if let part = project(object, of: key.key, key.projection) { return .projection(part.encoded()) }
+            return object.payloadBytes > Self.mostReturned ? nil : .object(object.encoded())
         }
+    }
+
+    /// Pages pay where entries are looked up.
+    private func labelling(_ key: ObjectKey, _ projection: Projection?) -> (any Labelling.Type)? {
+        projection == nil ? nil : rule(of: key).labelling
     }
 
     private func objection(
@@ -145,7 +154,8 @@ extension NodeMachine {
         _ effects: inout Effects
     ) {
         let reply = FetchReply(
-            exchange: fetch.exchange, epoch: layout.epoch, round: rounds.current, status: projected(status, for: fetch),
+            exchange: fetch.exchange, epoch: layout.epoch, round: rounds.current,
+            status: projected(status, of: fetch.key, fetch.projection),
             handled: knowledge.handled(of: fetch.floor, in: fetch.group))
         effects.append(.send(.fetchReply(reply), to: member))
     }

@@ -71,11 +71,11 @@ struct Confirmations {
         /// One frame has to hold them, and what differs of them comes back in another.
         var isFull: Bool { entries.count >= 1_024 || keyBytes >= 64 << 10 }
 
-        mutating func add(_ read: Read, digest: UInt64) {
-            keyBytes += read.request.key.bytes.readableBytes
+        mutating func add(_ read: Read, as key: consuming Confirm.Key) {
+            keyBytes += key.bytes
             earliest = min(earliest, read.deadline)
             deadline = max(deadline, read.deadline)
-            keys.append(Confirm.Key(partition: read.plan.group.partition, key: read.request.key, digest: digest))
+            keys.append(key)
             entries.append(.read(read))
         }
     }

@@ -79,12 +79,15 @@ extension NodeMachine {
 
     private func ask(_ owner: MemberNumber, _ read: Confirmations.Read) {
         confirmations.count(read)
-        let digest = engine.digest(of: read.object, read.plan.group, read.request.key.bytes)
+        let key = Confirm.Key(
+            partition: read.plan.group.partition, key: read.request.key,
+            digest: engine.digest(of: read.object, read.plan.group, read.request.key.bytes),
+            projection: engine.isLarge(read.object) ? read.request.options.projection : nil)
         if let place = confirmations.open.lastIndex(where: { $0.owner == owner && !$0.isFull }) {
-            confirmations.open[place].add(read, digest: digest)
+            confirmations.open[place].add(read, as: key)
         } else {
             var question = Confirmations.Question(to: owner, round: rounds.current, losses: losses)
-            question.add(read, digest: digest)
+            question.add(read, as: key)
             confirmations.open.append(question)
         }
     }

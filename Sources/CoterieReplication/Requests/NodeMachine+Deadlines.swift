@@ -117,15 +117,13 @@ extension NodeMachine {
             for advert in adverts.adverts { knowledge.update(advert.group) { $0.isUnadvertised = true } }
         case .fetchReply(let reply):
             // Too much waits for that member, or the object is too long: it asks somebody else sooner than in vain.
-            switch reply.status {
-            case .same, .absent, .refused: break
-            case .object, .projection:
+            if reply.status.content != nil {
                 var refusal = reply
                 refusal.status = .refused(.overloaded)
                 effects.append(.send(.fetchReply(refusal), to: member))
             }
         case .confirmed(var confirmed):
-            let isLarge = confirmed.exceptions.contains { if case .object = $0.status { true } else { false } }
+            let isLarge = confirmed.exceptions.contains { $0.status?.content != nil }
             guard isLarge else { break }
             for place in confirmed.exceptions.indices { confirmed.exceptions[place].status = .refused(.overloaded) }
             effects.append(.send(.confirmed(confirmed), to: member))
@@ -170,6 +168,7 @@ extension NodeMachine {
     func stop(_ now: Now, _ effects: inout Effects) {
         guard !isStopping else { return }
         isStopping = true
+        endHintPauses(now, &effects)
         giveUpRecovery(Failure(.shuttingDown, "this node is stopping"), now, &effects)
         tell(.stop, now, &effects)
         // `tickEnded` finishes it, as soon as nothing is under way.

@@ -1,8 +1,8 @@
-// A request that names entries of a large object is sent only those. Where the owners agree on them, that answers a read, whatever else
-// is being written; where they do not, it begins anew with whole objects (as Cassandra's does after a digest mismatch).
+// A request that names entries of a large object is sent only those, and their merge answers a read. Where it cannot, the read begins anew
+// with whole objects (as Cassandra's does after a digest mismatch); so it does behind its answer, to repair.
 //
 // What must hold: **a projection is never stored**, so no repair is made of one and no write rests on one. The answer tells of its names what
-// the whole objects of the same quorum would. A difference among them is repaired; others are left to anti-entropy.
+// the whole objects of the same quorum would. A difference among them is repaired, once in a tick of anti-entropy; others are left to that.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -16,14 +16,16 @@ extension NodeMachine {
         return rule(of: key).project(object, projection)
     }
 
-    /// What a fetch is told instead of a whole object that had to be read, or was made of hints.
-    func projected(_ status: FetchReply.Status, for fetch: Fetch) -> FetchReply.Status {
-        guard fetch.projection != nil, case .object(let bytes) = status,
-            bytes.readableBytes >= settings.largeObjectBytes, let object = try? CausalObject(decoding: bytes),
-            let part = project(object, of: fetch.key, fetch.projection)
+    /// What another coordinator is told instead of a whole object that had to be read, or was made of hints.
+    func projected(_ status: FetchReply.Status, of key: ObjectKey, _ projection: Projection?) -> FetchReply.Status {
+        guard projection != nil, case .object(let bytes) = status, bytes.readableBytes >= settings.largeObjectBytes,
+            let object = try? CausalObject(decoding: bytes), let part = project(object, of: key, projection)
         else { return status }
         return .projection(part.encoded())
     }
+
+    /// Once in a tick of anti-entropy: in an entry that is written all the time, owners always differ by what is on its way.
+    func mayRepairWhole(_ key: ObjectKey) -> Bool { repairedWhole.insert(key.detached).inserted }
 
     /// A read begins anew under another number, so that late projections count for nothing; one that is answered, for its repair alone.
     func readWhole(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) {

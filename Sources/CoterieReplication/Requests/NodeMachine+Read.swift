@@ -27,17 +27,19 @@ extension NodeMachine {
         }
         machine.lossesBefore = losses
         if then == .answer { leaveOut(machine, coordination, slot, now) }
-        var missing = 0
         for owner in owners where owner != me {
-            if !isWell(owner) { missing += 1 }
+            if !isWell(owner) { machine.missing += 1 }
             if isReachable(owner), machine.isWaiting(for: owner) {
                 fetch(from: owner, machine, coordination, slot, now, &effects)
             }
         }
-        let looksAtOwnHints = missing > 0 && mayKeepHints(coordination.plan, options)
-        if missing > 0 {
-            if looksAtOwnHints { machine.askItself(me) }
-            askFallbacks(missing, coordination, machine, slot, now, &effects)
+        var looksAtOwnHints = false
+        if machine.missing > 0 {
+            // A fallback has to read its whole hint, where owners need only a part or a digest.
+            let isDear = machine.projection != nil || then == .answer && engine.isLarge(machine.merged)
+            if !isDear || !machine.canLeaveOut || !ownersWillDo(coordination, now) {
+                looksAtOwnHints = askFallbacksOfMissing(coordination, machine, slot, now, &effects)
+            }
             for owner in owners where owner != me && !isReachable(owner) {
                 verdict = machine.add(.failed(.insufficientReplicas), from: owner, rule: coordination.rule)
             }
@@ -65,11 +67,10 @@ extension NodeMachine {
         from owner: MemberNumber, _ machine: ReadMachine, _ coordination: Coordination, _ slot: UInt64, _ now: Now,
         _ effects: inout Effects
     ) {
-        var fetch = Fetch(
+        let fetch = Fetch(
             exchange: slot, epoch: layout.epoch, group: coordination.plan.group, key: coordination.key,
             digest: machine.ownDigest, floor: coordination.request.options.floor ?? VersionVector(),
-            timeLeft: coordination.deadline - now.monotonic)
-        fetch.projection = machine.projection
+            timeLeft: coordination.deadline - now.monotonic, projection: machine.projection)
         effects.append(.send(.fetch(fetch), to: owner))
     }
 
@@ -82,10 +83,8 @@ extension NodeMachine {
             answer = .projection(part)
         }
         let floor = coordination.request.options.floor ?? VersionVector()
-        return machine.own(
-            answer, round: round ?? rounds.current, handled: knowledge.handled(of: floor, in: coordination.plan.group),
-            of: me,
-            rule: coordination.rule)
+        let handled = knowledge.handled(of: floor, in: coordination.plan.group)
+        return machine.own(answer, round: round ?? rounds.current, handled: handled, of: me, rule: coordination.rule)
     }
 
     /// One owner's answer to a fetch.
@@ -116,8 +115,10 @@ extension NodeMachine {
         if owns, answer.isOfAStore, !machine.askedLate.contains(member) {
             noteTime(.read, of: coordination, by: member, now)
         }
-        if owns, answer == .failed(.insufficientReplicas), !machine.isDecided {
-            askFallbacks(1, coordination, machine, slot, now, &effects)
+        var looksAtOwnHints = false
+        if owns, !answer.isValue, !machine.isDecided {
+            looksAtOwnHints = askFallbacksOfMissing(coordination, machine, slot, now, &effects)
+            if answer == .failed(.insufficientReplicas) { askNextFallback(coordination, machine, slot, now, &effects) }
         }
         let verdict: Verdict
         if member == me, owns {
@@ -127,6 +128,7 @@ extension NodeMachine {
                 answer, round: round, handled: handled, from: member, rule: coordination.rule)
         }
         progress(coordination, machine, then, verdict, slot, now, &effects)
+        if looksAtOwnHints { lookAtOwnHints(coordination, slot, now, &effects) }
     }
 
     /// Decides what can be decided, and keeps, ends or passes on the request.
@@ -163,6 +165,9 @@ extension NodeMachine {
                 fail(coordination, machine, machine.failure(timedOut: false), now, &effects)
             case .waiting, .enough: break
             }
+        }
+        if machine.wantsWholeToRepair, mayRepairWhole(coordination.key) {
+            return readWhole(coordination, slot, now, &effects)
         }
         if machine.needsLeftOut { askLeftOut(machine, coordination, slot, now, &effects) }
         if machine.waiting == 0 || !linger(coordination, machine) {

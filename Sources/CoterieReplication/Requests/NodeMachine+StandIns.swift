@@ -59,12 +59,18 @@ extension NodeMachine {
         return operation.isWrite && !operation.needsRead && outOfReach(coordination) == nil
     }
 
+    /// Whether enough owners are there, and there is time to ask fallbacks should those be silent.
+    func ownersWillDo(_ coordination: Coordination, _ now: Now) -> Bool {
+        coordination.lookAt != nil && diskTakesMore && !disk.reads.isStalled
+            && coordination.owners { $0 == me || isResponsive($0, now) } >= coordination.plan.options.asked.most
+    }
+
     // MARK: Writes
 
     /// Has the next fallback keep the write for an owner.
     func standIn(
         for owner: MemberNumber, _ machine: WriteMachine, _ coordination: Coordination, _ slot: UInt64,
-        _ effects: inout Effects
+        _ now: Now, _ effects: inout Effects
     ) {
         guard let member = machine.standIn(for: owner, where: { $0 != me && isWell($0) }) else { return }
         let plan = coordination.plan
@@ -72,7 +78,14 @@ extension NodeMachine {
             exchange: slot, epoch: layout.epoch, round: machine.round, group: plan.group,
             key: coordination.key, object: machine.object.encoded(), event: nil,
             durable: plan.options.asked.durable > 0, hintFor: owner)
-        effects.append(.send(.store(store), to: member))
+        send(hint: store, to: member, now, &effects)
+    }
+
+    /// The other owners have not done after all.
+    func sendPutOffHints(
+        _ machine: WriteMachine, _ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
+    ) {
+        for owner in machine.takePutOff() { standIn(for: owner, machine, coordination, slot, now, &effects) }
     }
 
     /// When to look whether owners are silent; nil where nobody may stand in for them. Many requests share an instant, so
@@ -87,37 +100,45 @@ extension NodeMachine {
     func lookForSilent(
         _ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
+        var looksAtOwnHints = false
         switch coordination.phase {
         case .writing(let machine):
+            // Later requests shall not rely on those who are silent (`ownersWillDo`).
+            if machine.hasPutOffHints { for owner in machine.uncovered { owesAnswer(owner, now) } }
+            sendPutOffHints(machine, coordination, slot, now, &effects)
             for owner in machine.uncovered where owner != me {
-                standIn(for: owner, machine, coordination, slot, &effects)
+                standIn(for: owner, machine, coordination, slot, now, &effects)
             }
             coordination.phase = .writing(machine)
         case .reading(let machine, let then) where !machine.isDecided:
             if machine.leftOut > 0 { askLeftOut(machine, coordination, slot, now, &effects) }
-            let silent = coordination.plan.owners.count { machine.isWaiting(for: $0) }
-            // This node's own hints were looked at when the read began.
-            for _ in 0 ..< silent { askNextFallback(coordination, machine, slot, now, &effects) }
+            let silent = coordination.plan.owners.filter(machine.isWaiting)
+            if machine.missing > 0 { for owner in silent { owesAnswer(owner, now) } }
+            looksAtOwnHints = askFallbacksOfMissing(coordination, machine, slot, now, &effects)
+            for _ in silent { askNextFallback(coordination, machine, slot, now, &effects) }
             coordination.phase = .reading(machine, then)
         default: break
         }
         requests.put(coordination, at: slot)
+        if looksAtOwnHints { lookAtOwnHints(coordination, slot, now, &effects) }
     }
 
     // MARK: Reads
 
     /// Whether this node is a fallback that may have hints of the request's partition, and may answer with them.
-    func mayKeepHints(_ plan: RequestPlan, _ options: ResolvedOptions) -> Bool {
-        options.sloppy && !hints.isEmpty && !disk.isBacklogged && !plan.owners.contains(me)
+    private func mayKeepHints(_ plan: RequestPlan) -> Bool {
+        plan.options.sloppy && !hints.isEmpty && !disk.isBacklogged && !plan.owners.contains(me)
             && hintTargets(of: plan.group).contains { hints.has($0, in: plan.group.partition) }
     }
 
-    /// Asks fallbacks for so many owners that cannot be reached, this node among them where it is one.
-    func askFallbacks(
-        _ count: Int, _ coordination: Coordination, _ machine: ReadMachine, _ slot: UInt64, _ now: Now,
-        _ effects: inout Effects
-    ) {
-        for _ in 0 ..< count { askNextFallback(coordination, machine, slot, now, &effects) }
+    /// Asks a fallback for each owner that was missing when the read began, once. Returns whether this node is to look at its own hints.
+    func askFallbacksOfMissing(
+        _ coordination: Coordination, _ machine: ReadMachine, _ slot: UInt64, _ now: Now, _ effects: inout Effects
+    ) -> Bool {
+        guard machine.missing > 0 else { return false }
+        for _ in 0 ..< machine.missing { askNextFallback(coordination, machine, slot, now, &effects) }
+        machine.missing = 0
+        return askItself(coordination, machine)
     }
 
     /// Asks every fallback that was not asked. Returns whether this node is to look at its own hints.
@@ -126,7 +147,11 @@ extension NodeMachine {
         _ effects: inout Effects
     ) -> Bool {
         while askNextFallback(coordination, machine, slot, now, &effects) {}
-        guard !machine.hasAskedItself, mayKeepHints(coordination.plan, coordination.plan.options) else { return false }
+        return askItself(coordination, machine)
+    }
+
+    private func askItself(_ coordination: Coordination, _ machine: ReadMachine) -> Bool {
+        guard !machine.hasAskedItself, mayKeepHints(coordination.plan) else { return false }
         machine.askItself(me)
         return true
     }
@@ -143,16 +168,15 @@ extension NodeMachine {
     }
 
     @discardableResult
-    private func askNextFallback(
+    func askNextFallback(
         _ coordination: Coordination, _ machine: ReadMachine, _ slot: UInt64, _ now: Now,
         _ effects: inout Effects
     ) -> Bool {
         let plan = coordination.plan
         guard let member = machine.nextFallback(where: { $0 != me && isWell($0) }) else { return false }
-        var fetch = Fetch(
+        let fetch = Fetch(
             exchange: slot, epoch: layout.epoch, group: plan.group, key: coordination.key, digest: nil,
-            hints: true, timeLeft: coordination.deadline - now.monotonic)
-        fetch.projection = machine.projection
+            hints: true, timeLeft: coordination.deadline - now.monotonic, projection: machine.projection)
         effects.append(.send(.fetch(fetch), to: member))
         return true
     }

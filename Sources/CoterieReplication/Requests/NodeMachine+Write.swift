@@ -150,7 +150,11 @@ extension NodeMachine {
             let owner = machine.owners[place]
             if areAllQuick || isReachable(owner) { send(to: owner, patiently: haste.spares(place)) }
             if !areAllQuick, !isWell(owner), owner != target {
-                standIn(for: owner, machine, coordination, slot, &effects)
+                if digest != nil, putOffHint(for: owner, of: coordination, now) {
+                    machine.putOffHint(at: place)
+                } else {
+                    standIn(for: owner, machine, coordination, slot, now, &effects)
+                }
             }
         }
         machine.countedOn = haste.countedOn
@@ -220,7 +224,7 @@ extension NodeMachine {
         if answer == .failed, machine.isWaiting(for: member) {
             let owner = machine.target(of: member)
             let isCovered = machine.standIns.contains { $0.target == owner && $0.member != member && !$0.hasAnswered }
-            if let owner, owner != me, !isCovered { standIn(for: owner, machine, coordination, slot, &effects) }
+            if let owner, owner != me, !isCovered { standIn(for: owner, machine, coordination, slot, now, &effects) }
         }
         let verdict = machine.add(answer, from: member)
         progress(coordination, machine, verdict, slot, now, &effects)
@@ -243,6 +247,9 @@ extension NodeMachine {
             if machine.countedOn != 0 { notePace(of: machine, asked: coordination.asked ?? now.monotonic, now) }
             answer(coordination, result(of: coordination, machine), receipt(coordination, machine, now), &effects)
             end(slot, coordination)
+        case .failed where machine.hasPutOffHints:
+            sendPutOffHints(machine, coordination, slot, now, &effects)
+            progress(coordination, machine, machine.quorum.verdict, slot, now, &effects)
         case .failed:
             let failure = Failure(.insufficientReplicas, machine.quorum.shortfall, outcome: .unknown)
             fail(machine, of: coordination, slot, failure, now, &effects)
@@ -294,7 +301,9 @@ extension NodeMachine {
         guard coordination.plan.options.returnBody else {
             return .stored(context: machine.contextForClient, object: nil)
         }
-        let part = project(machine.object, of: coordination.key, coordination.request.options.projection)
+        // The own doors share the object's pages.
+        let projection = coordination.target.requestID == nil ? nil : coordination.request.options.projection
+        let part = project(machine.object, of: coordination.key, projection)
         return .stored(context: machine.object.context, object: part ?? coordination.rule.shown(machine.object))
     }
 

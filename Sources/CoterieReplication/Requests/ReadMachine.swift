@@ -19,6 +19,8 @@ enum ReplicaAnswer: Equatable {
 
     /// Whether it tells what a store holds.
     var isOfAStore: Bool { if case .failed = self { false } else { true } }
+    /// Whether that is an object.
+    var isValue: Bool { if case .absent = self { false } else { isOfAStore } }
 }
 
 extension ReplicaAnswer {
@@ -67,6 +69,8 @@ final class ReadMachine {
     private(set) var isProjected = false
     /// Whether two answers were unlike, in all that was known of both.
     private var answersDiffer = false
+    /// Whether only the whole objects can tell what their merge comes to.
+    private var isInconclusive = false
     /// The oldest round in which any of the answers left a store: that of what is merged.
     private(set) var round = UInt64.max
     /// What the clocks of those that answered have handled of the floor.
@@ -76,6 +80,8 @@ final class ReadMachine {
     private(set) var waiting: Int
     /// How many owners were not asked.
     private(set) var leftOut = 0
+    /// How many were away when it began, until fallbacks are asked for those.
+    var missing = 0
     /// The budget had no hedge for it when it was late.
     var isHedgePutOff = false
     /// Owners that were asked later than the others.
@@ -134,8 +140,13 @@ final class ReadMachine {
         return !isDecided || merged.isEmpty || standings.contains { !isSettled($0) }
     }
 
-    /// Whether projections do not do: they tell no answer, or some replica is to be repaired.
-    var needsWhole: Bool { isProjected && (answersDiffer || standings.contains { $0 == .lacks || $0 == .corrupt }) }
+    /// Whether projections do not do: they tell no answer, or some replica has nothing of the key.
+    var needsWhole: Bool {
+        isProjected && (isInconclusive && !isDecided || standings.contains { $0 == .lacks || $0 == .corrupt })
+    }
+
+    /// Whether projections have decided the read, and shown that some replica is behind.
+    var wantsWholeToRepair: Bool { isProjected && answersDiffer && isDecided }
 
     /// Whether it holds what was merged, or was not asked.
     private func isSettled(_ standing: Standing) -> Bool {
@@ -329,7 +340,16 @@ final class ReadMachine {
 
     private func merge(projection part: CausalObject, rule: TypeRule) {
         if !isProjected { (merged, isProjected) = (merged.isEmpty ? part : project(merged, rule), true) }
-        if merged.hasSameDots(as: part) { merged.merge(part) } else { answersDiffer = true }
+        if merged.hasSameDots(as: part) {
+            merged.merge(part)
+            return
+        }
+        answersDiffer = true
+        if let projection, let both = rule.merge(merged, part, projection) {
+            merged = both
+        } else {
+            isInconclusive = true
+        }
     }
 
     private func project(_ object: CausalObject, _ rule: TypeRule) -> CausalObject {

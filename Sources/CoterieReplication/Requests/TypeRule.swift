@@ -75,13 +75,16 @@ enum TypeRule: Sendable {
         }
     }
 
-    /// Whether readers may ask for a part of an object.
-    var projects: Bool { if case .typed(let type) = self { type.projecting != nil } else { false } }
-
     /// See `Projecting`; nil where the type is not.
     func project(_ object: CausalObject, _ projection: Projection) -> CausalObject? {
         guard case .typed(let type) = self else { return nil }
         return type.projecting?.projection(of: object, onto: projection.names)
+    }
+
+    /// See `Projecting.merge`.
+    func merge(_ part: CausalObject, _ other: CausalObject, _ projection: Projection) -> CausalObject? {
+        guard case .typed(let type) = self else { return nil }
+        return type.projecting?.merge(part, other, onto: projection.names)
     }
 
     /// See `ReplicatedType.end(of:)`.

@@ -35,6 +35,8 @@ final class WriteMachine {
     private let fallbacks: [MemberNumber]
     private var nextFallback = 0
     private(set) var standIns: [StandIn] = []
+    /// The owners whose hint is put off, one bit each (NodeMachine+HintPacing.swift).
+    private var putOff: UInt32 = 0
 
     /// A fallback that has the write for an owner.
     struct StandIn: Equatable {
@@ -114,7 +116,18 @@ final class WriteMachine {
     func standIn(_ member: MemberNumber, for target: MemberNumber) {
         precondition(!standIns.contains { $0.member == member }, "\(member) stands in for an owner already")
         standIns.append(StandIn(member: member, target: target))
+        if let place = place(of: target) { putOff &= ~(1 << place) }
         quorum.expectFallback()
+    }
+
+    var hasPutOffHints: Bool { putOff != 0 }
+
+    func putOffHint(at place: Int) { putOff |= 1 << place }
+
+    /// The owners whose hint was put off, and is so no longer.
+    func takePutOff() -> [MemberNumber] {
+        defer { putOff = 0 }
+        return owners.indices.filter { putOff & 1 << $0 != 0 }.map { owners[$0] }
     }
 
     /// For which owner this fallback stands in; whose slot this successor takes over.

@@ -35,7 +35,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     // Background work.
     case backgroundWaited, backgroundCut
     // Sloppy quorums.
-    case hintKept, hintDelivered, hintDropped, hintRefused, hintLost, fallbackWrite, fallbackRead
+    case hintKept, hintDelivered, hintDropped, hintRefused, hintLost, hintPutOff, fallbackWrite, fallbackRead
     // The network.
     case unsent, replacedConnection, datagramLost, datagramRepeated, datagramOvertaken, peerSuspected, peerDead
     case peerRefuted, peerBack
@@ -137,6 +137,7 @@ extension ProbeCounts {
         reach(.hintDelivered, times: counters.hintsDelivered - old.hintsDelivered)
         reach(.hintDropped, times: counters.hintsDropped - old.hintsDropped)
         reach(.hintRefused, times: counters.hintsRefused - old.hintsRefused)
+        reach(.hintPutOff, times: counters.hintsPutOff - old.hintsPutOff)
         reach(.hintLost, times: counters.hintsLost - old.hintsLost)
         reach(.hedgedRead, times: counters.hedgedReads - old.hedgedReads)
         reach(.fallbackRead, times: counters.fallbackReads - old.fallbackReads)

@@ -54,7 +54,7 @@ extension RedisUnion: Projecting {
         var shown: UInt8 = 0
         for page in candidates(in: object, named: names).pages {
             for slot in page.indices {
-                if let family = family(of: page[slot], unlessIn: names) {
+                if let family = page[slot].payload.withUnsafeReadableBytes({ family(in: $0, unlessIn: names) }) {
                     guard shown & 1 << family.rawValue == 0 else { continue }
                     shown |= 1 << family.rawValue
                 }
@@ -64,13 +64,23 @@ extension RedisUnion: Projecting {
         return object.keeping(kept)
     }
 
+    /// A merge decides on each dot by itself, so it is right about all that both would show. An entry that stands for its family may go
+    /// only because the other has left it out; one that stays is there.
+    package static func merge(_ part: CausalObject, _ other: CausalObject, onto names: [ByteBuffer]) -> CausalObject? {
+        let names = NameTable(names)
+        func families(_ object: CausalObject) -> Set<RedisFamily> {
+            Set(object.siblings.compactMap { $0.payload.withUnsafeReadableBytes { family(in: $0, unlessIn: names) } })
+        }
+        var both = part.merged(with: other)
+        settle(&both)
+        return families(both) == families(part).union(families(other)) ? both : nil
+    }
+
     /// The family of a field or member that has another name than these.
     @inline(__always)
-    static func family(of sibling: Sibling, unlessIn names: NameTable) -> RedisFamily? {
-        sibling.payload.withUnsafeReadableBytes { payload in
-            guard let (family, name) = RedisEntry.name(in: payload) else { return nil }
-            return names.number(of: name) == nil ? family : nil
-        }
+    static func family(in payload: UnsafeRawBufferPointer, unlessIn names: NameTable) -> RedisFamily? {
+        guard let (family, name) = RedisEntry.name(in: payload) else { return nil }
+        return names.number(of: name) == nil ? family : nil
     }
 }
 

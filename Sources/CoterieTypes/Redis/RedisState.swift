@@ -28,9 +28,8 @@ public struct RedisState: Sendable {
         let siblings = isWhole ? object.siblings : RedisUnion.candidates(in: object, named: names)
         for page in siblings.pages {
             for slot in page.indices {
-                let unwanted: RedisFamily? = page[slot].payload.withUnsafeReadableBytes { payload in
-                    guard !isWhole, let (family, name) = RedisEntry.name(in: payload) else { return nil }
-                    return names.number(of: name) == nil ? family : nil
+                let unwanted = page[slot].payload.withUnsafeReadableBytes {
+                    isWhole ? nil : RedisUnion.family(in: $0, unlessIn: names)
                 }
                 if let unwanted {
                     if unwanted == abridged { continue }

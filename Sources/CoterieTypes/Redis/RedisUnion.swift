@@ -77,19 +77,6 @@ public enum RedisUnion: ReplicatedType {
         return value
     }
 
-    /// The fields or members of one family. O(live dots); none is decoded.
-    package static func names(of family: RedisFamily, in object: CausalObject) -> NameTable {
-        var names = NameTable(expecting: object.siblings.count)
-        for page in object.siblings.pages {
-            for slot in page.indices {
-                page[slot].payload.withUnsafeReadableBytes { payload in
-                    if case (family, let name)? = RedisEntry.name(in: payload) { _ = names.insert(name) }
-                }
-            }
-        }
-        return names
-    }
-
     public static func isThere(_ object: CausalObject) -> Bool {
         if object.siblings.isEmpty { return false }
         return (try? RedisState(object, .outline)).map { $0.family != nil } ?? true

@@ -6,7 +6,7 @@ import CoteriePrimitives
 import NIOCore
 
 /// Different byte strings, numbered in the order in which they came. It keeps copies. Each operation is O(bytes of a name), expected.
-package struct NameTable: RandomAccessCollection, Sendable {
+struct NameTable: RandomAccessCollection, Sendable {
     private var bytes: [UInt8] = []
     private var ends: [Int] = []
     /// Numbers by hash, probed linearly; at most half are taken. Empty while there are few.
@@ -21,16 +21,16 @@ package struct NameTable: RandomAccessCollection, Sendable {
     private static let free: Int32 = -1
 
     /// - Parameter expected: once there are more than a few, room is made for so many.
-    package init(expecting expected: Int = 0) { self.expected = expected }
+    init(expecting expected: Int = 0) { self.expected = expected }
 
     init(_ names: some Sequence<ByteBuffer>) {
         self.init(expecting: names.underestimatedCount)
         for name in names { insert(name) }
     }
 
-    package var startIndex: Int { 0 }
-    package var endIndex: Int { ends.count }
-    package subscript(number: Int) -> ByteBuffer { withName(number) { ByteBuffer(bytes: $0) } }
+    var startIndex: Int { 0 }
+    var endIndex: Int { ends.count }
+    subscript(number: Int) -> ByteBuffer { withName(number) { ByteBuffer(bytes: $0) } }
 
     func number(of name: ByteBuffer) -> Int? { name.withUnsafeReadableBytes { number(of: $0) } }
     var labelNames: [Label.Name] { ends.indices.map { withName($0) { Label.Name($0) } } }
