@@ -40,9 +40,9 @@ import Testing
         if stops { cluster.feed(.stop, to: MemberNumber(UInt32(hash.owners[0]))) }
         cluster.pass(.milliseconds(200))
         #expect(hintsKept == 2)
-        // Only the fallback's disk is left to tell.
+        for node in hash.strangers { #expect(cluster[node].engine.statistics.waitingBytes == 0) }
         cluster.swallow { message, _, _ in message.isOfAntiEntropy }
-        for node in hash.strangers + [hash.owners[2]] { cluster.restart(node) }
+        cluster.restart(hash.owners[2])
         cluster.pass(.seconds(5))
         #expect(hash.replicas[2] == written)
     }
