@@ -1,6 +1,7 @@
 // A large object is written often while an owner is away: few hints travel, and no write is refused for that.
 
 import CoterieCausality
+import CoterieMembership
 import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
@@ -76,6 +77,29 @@ import Testing
         #expect(try waits())
         cluster.pass(ReplicationSettings().hintAfter)
         #expect(try !waits())
+    }
+
+    /// It is back, and not yet known to be well. Both are behind, and neither has acknowledged the write.
+    @Test(arguments: [false, true]) func anOwnerAndItsHintMakeNoQuorum(refuses: Bool) throws {
+        let (away, others) = (hash.owners[2], hash.owners.prefix(2))
+        cluster.restart(away)
+        cluster.settle()
+        cluster.swallow { _, from, to in from == away || to == away }
+        func isSuspect() -> Bool {
+            (hash.strangers + others).allSatisfy { node in
+                cluster.status(node).peers.first { Int($0.member.rawValue) == away }?.state == .suspect
+            }
+        }
+        for _ in 0 ..< 300 where !isSuspect() { cluster.pass(.milliseconds(100)) }
+        try #require(isSuspect())
+        for field in 1 ... 2 { write(field) }
+        try #require(cluster[hash.owners[0]].machine.counters.hintsPutOff > 0)
+        cluster.swallow { message, from, _ in message.kind == .fetchReply ? from != away : from == away }
+        if refuses { cluster[away].engine.corrupt.insert(key("k", type: "redis").bytes) }
+        let reads = hash.strangers.map { cluster.ask($0, get("k", type: "redis")) }
+        cluster.settle()
+        for read in reads { #expect(cluster.reply(read)?.receipt == nil) }
+        #expect(hash.strangers.allSatisfy { cluster[$0].machine.counters.fetches == 0 })
     }
 
     @Test func itIsSentWhenTheOwnDiskFails() {

@@ -35,9 +35,7 @@ extension NodeMachine {
         }
         var looksAtOwnHints = false
         if machine.missing > 0 {
-            // A fallback has to read its whole hint, where owners need only a part or a digest.
-            let isDear = machine.projection != nil || then == .answer && engine.isLarge(machine.merged)
-            if !isDear || !machine.canLeaveOut || !ownersWillDo(coordination, now) {
+            if then != .answer || !doesWithoutFallbacks(coordination, machine, now) {
                 looksAtOwnHints = askFallbacksOfMissing(coordination, machine, slot, now, &effects)
             }
             for owner in owners where owner != me && !isReachable(owner) {
@@ -116,7 +114,7 @@ extension NodeMachine {
             noteTime(.read, of: coordination, by: member, now)
         }
         var looksAtOwnHints = false
-        if owns, !answer.isValue, !machine.isDecided {
+        if owns, !answer.isValue, !machine.isDecided, machine.missing == 0 || !doesWithout(member, machine) {
             looksAtOwnHints = askFallbacksOfMissing(coordination, machine, slot, now, &effects)
             if answer == .failed(.insufficientReplicas) { askNextFallback(coordination, machine, slot, now, &effects) }
         }

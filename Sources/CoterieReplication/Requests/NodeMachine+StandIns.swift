@@ -131,6 +131,28 @@ extension NodeMachine {
             && hintTargets(of: plan.group).contains { hints.has($0, in: plan.group.partition) }
     }
 
+    /// Whether a read leaves fallbacks out until they are needed, though owners are missing.
+    func doesWithoutFallbacks(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Bool {
+        guard machine.canLeaveOut, ownersWillDo(coordination, now) else { return false }
+        // A fallback has to read its whole hint, where owners need only a part or a digest.
+        if machine.projection != nil || engine.isLarge(machine.merged) { return true }
+        // A hint would count beside its owner who comes back, or beside another one that is kept here; both may lack what the other
+        // owners have acknowledged.
+        return machine.owners.contains { $0 != me && isReachable($0) && !isWell($0) } || mayKeepHints(coordination.plan)
+    }
+
+    /// Whether enough other owners have told an object, or are expected to.
+    func doesWithout(_ member: MemberNumber, _ machine: ReadMachine) -> Bool {
+        let others = zip(machine.owners, machine.standings).count { owner, standing in
+            switch standing {
+            case .holds, .projects: true
+            case .waiting: owner != member && (owner == me || isWell(owner))
+            case .leftOut, .lacks, .corrupt, .failed: false
+            }
+        }
+        return others >= machine.quorum.asked.most
+    }
+
     /// Asks a fallback for each owner that was missing when the read began, once. Returns whether this node is to look at its own hints.
     func askFallbacksOfMissing(
         _ coordination: Coordination, _ machine: ReadMachine, _ slot: UInt64, _ now: Now, _ effects: inout Effects
