@@ -24,6 +24,7 @@
 # make trouble    five real nodes under load: each killed, halted, restarted, then parted 2|3; what is refused, how it heals
 # make rebalance  a cluster of five with many keys grows to eight and shrinks to four under load (KEYS=n)
 # make catch-up   a node that was away while keys changed: seconds and bytes until it has them
+# make restarts   nodes are killed and started in turn: whether Redis' commands are answered as one server would
 # make clients    riak-client and redis-tools: other people's clients against real clusters
 # make riak-client   the Python client for Riak runs its own integration tests against three nodes, and again while one is killed
 # make redis-tools   redis-benchmark and redis-cli against a node of three; installs them or names them
@@ -152,7 +153,7 @@ profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(PROFILE)) \
     $(call if-taken,-Xllvm -profile-summary-cutoff-hot=999000 -Xllvm -enable-ext-tsp-block-placement)
 
 .PHONY: help run demo release build test check lint format bench parts profile start-order scale sim random races digests scenario \
-    scenario-processes soak deletes trouble rebalance catch-up lab collections clients riak-client redis-tools connections python \
+    scenario-processes soak deletes trouble rebalance catch-up restarts lab collections clients riak-client redis-tools connections python \
     deps browser clean
 
 help:
@@ -290,6 +291,10 @@ soak: release
 	@$(MAKE) --no-print-directory deletes
 	@$(MAKE) --no-print-directory trouble
 	@$(MAKE) --no-print-directory catch-up
+	@$(MAKE) --no-print-directory restarts
+
+restarts: release
+	@python3 Tests/Benchmarks/restarts.py --coterie $(COTERIE)
 
 # Starts a local cluster of its own for one command, and takes it away again: options of the cluster, the command.
 define on-a-cluster

@@ -80,7 +80,7 @@ public struct ReplicationSettings: Hashable, Sendable {
     /// `hintInterval`. Zero: it asks all at once; so does a read with no more time than two of those intervals.
     public var hedgeAfter = TimeSpan.milliseconds(10)
     /// A write whose owner has not answered for so long has a fallback keep a hint for that owner too. An owner that has
-    /// answered nothing for so long is passed no writes while others can take them.
+    /// answered nothing for so long is passed no writes while others can take them. After a restart writes wait so long for all owners.
     public var hintAfter = TimeSpan.milliseconds(500)
     /// How many hints a node keeps for other owners, and how many bytes of them, at most. Beyond, it takes no new ones, and
     /// what those would have brought comes by anti-entropy.

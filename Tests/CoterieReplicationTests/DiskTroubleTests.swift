@@ -127,8 +127,10 @@ import Testing
         _ = cluster.call(owners[0], put("k", "v"))
         cluster.settle()
         (cluster[fallback].engine.readsAreSlow, cluster[fallback].diskHangs) = (true, true)
+        // It has no time to wait for the owners first.
+        let hasty = get("k") { $0.timeout = .milliseconds(300) }
         for node in [owners[0], fallback] {
-            for _ in 0 ..< 40 { #expect(cluster.call(node, get("k")).values == ["v"]) }
+            for _ in 0 ..< 40 { #expect(cluster.call(node, hasty).values == ["v"]) }
         }
         #expect((1 ..< 15).contains(cluster[fallback].disk.count))
     }

@@ -34,13 +34,16 @@ import Testing
         return sent
     }
 
-    @Test func anOwnerThatHangsIsAskedWhileItIsSuspectAndNotWhenItIsDead() throws {
+    @Test func anOwnerThatHangsIsAskedLastWhileItIsSuspectAndNotWhenItIsDead() throws {
         let cluster = try TestCluster()
         hang(3, cluster)
+        /// Of a read that no owner answers.
         func fetches() -> [MemberNumber] {
-            sent(cluster, by: one) { _ = cluster.call(1, get("k")) }.compactMap { message, to in
-                message.isFetch ? to : nil
-            }
+            cluster.swallow { message, from, _ in from == 3 || message.isFetch }
+            return sent(cluster, by: one) {
+                _ = cluster.ask(1, get("k"))
+                cluster.pass(.milliseconds(200))
+            }.compactMap { message, to in message.isFetch ? to : nil }
         }
         while state(cluster, of: 3, at: 1) != .suspect { cluster.pass(.milliseconds(100)) }
         #expect(fetches() == [two, MemberNumber(3)])

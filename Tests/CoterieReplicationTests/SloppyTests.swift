@@ -145,6 +145,41 @@ import Testing
         }
     }
 
+    /// Both fallbacks keep an old hint, and would answer sooner than the owners.
+    @Test func noFallbackIsReadWhileOwnersWillDo() throws {
+        let cluster = try TestCluster(nodes: 5)
+        let (owners, fallbacks) = places(cluster)
+        cluster.kill(owners[0])
+        cluster.kill(fallbacks[0])
+        let first = cluster.call(owners[1], put("k", "older") { $0.w = .all })
+        cluster.restart(fallbacks[0])
+        cluster.pass(.seconds(2))
+        let second = cluster.call(owners[1], put("k", "old", context: first.context) { $0.w = .all })
+        try #require(fallbacks.allSatisfy { cluster[$0].machine.hintsWaiting == 1 })
+        #expect(cluster.call(owners[1], put("k", "new", context: second.context) { $0.sloppy = false }).isStored)
+        for node in owners.dropFirst() + fallbacks {
+            let read = cluster.call(node, get("k"))
+            #expect(read.values == ["new"] && read.receipt.metPrimary == 2, "at \(node)")
+        }
+        cluster.settle()
+        #expect(fallbacks.allSatisfy { cluster[$0].machine.counters.fetches == 0 })
+        #expect(owners.dropFirst().allSatisfy { cluster[$0].machine.counters.confirmedReads == 1 })
+    }
+
+    @Test(arguments: ["goes", "is silent", "is silent, and time is short"], [false, true])
+    func oneIsReadWhenASecondOwner(_ trouble: String, atOwner: Bool) throws {
+        let cluster = try TestCluster(nodes: 5)
+        let (owners, fallbacks) = places(cluster)
+        cluster.kill(owners[0])
+        #expect(cluster.call(owners[1], put("k", "v") { $0.w = .all }).isStored)
+        cluster.swallow { _, from, _ in from == owners[2] }
+        let request = get("k") { if trouble.hasSuffix("short") { $0.timeout = .milliseconds(300) } }
+        let read = cluster.ask(atOwner ? owners[1] : fallbacks[0], request)
+        if trouble == "goes" { cluster.kill(owners[2]) }
+        cluster.pass(.milliseconds(trouble == "is silent" ? 600 : 1))
+        #expect(cluster.reply(read)?.values == ["v"])
+    }
+
     @Test func withNoOwnerReachableTheNodeThatWasAskedMintsAndAnotherFallbackConfirms() throws {
         let cluster = try TestCluster(nodes: 5)
         let (owners, fallbacks) = places(cluster)

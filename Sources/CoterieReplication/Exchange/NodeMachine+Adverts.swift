@@ -21,6 +21,8 @@ extension NodeMachine {
         guard !hasStopped else { return }
         effects.append(.setTimer(.exchange, at: now.monotonic + settings.exchangeInterval))
         tendLayout(now)
+        forgetOldQuestions(now)
+        repairedWhole = []
         tendRounds(now, &effects)
         tendListings(now, &effects)
         // What is copied while slots move may be given away soon.
@@ -110,6 +112,7 @@ extension NodeMachine {
     /// Asks for what is lacking and not just on its way.
     private func lookForLacking(_ now: Now, _ effects: inout Effects) {
         exchanges.due.removeAll(keepingCapacity: true)
+        var lacking: Set<Group> = []
         for group in exchanges.suspects.sorted() {
             // Who takes a slot over gets what it lacks with the scan, and after it as any owner.
             if !transition.takeovers.isEmpty, transition.takeovers[group.partition]?.isDone == false { continue }
@@ -125,17 +128,19 @@ extension NodeMachine {
                 exchanges.lastSource[group] = nil
                 continue
             }
-            guard !exchanges.isPulling(group) else { continue }
             let sources = before.keys.sorted().filter { member in
                 guard let clock = before[member], isReachable(member) else { return false }
                 return !clock.isSubset(of: known.clock)
             }
+            if !sources.isEmpty { lacking.insert(group) }
+            guard !exchanges.isPulling(group) else { continue }
             // Each in its turn: one that is refilled refuses, and one that hangs does not answer.
             let next = exchanges.lastSource[group].flatMap { last in sources.first { $0 > last } }
             guard let source = next ?? sources.first else { continue }
             exchanges.lastSource[group] = source
             exchanges.due.append((group, source))
         }
+        arrears.found(in: lacking)
         pullDue(now, &effects)
     }
 }

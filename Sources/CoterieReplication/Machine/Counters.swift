@@ -12,6 +12,8 @@ public struct Counters: Equatable, Sendable {
     public var repeatedUpdates = 0
     /// Updates before which what their clients had seen was read and taken in.
     public var updatesBehind = 0
+    /// Updates that read a majority first, since this owner may have missed writes.
+    public var updatesCatchingUp = 0
     /// Updates made again through another owner, when the first one was lost.
     public var updatesElsewhere = 0
     /// Steps towards making objects smaller that grow with their operations.
@@ -109,6 +111,7 @@ public struct Counters: Equatable, Sendable {
         [
             ("gets", gets), ("puts", puts), ("deletes", deletes), ("updates", updates),
             ("repeated_updates", repeatedUpdates), ("updates_behind", updatesBehind),
+            ("updates_catching_up", updatesCatchingUp),
             ("updates_elsewhere", updatesElsewhere), ("folds", folds), ("endings", endings), ("demands", demands),
             ("unknown", unknown),
             ("events_taken", eventsTaken), ("events_lacking", eventsLacking), ("events_differing", eventsDiffering),

@@ -110,6 +110,9 @@ public final class NodeMachine {
     var lingering = Lingering()
     /// Keys that were read whole since the last tick of anti-entropy, because their projections differed.
     var repairedWhole: Set<ObjectKey> = []
+    var arrears = Arrears()
+    /// Until all members were connected.
+    var comeback: Comeback?
     var hedging = Hedging()
     var confirmations: Confirmations
     var deadlines = DeadlineQueue()

@@ -145,8 +145,6 @@ extension NodeMachine {
     func tendLayout(_ now: Now) {
         layoutsTold = []
         layoutsAsked = []
-        repairedWhole = []
-        forgetOldQuestions(now)
         early.forget(olderThan: settings.repairTimeout, at: now.monotonic)
     }
 }

@@ -39,6 +39,7 @@ extension NodeMachine {
     ) {
         guard var peer = peers[member] else { return }
         if peer.nonce != nonce { rounds.forget(member) }
+        meet(member, inSameLife: peer.nonce == nonce)
         peer.nonce = nonce
         peer.version = version
         peer.isConnected = true

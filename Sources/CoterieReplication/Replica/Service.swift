@@ -62,6 +62,7 @@ extension NodeMachine {
         properties = PropertiesTable(restoring: engine.metadata(MetadataName.propertiesIndex))
         staging = StagingTable(restoring: engine.metadata(MetadataName.staging))
         endings.look(at: now.wall)
+        if engine.metadata(MetadataName.service) != nil { comeBack(now) }
         func begin(_ timer: TimerName, every interval: TimeSpan) {
             let first = TimeSpan(nanoseconds: interval.nanoseconds - interval.nanoseconds / 1_000 * Int64(phase))
             effects.append(.setTimer(timer, at: now.monotonic + first))

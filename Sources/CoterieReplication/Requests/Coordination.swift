@@ -54,13 +54,15 @@ final class Coordination {
         case answer
         /// A write follows, if its condition holds.
         case write
+        /// An update follows, whatever comes of it (NodeMachine+CatchingUp.swift).
+        case catchUp
         /// Only repair.
         case nothing
         /// What is found takes the place of the own lost record, whatever may be missing of it.
         case writeOff
 
         /// Whether it is decided as soon as a quorum has answered. Else it waits for all.
-        var needsQuorum: Bool { self == .answer || self == .write }
+        var needsQuorum: Bool { self == .answer || self == .write || self == .catchUp }
     }
 
     var target: ReplyTarget

@@ -177,7 +177,7 @@ extension NodeMachine {
             return
         } else if coordination.request.operation.needsRead {
             startRead(coordination, slot, coordination.plan.options.readBefore(), .write, now, &effects)
-        } else {
+        } else if arrears.isEmpty || !catchUp(coordination, slot, now, &effects) {
             startWrite(coordination, slot, now, &effects)
         }
     }

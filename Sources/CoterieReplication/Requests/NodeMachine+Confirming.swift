@@ -22,7 +22,7 @@ extension NodeMachine {
             now.monotonic >= confirmations.restsUntil,
             confirmations.lingering.hasRoom(settings), plan.owners.contains(me)
         else { return nil }
-        return confirmer(plan.owners, now)
+        return confirmer(plan.owners, timeout, now)
     }
 
     /// What this owner has of the key, where that is at hand and would be the answer.
@@ -55,26 +55,34 @@ extension NodeMachine {
         }
         guard read.object.isEmpty else { return }
         // Nobody waits for the others; if one of them has the key, all are to have it.
-        for other in read.plan.owners where other != me && other != owner {
+        for other in read.plan.owners where other != owner && isWell(other) {
             ask(other, read.forRepair(within: settings.repairTimeout))
         }
     }
 
-    /// Of the promptest owners who is asked in this tick anyway, or whose turn it is. Nil where some owner is not well, or all are silent.
-    private func confirmer(_ owners: [MemberNumber], _ now: Now) -> MemberNumber? {
+    /// Of the promptest owners who is asked in this tick anyway, or whose turn it is. Nil where all are away or silent; or one is away, and fallbacks are
+    /// to be asked at once.
+    private func confirmer(_ owners: [MemberNumber], _ timeout: TimeSpan, _ now: Now) -> MemberNumber? {
         var asked: MemberNumber?
+        var someAreAway = false
         var best = Peer.Promptness.silent
         let first = confirmations.open.isEmpty ? hedging.next(of: owners.count) : 0
         for place in owners.indices {
             let owner = owners[(first + place) % owners.count]
             guard owner != me else { continue }
-            guard let peer = peers[owner], peer.isConnected, peer.isAlive, peer.version >= 2 else { return nil }
+            guard let peer = peers[owner], peer.isConnected, peer.isAlive else {
+                someAreAway = true
+                continue
+            }
+            guard peer.version >= 2 else { return nil }
             let promptness = peer.promptness(at: now.monotonic)
             if promptness < best || promptness == best && confirmations.open.contains(where: { $0.owner == owner }) {
                 (asked, best) = (owner, promptness)
             }
         }
-        return best == .silent ? nil : asked
+        guard let asked, best != .silent else { return nil }
+        return !someAreAway || timeout > settings.hintAfter + settings.hintInterval && isResponsive(asked, now)
+            ? asked : nil
     }
 
     private func ask(_ owner: MemberNumber, _ read: Confirmations.Read) {
@@ -206,7 +214,10 @@ extension NodeMachine {
         _ = ownAnswered(
             read.object.isEmpty ? .absent : .object(read.object), round: question.round, machine, coordination)
         machine.lossesBefore = question.losses
-        for owner in plan.owners where owner != me && owner != question.owner { _ = machine.leaveOut(owner) }
+        for owner in plan.owners where owner != me && owner != question.owner {
+            if !isWell(owner) { miss(owner, machine, coordination) }
+            _ = machine.leaveOut(owner)
+        }
         if isAnswered {
             coordination.isAnswered = true
             machine.decide()

@@ -35,6 +35,11 @@ extension NodeMachine {
         return slot
     }
 
+    /// Until when a write waits for owners that it can do without: it keeps most of its time.
+    func endOfCourtesy(_ coordination: Coordination, from start: Instant) -> Instant {
+        start + min(settings.hintAfter, TimeSpan(nanoseconds: (coordination.deadline - start).nanoseconds / 4))
+    }
+
     /// The next of few instants, so that one timer serves many requests.
     func coarse(_ instant: Instant) -> Instant {
         let step = settings.hintInterval.nanoseconds
@@ -73,6 +78,9 @@ extension NodeMachine {
             expire(coordination, slot, failure, now, &effects)
         case .parked where coordination.parkedUntil.map { $0 <= now.monotonic } ?? true:
             dispatch(coordination, slot, now, &effects)
+        case .reading(let machine, .catchUp)
+        where !isDue && endOfCourtesy(coordination, from: coordination.asked ?? coordination.started) <= now.monotonic:
+            endCatchingUp(coordination, machine, slot, now, &effects)
         // It was parked once; that instant means nothing now.
         case _ where !isDue: requests.put(coordination, at: slot)
         case .reading(let machine, let then): readIsDue(coordination, machine, then, slot, now, &effects)

@@ -57,7 +57,7 @@ extension NodeMachine {
             // What it could not give with one dot is asked of others.
             coordination.found = (object, demanding.round == 0 ? 0 : demanding.round - 1)
         }
-        goOn(coordination, slot, now, &effects)
+        resumeWrite(coordination, slot, now, &effects)
     }
 
     /// It does not give, or not in this life: the next one is asked.
@@ -65,7 +65,7 @@ extension NodeMachine {
         _ coordination: Coordination, _ demanding: Demanding, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
         forwards[demanding.id] = nil
-        goOn(coordination, slot, now, &effects)
+        resumeWrite(coordination, slot, now, &effects)
     }
 
     /// The update's time is up. Nothing of it was applied.
@@ -82,16 +82,5 @@ extension NodeMachine {
             coordination, slot,
             Failure(.timeout, "request timed out: \(demanding.why), and \(demanding.owner) has not answered"), now,
             &effects)
-    }
-
-    private func goOn(
-        _ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
-    ) {
-        coordination.phase = .arrived
-        if service == .serving {
-            startWrite(coordination, slot, now, &effects)
-        } else {
-            startForward(coordination, slot, now, &effects)
-        }
     }
 }

@@ -37,7 +37,7 @@ extension NodeMachine {
 
     /// A request of which nothing was applied begins anew.
     func followAlone(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) {
-        let next = renumber(coordination, slot, now)
+        let next = renumber(coordination, slot, from: now.monotonic)
         coordination.phase = .arrived
         coordination.found = nil
         coordination.actsOn = nil
@@ -61,11 +61,11 @@ extension NodeMachine {
             rule: plan.rule, options: plan.options, epoch: layout.epoch)
     }
 
-    /// Gives a request another number: answers to what it has asked so far count for nothing.
-    func renumber(_ coordination: Coordination, _ slot: UInt64, _ now: Now) -> UInt64 {
+    /// Gives a request another number: answers to what it has asked so far count for nothing. `start`: from when on owners are waited for.
+    func renumber(_ coordination: Coordination, _ slot: UInt64, from start: Instant) -> UInt64 {
         requests.release(slot)
         coordination.plan = planned(coordination.plan)
-        coordination.lookAt = whenToLook(coordination, from: now.monotonic)
+        coordination.lookAt = whenToLook(coordination, from: start)
         let next = reserve(for: coordination)
         if coordination.request.operation.isWrite, let id = coordination.target.requestID {
             remembered.begin(id, slot: next)
@@ -78,7 +78,7 @@ extension NodeMachine {
     func respread(
         _ machine: WriteMachine, of coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) -> WriteMachine? {
-        let next = renumber(coordination, slot, now)
+        let next = renumber(coordination, slot, from: now.monotonic)
         spread(
             coordination, machine.object, machine.object.encoded(), machine.event,
             keptFor: coordination.isFallback ? machine.target(of: me) : nil, round: machine.round, next, now, &effects)

@@ -9,19 +9,23 @@ import CoterieWire
 extension NodeMachine {
     /// Lets the request wait where that may help; false where it is to go on now.
     func park(_ coordination: Coordination, _ slot: UInt64, _ now: Now) -> Bool {
-        let until = coordination.parkedUntil ?? min(coordination.deadline, now.monotonic + settings.reconnectGrace)
-        guard now.monotonic < until else { return false }
-        let needed = ownersNeeded(coordination)
-        let connected = coordination.owners { canAnswer($0) }
-        guard connected < needed, !fallbacksCanHelp(coordination) else { return false }
-        let hopeful = coordination.owners { canAnswer($0) || mayComeBack($0) }
-        guard hopeful >= needed else { return false }
-        if coordination.parkedUntil == nil { deadlines.insert(slot, at: until) }
+        guard let until = waitForQuorum(coordination, now) ?? waitAfterStart(coordination, now) else { return false }
+        if coordination.parkedUntil != until { deadlines.insert(slot, at: until) }
         coordination.parkedUntil = until
         coordination.phase = .parked
         requests.put(coordination, at: slot)
         parked.append(slot)
         return true
+    }
+
+    /// Until when; nil: not at all.
+    private func waitForQuorum(_ coordination: Coordination, _ now: Now) -> Instant? {
+        let needed = ownersNeeded(coordination)
+        guard coordination.owners(where: { canAnswer($0) }) < needed, !fallbacksCanHelp(coordination),
+            coordination.owners(where: { canAnswer($0) || mayComeBack($0) }) >= needed
+        else { return nil }
+        let until = coordination.parkedUntil ?? min(coordination.deadline, now.monotonic + settings.reconnectGrace)
+        return now.monotonic < until ? until : nil
     }
 
     /// A member is connected, or seen otherwise: what waited is looked at again, in the order in which it came.
@@ -50,7 +54,7 @@ extension NodeMachine {
 
     private func canAnswer(_ owner: MemberNumber) -> Bool { owner == me ? service == .serving : isReachable(owner) }
 
-    private func mayComeBack(_ owner: MemberNumber) -> Bool {
+    func mayComeBack(_ owner: MemberNumber) -> Bool {
         guard let peer = peers[owner] else { return false }
         return !peer.isConnected && !peer.isDead
     }

@@ -32,7 +32,7 @@ extension NodeMachine {
         counters.projectionMismatches += 1
         coordination.request.options.projection = nil
         if let bytes = coordination.lingeringBytes.take() { lingering.remove(bytes: bytes) }
-        let next = renumber(coordination, slot, now)
+        let next = renumber(coordination, slot, from: now.monotonic)
         startRead(
             coordination, next, coordination.plan.options, coordination.isAnswered ? .nothing : .answer, now, &effects)
     }

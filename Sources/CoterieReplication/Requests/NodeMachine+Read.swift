@@ -28,23 +28,19 @@ extension NodeMachine {
         machine.lossesBefore = losses
         if then == .answer { leaveOut(machine, coordination, slot, now) }
         for owner in owners where owner != me {
-            if !isWell(owner) { machine.missing += 1 }
-            if isReachable(owner), machine.isWaiting(for: owner) {
-                fetch(from: owner, machine, coordination, slot, now, &effects)
-            }
-        }
-        var looksAtOwnHints = false
-        if machine.missing > 0 {
-            if then != .answer || !doesWithoutFallbacks(coordination, machine, now) {
-                looksAtOwnHints = askFallbacksOfMissing(coordination, machine, slot, now, &effects)
-            }
-            for owner in owners where owner != me && !isReachable(owner) {
-                verdict = machine.add(.failed(.insufficientReplicas), from: owner, rule: coordination.rule)
-            }
+            if !isWell(owner), let after = miss(owner, machine, coordination) { verdict = after }
+            if machine.isWaiting(for: owner) { fetch(from: owner, machine, coordination, slot, now, &effects) }
         }
         coordination.phase = .arrived
         progress(coordination, machine, then, verdict, slot, now, &effects)
-        if looksAtOwnHints { lookAtOwnHints(coordination, slot, now, &effects) }
+    }
+
+    /// An owner is not well: a fallback may stand in. One that cannot be reached has failed, which comes to a verdict.
+    @discardableResult
+    func miss(_ owner: MemberNumber, _ machine: ReadMachine, _ coordination: Coordination) -> Verdict? {
+        machine.missing += 1
+        if isReachable(owner) { return nil }
+        return machine.add(.failed(.insufficientReplicas), from: owner, rule: coordination.rule)
     }
 
     func readMachine(_ plan: RequestPlan, _ options: ResolvedOptions, _ projection: Projection?) -> ReadMachine {
@@ -113,11 +109,7 @@ extension NodeMachine {
         if owns, answer.isOfAStore, !machine.askedLate.contains(member) {
             noteTime(.read, of: coordination, by: member, now)
         }
-        var looksAtOwnHints = false
-        if owns, !answer.isValue, !machine.isDecided, machine.missing == 0 || !doesWithout(member, machine) {
-            looksAtOwnHints = askFallbacksOfMissing(coordination, machine, slot, now, &effects)
-            if answer == .failed(.insufficientReplicas) { askNextFallback(coordination, machine, slot, now, &effects) }
-        }
+        if owns, case .failed(.insufficientReplicas) = answer { machine.missing += 1 }
         let verdict: Verdict
         if member == me, owns {
             verdict = ownAnswered(answer, machine, coordination)
@@ -126,7 +118,6 @@ extension NodeMachine {
                 answer, round: round, handled: handled, from: member, rule: coordination.rule)
         }
         progress(coordination, machine, then, verdict, slot, now, &effects)
-        if looksAtOwnHints { lookAtOwnHints(coordination, slot, now, &effects) }
     }
 
     /// Decides what can be decided, and keeps, ends or passes on the request.
@@ -137,9 +128,17 @@ extension NodeMachine {
         if machine.needsWhole { return readWhole(coordination, slot, now, &effects) }
         var looksAtOwnHints = false
         if !machine.isDecided, then.needsQuorum {
-            let isComplete = machine.waiting + machine.leftOut == 0
+            if then == .catchUp, verdict != .waiting {
+                return endCatchingUp(coordination, machine, slot, now, &effects)
+            }
             let floor = settings.omitted.contains(.floors) ? nil : coordination.request.options.floor
             let floorIsMet = floor.map(machine.meets) ?? true
+            var verdict = verdict
+            if machine.missing > 0, !ownersWillDo(coordination, machine, now) || verdict == .enough && !floorIsMet {
+                looksAtOwnHints = askFallbacksOfMissing(coordination, machine, slot, now, &effects)
+                verdict = machine.quorum.verdict
+            }
+            let isComplete = machine.waiting + machine.leftOut == 0
             switch verdict {
             case .enough where floorIsMet:
                 machine.decide()

@@ -2,7 +2,8 @@
 // how they are asked.
 //
 // What must hold: a fallback counts only towards r, w and node_confirms, and only where the request allows it; it counts
-// for a write behind a barrier over its hint, and for a read only with what it keeps. One fallback stands in for one owner.
+// for a write behind a barrier over its hint, and for a read only with what it keeps. One fallback stands in for one owner. A read asks none
+// while owners will do: a hint beside its owner who comes back, or beside another hint, would make a quorum that lacks the last writes.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -59,7 +60,7 @@ extension NodeMachine {
         return operation.isWrite && !operation.needsRead && outOfReach(coordination) == nil
     }
 
-    /// Whether enough owners are there, and there is time to ask fallbacks should those be silent.
+    /// Whether enough owners are there for a write, and there is time to ask fallbacks should those be silent.
     func ownersWillDo(_ coordination: Coordination, _ now: Now) -> Bool {
         coordination.lookAt != nil && diskTakesMore && !disk.reads.isStalled
             && coordination.owners { $0 == me || isResponsive($0, now) } >= coordination.plan.options.asked.most
@@ -131,29 +132,16 @@ extension NodeMachine {
             && hintTargets(of: plan.group).contains { hints.has($0, in: plan.group.partition) }
     }
 
-    /// Whether a read leaves fallbacks out until they are needed, though owners are missing.
-    func doesWithoutFallbacks(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Bool {
-        guard machine.canLeaveOut, ownersWillDo(coordination, now) else { return false }
-        // A fallback has to read its whole hint, where owners need only a part or a digest.
-        if machine.projection != nil || engine.isLarge(machine.merged) { return true }
-        // A hint would count beside its owner who comes back, or beside another one that is kept here; both may lack what the other
-        // owners have acknowledged.
-        return machine.owners.contains { $0 != me && isReachable($0) && !isWell($0) } || mayKeepHints(coordination.plan)
-    }
-
-    /// Whether enough other owners have told an object, or are expected to.
-    func doesWithout(_ member: MemberNumber, _ machine: ReadMachine) -> Bool {
-        let others = zip(machine.owners, machine.standings).count { owner, standing in
-            switch standing {
-            case .holds, .projects: true
-            case .waiting: owner != member && (owner == me || isWell(owner))
-            case .leftOut, .lacks, .corrupt, .failed: false
-            }
+    /// Whether enough owners have answered a read, or are expected to.
+    func ownersWillDo(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Bool {
+        let expected = zip(machine.owners, machine.standings).count { owner, standing in
+            guard coordination.lookAt != nil, standing == .waiting || standing == .leftOut else { return false }
+            return owner == me ? !disk.reads.isStalled : isResponsive(owner, now)
         }
-        return others >= machine.quorum.asked.most
+        return machine.quorum.primary + expected >= machine.quorum.asked.most
     }
 
-    /// Asks a fallback for each owner that was missing when the read began, once. Returns whether this node is to look at its own hints.
+    /// Asks a fallback for each owner that is missing, once. Returns whether this node is to look at its own hints.
     func askFallbacksOfMissing(
         _ coordination: Coordination, _ machine: ReadMachine, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) -> Bool {
@@ -190,7 +178,7 @@ extension NodeMachine {
     }
 
     @discardableResult
-    func askNextFallback(
+    private func askNextFallback(
         _ coordination: Coordination, _ machine: ReadMachine, _ slot: UInt64, _ now: Now,
         _ effects: inout Effects
     ) -> Bool {

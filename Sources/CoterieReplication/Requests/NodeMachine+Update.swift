@@ -38,10 +38,6 @@ extension NodeMachine {
                 key: coordination.key, object: found.object.encoded(), event: nil, durable: false)
             merge(store, over: .object(local), me, now, &effects)
         }
-        if service == .serving {
-            startWrite(coordination, slot, now, &effects)
-        } else {
-            startForward(coordination, slot, now, &effects)
-        }
+        resumeWrite(coordination, slot, now, &effects)
     }
 }

@@ -19,6 +19,16 @@ extension NodeMachine {
         write(coordination, over: local, slot, now, &effects)
     }
 
+    /// A write that has waited for others begins anew: elsewhere, if this node has ceased to serve meanwhile.
+    func resumeWrite(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) {
+        coordination.phase = .arrived
+        if service == .serving {
+            startWrite(coordination, slot, now, &effects)
+        } else {
+            startForward(coordination, slot, now, &effects)
+        }
+    }
+
     /// The own record came from disk, and is as it was read: what was stored meanwhile was looked at again.
     func writeLoaded(_ slot: UInt64, _ local: LocalObject, _ now: Now, _ effects: inout Effects) {
         guard let coordination = requests.take(slot) else { return }

@@ -19,8 +19,6 @@ enum ReplicaAnswer: Equatable {
 
     /// Whether it tells what a store holds.
     var isOfAStore: Bool { if case .failed = self { false } else { true } }
-    /// Whether that is an object.
-    var isValue: Bool { if case .absent = self { false } else { isOfAStore } }
 }
 
 extension ReplicaAnswer {
@@ -80,7 +78,7 @@ final class ReadMachine {
     private(set) var waiting: Int
     /// How many owners were not asked.
     private(set) var leftOut = 0
-    /// How many were away when it began, until fallbacks are asked for those.
+    /// How many were away, or have gone, until fallbacks are asked for those.
     var missing = 0
     /// The budget had no hedge for it when it was late.
     var isHedgePutOff = false

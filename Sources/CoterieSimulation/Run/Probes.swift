@@ -27,7 +27,8 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     // Wall clocks.
     case wrongClock
     // Replicated types.
-    case updateRepeated, updateBehind, updateElsewhere, operationRefused, eventTaken, eventLacking, folded
+    case updateRepeated, updateBehind, updateCatchesUp, updateElsewhere, operationRefused
+    case eventTaken, eventLacking, folded
     case operationTooOld
     // Handovers.
     case slotTakenOver, layoutFinalised, layoutAborted, typeCreated
@@ -122,6 +123,7 @@ extension ProbeCounts {
         reach(.backgroundCut, times: counters.backgroundCuts - old.backgroundCuts)
         reach(.discardedSibling, times: counters.discardedSiblings - old.discardedSiblings)
         reach(.updateRepeated, times: counters.repeatedUpdates - old.repeatedUpdates)
+        reach(.updateCatchesUp, times: counters.updatesCatchingUp - old.updatesCatchingUp)
         reach(.updateBehind, times: counters.updatesBehind - old.updatesBehind)
         reach(.updateElsewhere, times: counters.updatesElsewhere - old.updatesElsewhere)
         reach(.eventTaken, times: counters.eventsTaken - old.eventsTaken)

@@ -175,8 +175,11 @@ final class TestCluster {
         for other in numbers where other != member { disconnect(member, other) }
     }
 
-    /// A new life over what the engine holds; connected to all that are up.
-    func restart(_ number: Int, wiped: Bool = false, from backup: ToyEngine? = nil) {
+    /// A new life over what the engine holds; connected to those that are named, or to all that are up.
+    func restart(
+        _ number: Int, wiped: Bool = false, from backup: ToyEngine? = nil, reaching: [Int]? = nil,
+        startsLast: Bool = false
+    ) {
         let member = MemberNumber(UInt32(number))
         let old = nodes[member]!
         kill(number)
@@ -185,8 +188,11 @@ final class TestCluster {
         let node = TestNode(member, birth(member, life: old.life + 1, engine), engine)
         node.life = old.life + 1
         nodes[member] = node
-        feed(.start, to: member)
-        for other in numbers where other != member { connect(member, other) }
+        if !startsLast { feed(.start, to: member) }
+        for other in numbers where other != member && reaching?.contains(Int(other.rawValue)) != false {
+            connect(member, other)
+        }
+        if startsLast { feed(.start, to: member) }
     }
 
     // MARK: Clients

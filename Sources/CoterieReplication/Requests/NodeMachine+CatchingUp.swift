@@ -1,0 +1,41 @@
+// An update acts on what its owner holds. One that was away would append to an old string, or count on from an old number: so it reads a
+// majority first, until anti-entropy has brought what it missed.
+//
+// What must hold: no update is refused for that. Where no majority answers soon, it acts on what was found; one that waits for no
+// majority itself does not read.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieRing
+import CoterieWire
+
+extension NodeMachine {
+    /// Begins the read; false where the write does without one.
+    func catchUp(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) -> Bool {
+        let read = coordination.plan.options.readBefore()
+        let majority = read.asked.quorum
+        guard case .update = coordination.request.operation, majority > 1,
+            coordination.plan.options.asked.most >= majority,
+            arrears.contains(coordination.key, of: coordination.plan.group),
+            coordination.owners(where: { $0 == me || isResponsive($0, now) }) >= majority
+        else { return false }
+        counters.updatesCatchingUp += 1
+        deadlines.insert(slot, at: endOfCourtesy(coordination, from: now.monotonic))
+        startRead(coordination, slot, read, .catchUp, now, &effects)
+        return true
+    }
+
+    /// The read is decided, or has taken too long: the update goes on under another number, so that late answers count for no later read.
+    func endCatchingUp(
+        _ coordination: Coordination, _ machine: ReadMachine, _ slot: UInt64, _ now: Now, _ effects: inout Effects
+    ) {
+        if machine.quorum.verdict == .enough {
+            coordination.hasReadMajority = true
+            if engine.isLarge(machine.merged) { arrears.remove(coordination.key) }
+        } else {
+            for owner in machine.owners where machine.isWaiting(for: owner) { owesAnswer(owner, now) }
+        }
+        if !machine.merged.isEmpty { coordination.found = (machine.merged, machine.round) }
+        resumeWrite(coordination, renumber(coordination, slot, from: coordination.started), now, &effects)
+    }
+}
