@@ -24,7 +24,7 @@
 # make trouble    five real nodes under load: each killed, halted, restarted, then parted 2|3; what is refused, how it heals
 # make rebalance  a cluster of five with many keys grows to eight and shrinks to four under load (KEYS=n)
 # make catch-up   a node that was away while keys changed: seconds and bytes until it has them
-# make restarts   nodes are killed and started in turn: whether Redis' commands are answered as one server would
+# make restarts   nodes are killed and started in turn: whether Redis' commands are answered as one server would (RESTARTS_FLAGS=--help)
 # make clients    riak-client and redis-tools: other people's clients against real clusters
 # make riak-client   the Python client for Riak runs its own integration tests against three nodes, and again while one is killed
 # make redis-tools   redis-benchmark and redis-cli against a node of three; installs them or names them
@@ -294,7 +294,7 @@ soak: release
 	@$(MAKE) --no-print-directory restarts
 
 restarts: release
-	@python3 Tests/Benchmarks/restarts.py --coterie $(COTERIE)
+	@python3 Tests/Benchmarks/restarts.py --coterie $(COTERIE) $(RESTARTS_FLAGS)
 
 # Starts a local cluster of its own for one command, and takes it away again: options of the cluster, the command.
 define on-a-cluster

@@ -20,6 +20,13 @@ from clusters import cluster, inflict
 
 CLIENTS = 10
 KEYS = 40
+# How a node goes, and comes back.
+FAULTS = {
+    "kill": ("kill {node}", "start {node}"),
+    "wipe": ("kill {node}", "start {node} --wipe"),
+    "pause": ("pause {node}", "resume {node}"),
+    "cut": ("fault partition {node} {others}", "fault heal"),
+}
 
 
 class Client:
@@ -27,7 +34,7 @@ class Client:
         self.ports, self.files, self.last = ports, {}, None
 
     def ask(self, command):
-        """Raises OSError where it is refused, or its node goes away."""
+        """Raises OSError where it is refused, or its node goes away or hangs."""
         self.last = self.any_port()
         return self.ask_again(command)
 
@@ -40,10 +47,10 @@ class Client:
         return answer
 
     def any_port(self):
-        for port in random.sample(self.ports, len(self.ports)):
+        for port in sorted(self.ports, key=lambda _: random.random()):
             try:
                 if port not in self.files:
-                    with socket.create_connection(("127.0.0.1", port)) as connection:
+                    with socket.create_connection(("127.0.0.1", port), timeout=2) as connection:
                         self.files[port] = connection.makefile("rw", newline="")
                 return port
             except OSError:
@@ -97,14 +104,27 @@ def work(ports, is_over):
             counts["failed"] += 1
 
 
+def take_turn(options, target, place, ports):
+    """`ports`: at which clients come. They leave the node once it has gone, and try it while it comes back."""
+    names = [f"n{i + 1}" for i in range(len(target.ports))]
+    node = names.pop(place)
+    go, come = (words.format(node=node, others=",".join(names)) for words in FAULTS[options.fault])
+    inflict(options, target, go)
+    ports.remove(target.ports[place])
+    time.sleep(options.away)
+    ports.append(target.ports[place])
+    inflict(options, target, come)
+    time.sleep(3)
+
+
 def play(options, nodes):
     is_over = threading.Event()
-    with tempfile.TemporaryDirectory() as directory, cluster(options.coterie, f"{directory}/c", nodes) as target, ThreadPoolExecutor(CLIENTS) as pool:
-        clients = [pool.submit(work, target.ports, is_over) for _ in range(CLIENTS)]
+    with tempfile.TemporaryDirectory() as directory, cluster(options.coterie, f"{directory}/c", nodes, ["--allow-faults"]) as target, ThreadPoolExecutor(CLIENTS) as pool:
+        ports = list(target.ports)
+        clients = [pool.submit(work, ports, is_over) for _ in range(CLIENTS)]
         try:
-            for turn, fault in itertools.product(range(options.restarts), ("kill", "start")):
-                inflict(options, target, f"{fault} n{nodes - turn % nodes}")
-                time.sleep(options.seconds)
+            for turn in range(options.restarts):
+                take_turn(options, target, nodes - 1 - turn % nodes, ports)
         finally:
             is_over.set()
         return sum((client.result() for client in clients), collections.Counter())
@@ -114,7 +134,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--coterie", required=True)
     parser.add_argument("--restarts", type=int, default=5, help="in each of two clusters")
-    parser.add_argument("--seconds", type=float, default=2.5, help="of load with a node away, and again with all")
+    parser.add_argument("--away", type=float, default=2.5, help="seconds")
+    parser.add_argument("--fault", choices=FAULTS, default="kill")
     options = parser.parse_args()
     is_well = True
     for nodes in 3, 5:

@@ -84,6 +84,37 @@ import Testing
         #expect(try text() == "abc")
     }
 
+    @Test func orWhileItWasSuspect() throws {
+        cluster.swallow { [back] _, from, to in from == back || to == back }
+        writeElsewhere()
+        cluster.pass(.seconds(5))
+        // Anti-entropy does not tell it.
+        cluster.swallow { message, _, _ in message.kind == .adverts }
+        cluster.pass(.seconds(2))
+        #expect(cluster.call(back, append("c")).isStored)
+        #expect(try text() == "abc")
+    }
+
+    @Test(arguments: [TimerName.deadlines, .exchange]) func orStoodStill(wokenBy timer: TimerName) throws {
+        cluster.swallow { [back] _, _, to in to == back }
+        writeElsewhere()
+        cluster.settle()
+        cluster.onSend = nil
+        cluster[back].timers[timer] = cluster.now.monotonic
+        cluster.late(timer, by: .seconds(2), at: back)
+        #expect(cluster.call(back, append("c")).isStored)
+        #expect(try text() == "abc")
+    }
+
+    /// Two fallbacks are there, but they append to nothing.
+    @Test func whatNeedsAnOwnerWaitsForOne() {
+        for owner in others + [back] { cluster.disconnect(member(strangers[0]), member(owner)) }
+        let write = cluster.ask(strangers[0], append("b"))
+        cluster.connect(member(strangers[0]), member(back))
+        cluster.settle()
+        #expect(cluster.reply(write)?.isStored == true)
+    }
+
     @Test(arguments: 0 ... 12) func howeverLongAntiEntropyTakes(halfSeconds: Int) throws {
         cluster.swallow { message, _, _ in message.kind == .pull }
         comeBack()

@@ -13,19 +13,24 @@ struct Arrears {
     private var groups: Set<Group> = []
     /// Large objects that were read in this tick: whole ones would travel for each update while others write them.
     private var caughtUp: Set<ObjectKey> = []
+    /// Where no tick has come by then, this process has stood still. Requests may be handled before that timer.
+    private var overdue = Instant(nanoseconds: .max)
 
     @inline(__always)
-    var isEmpty: Bool { ticksLeft == 0 && groups.isEmpty }
+    func isEmpty(at now: Instant) -> Bool { ticksLeft == 0 && now < overdue && groups.isEmpty }
 
-    func contains(_ key: ObjectKey, of group: Group) -> Bool {
-        (ticksLeft > 0 || groups.contains(group)) && !caughtUp.contains(key)
+    func contains(_ key: ObjectKey, of group: Group, at now: Instant) -> Bool {
+        now >= overdue || (ticksLeft > 0 || groups.contains(group)) && !caughtUp.contains(key)
     }
 
-    /// A member is connected that may have written meanwhile: all is in doubt until anti-entropy can tell.
+    /// Others may have written without this node: all is in doubt until anti-entropy can tell.
     mutating func doubtAll() { (ticksLeft, caughtUp) = (Self.ticksToTell, []) }
 
     /// At a tick of anti-entropy: these groups lack something that is not just on its way.
-    mutating func found(in lacking: Set<Group>) { (ticksLeft, groups, caughtUp) = (max(0, ticksLeft - 1), lacking, []) }
+    mutating func found(in lacking: Set<Group>, at now: Instant, nextWithin span: TimeSpan) {
+        ticksLeft = now < overdue ? max(0, ticksLeft - 1) : Self.ticksToTell
+        (groups, caughtUp, overdue) = (lacking, [], now + span)
+    }
 
     mutating func remove(_ key: ObjectKey) { caughtUp.insert(key.detached) }
 }

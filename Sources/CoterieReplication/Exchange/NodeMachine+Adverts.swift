@@ -140,7 +140,7 @@ extension NodeMachine {
             exchanges.lastSource[group] = source
             exchanges.due.append((group, source))
         }
-        arrears.found(in: lacking)
+        arrears.found(in: lacking, at: now.monotonic, nextWithin: settings.exchangeInterval + settings.hintAfter)
         pullDue(now, &effects)
     }
 }

@@ -14,7 +14,10 @@ extension NodeMachine {
     func tell(_ input: MembershipInput?, _ now: Now, _ effects: inout Effects) {
         var wishes: [MembershipEffect] = []
         if hasUntold { tellOfRequests(now, &wishes) }
+        let refutations = membership.counters.refutations
         if let input { membership.handle(input, at: now.monotonic, into: &wishes) }
+        // Who was taken for dead has been sent no writes, though its connections stood.
+        if membership.counters.refutations != refutations { arrears.doubtAll() }
         var isChanged = false
         for wish in wishes {
             switch wish {

@@ -171,13 +171,13 @@ extension NodeMachine {
         if park(coordination, slot, now) { return }
         if !coordination.request.operation.isWrite {
             startRead(coordination, slot, coordination.plan.options, .answer, now, &effects)
-        } else if !coordination.plan.owners.contains(me) || service != .serving {
+        } else if !servesAsOwner(coordination) {
             startForward(coordination, slot, now, &effects)
         } else if avoidDisk(coordination, slot, now, &effects) {
             return
         } else if coordination.request.operation.needsRead {
             startRead(coordination, slot, coordination.plan.options.readBefore(), .write, now, &effects)
-        } else if arrears.isEmpty || !catchUp(coordination, slot, now, &effects) {
+        } else if arrears.isEmpty(at: now.monotonic) || !catchUp(coordination, slot, now, &effects) {
             startWrite(coordination, slot, now, &effects)
         }
     }

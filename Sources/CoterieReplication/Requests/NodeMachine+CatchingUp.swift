@@ -16,7 +16,7 @@ extension NodeMachine {
         let majority = read.asked.quorum
         guard case .update = coordination.request.operation, majority > 1,
             coordination.plan.options.asked.most >= majority,
-            arrears.contains(coordination.key, of: coordination.plan.group),
+            arrears.contains(coordination.key, of: coordination.plan.group, at: now.monotonic),
             coordination.owners(where: { $0 == me || isResponsive($0, now) }) >= majority
         else { return false }
         counters.updatesCatchingUp += 1
@@ -29,6 +29,8 @@ extension NodeMachine {
     func endCatchingUp(
         _ coordination: Coordination, _ machine: ReadMachine, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
+        // An owner has gone with the layout that is being adopted: all requests begin anew in a moment.
+        guard coordination.plan.epoch == layout.epoch else { return awaitLayout(coordination, slot) }
         if machine.quorum.verdict == .enough {
             coordination.hasReadMajority = true
             if engine.isLarge(machine.merged) { arrears.remove(coordination.key) }
@@ -36,6 +38,8 @@ extension NodeMachine {
             for owner in machine.owners where machine.isWaiting(for: owner) { owesAnswer(owner, now) }
         }
         if !machine.merged.isEmpty { coordination.found = (machine.merged, machine.round) }
-        resumeWrite(coordination, renumber(coordination, slot, from: coordination.started), now, &effects)
+        // Fallbacks stand in no later than without the read. A timer for the past would make this node seem late.
+        let start = coordination.started + max(.zero, now.monotonic - coordination.started - settings.hintAfter)
+        resumeWrite(coordination, renumber(coordination, slot, from: start), now, &effects)
     }
 }

@@ -57,7 +57,8 @@ extension NodeMachine {
     /// Whether a request that reaches too few owners goes on at once: a write that can be acknowledged all the same.
     func fallbacksCanHelp(_ coordination: Coordination) -> Bool {
         let operation = coordination.request.operation
-        return operation.isWrite && !operation.needsRead && outOfReach(coordination) == nil
+        guard operation.isWrite, !operation.needsRead, outOfReach(coordination) == nil else { return false }
+        return servesAsOwner(coordination) || mayStandIn(coordination)
     }
 
     /// Whether enough owners are there for a write, and there is time to ask fallbacks should those be silent.
