@@ -106,6 +106,19 @@ import Testing
         #expect(try text() == "abc")
     }
 
+    /// After a pause all seem silent who owed it an answer.
+    @Test func ownersThatWereSilentAreAskedAllTheSame() throws {
+        comeBack()
+        cluster.swallow { [others, back] _, from, to in others.contains(from) && to == back }
+        _ = cluster.ask(back, get("k", type: "redis"))
+        cluster.pass(.milliseconds(60))
+        _ = cluster.ask(back, get("k", type: "redis"))
+        cluster.pass(.milliseconds(600))
+        cluster.onSend = nil
+        #expect(cluster.call(back, append("c")).isStored)
+        #expect(try text() == "abc")
+    }
+
     /// Two fallbacks are there, but they append to nothing.
     @Test func whatNeedsAnOwnerWaitsForOne() {
         for owner in others + [back] { cluster.disconnect(member(strangers[0]), member(owner)) }

@@ -17,7 +17,7 @@ extension NodeMachine {
         guard case .update = coordination.request.operation, majority > 1,
             coordination.plan.options.asked.most >= majority,
             arrears.contains(coordination.key, of: coordination.plan.group, at: now.monotonic),
-            coordination.owners(where: { $0 == me || isResponsive($0, now) }) >= majority
+            coordination.owners(where: { $0 == me || isWell($0) }) >= majority
         else { return false }
         counters.updatesCatchingUp += 1
         deadlines.insert(slot, at: endOfCourtesy(coordination, from: now.monotonic))
@@ -34,8 +34,6 @@ extension NodeMachine {
         if machine.quorum.verdict == .enough {
             coordination.hasReadMajority = true
             if engine.isLarge(machine.merged) { arrears.remove(coordination.key) }
-        } else {
-            for owner in machine.owners where machine.isWaiting(for: owner) { owesAnswer(owner, now) }
         }
         if !machine.merged.isEmpty { coordination.found = (machine.merged, machine.round) }
         // Fallbacks stand in no later than without the read. A timer for the past would make this node seem late.
