@@ -14,7 +14,7 @@ extension NodeMachine {
     func catchUp(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) -> Bool {
         let read = coordination.plan.options.readBefore()
         let majority = read.asked.quorum
-        guard case .update = coordination.request.operation, majority > 1,
+        guard case .update = coordination.request.operation, majority > 1, !settings.omitted.contains(.takingIn),
             coordination.plan.options.asked.most >= majority,
             arrears.contains(coordination.key, of: coordination.plan.group, at: now.monotonic),
             coordination.owners(where: { $0 == me || isWell($0) }) >= majority
