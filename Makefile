@@ -24,7 +24,7 @@
 # make trouble    five real nodes under load: each killed, halted, restarted, then parted 2|3; what is refused, how it heals
 # make rebalance  a cluster of five with many keys grows to eight and shrinks to four under load (KEYS=n)
 # make catch-up   a node that was away while keys changed: seconds and bytes until it has them
-# make restarts   nodes are killed and started in turn: whether Redis' commands are answered as one server would (RESTARTS_FLAGS=--help)
+# make restarts   nodes are killed, stopped and replaced in turn: whether Redis' commands are answered as one server would (RESTARTS_FLAGS=--help)
 # make clients    riak-client and redis-tools: other people's clients against real clusters
 # make riak-client   the Python client for Riak runs its own integration tests against three nodes, and again while one is killed
 # make redis-tools   redis-benchmark and redis-cli against a node of three; installs them or names them
@@ -374,7 +374,7 @@ redis-tools: release
 	counted=$$(redis-cli -p 6903 get counter:__rand_int__); echo "counted $$counted through another node"; \
 	[ "$$counted" = $$((2 * $(REDIS_REQUESTS))) ]; \
 	echo "clients that give one command at the same moment"; \
-	python3 Tests/CoterieRESPTests/race.py 6901
+	python3 Tests/Benchmarks/race.py 6901
 
 # 10,000 connections that say nothing, through all doors of a node, and what they cost it; and clients that mean no good.
 CONNECTIONS ?= 10000

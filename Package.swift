@@ -195,7 +195,7 @@ let package = Package(
         tests(
             "RESP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "RESP", "FakeNode"],
             [nioCore, logging, embedded],
-            resources: [.copy("Transcripts"), .copy("race.py")]),
+            resources: [.copy("Transcripts")]),
         tests(
             "HTTP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "HTTP", "FakeNode"],
             [nioCore, nioPosix, logging, .product(name: "HTTPTypes", package: "swift-http-types")],

@@ -43,12 +43,15 @@ def cluster(coterie, directory, nodes, settings=(), environment=None):
     up = [coterie, "local", "up", "--data", directory, "--nodes", str(nodes), "--base-port", "0", "--detach"]
     told = subprocess.run(up + ["--durability", "fsync", *settings], env=environment, check=True, capture_output=True, text=True).stdout
     try:
-        # Redis' clients come 1000 ports below the peers. Nodes are told of as they come up, and their ports ascend.
-        ports = sorted(int(port) - 1_000 for port in re.findall(r"peer \S+:(\d+)", told))
         pids = [pid_of(directory, f"n{i + 1}") for i in range(nodes)]
-        yield Target(ALL_NODES, pids, ports, directory)
+        yield Target(ALL_NODES, pids, redis_ports(told), directory)
     finally:
         subprocess.run([coterie, "local", "down", "--data", directory], check=True, stdout=subprocess.DEVNULL)
+
+
+def redis_ports(told):
+    """Of the nodes that `coterie local` says have come up, in the order of their names. They lie 1000 below those for peers."""
+    return sorted(int(port) - 1_000 for port in re.findall(r"peer \S+:(\d+)", told))
 
 
 def pid_of(directory, node):
@@ -57,8 +60,8 @@ def pid_of(directory, node):
 
 
 def inflict(options, target, fault):
-    """`fault`: in the words of `coterie local`."""
-    subprocess.run([options.coterie, "local", *fault.split(), "--data", target.directory], check=True, capture_output=True)
+    """`fault`: in the words of `coterie local`. Gives what that prints."""
+    return subprocess.run([options.coterie, "local", *fault.split(), "--data", target.directory], check=True, capture_output=True, text=True).stdout
 
 
 def processor_seconds(pid):

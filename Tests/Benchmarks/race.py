@@ -4,31 +4,13 @@ other would have been told.
     race.py PORT [ROUNDS]
 """
 
-import socket
 import sys
 import threading
 
+sys.dont_write_bytecode = True
+from resp import Client
+
 CLIENTS = 8
-
-
-class Client:
-    def __init__(self, port):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=30)
-        self.lines = self.socket.makefile("rb")
-
-    def __call__(self, *words):
-        parts = [str(word).encode() for word in words]
-        self.socket.sendall(b"*%d\r\n" % len(parts) + b"".join(b"$%d\r\n%s\r\n" % (len(p), p) for p in parts))
-        return self.read()
-
-    def read(self):
-        line = self.lines.readline()[:-2]
-        kind, rest = line[:1], line[1:].decode()
-        if kind == b"$":
-            return None if rest == "-1" else self.lines.read(int(rest) + 2)[:-2].decode()
-        if kind == b"*":
-            return [self.read() for _ in range(int(rest))]
-        return int(rest) if kind == b":" else rest
 
 
 def once(answers):
