@@ -22,12 +22,14 @@ extension ListPage {
                 $0.writeField(4, bytes: range.greatest)
             }
         }
+        if unlessInArrears { out.writeField(10, varint: 1) }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         var partition = PartitionIndex(0)
         var n: UInt8 = 0
         var question: ListingQuestion?
+        var unlessInArrears = false
         var (exchange, epoch, start, maxItems) = (UInt64(0), Epoch(0), ByteBuffer(), UInt32(0))
         while try reader.next() {
             switch reader.field {
@@ -40,6 +42,7 @@ extension ListPage {
             case 7: question = .buckets(type: try reader.slice())
             case 8: question = .keys(bucket: try reader.slice())
             case 9: question = try ListingQuestion(terms: reader.message())
+            case 10: unlessInArrears = try reader.bool()
             default: try reader.skip()
             }
         }
@@ -47,7 +50,7 @@ extension ListPage {
         guard let question else { throw .missingField(7) }
         self.init(
             exchange: exchange, epoch: epoch, group: Group(partition: partition, n: n), question: question,
-            start: start, maxItems: maxItems)
+            start: start, maxItems: maxItems, unlessInArrears: unlessInArrears)
     }
 }
 

@@ -37,10 +37,12 @@ public struct ListPage: Hashable, Sendable {
     public var start: ByteBuffer
     /// About how many items may come back.
     public var maxItems: UInt32
+    /// An owner that may have missed writes refuses (`notInSync`): others can be asked.
+    public var unlessInArrears: Bool
 
     public init(
         exchange: UInt64, epoch: Epoch, group: Group, question: ListingQuestion, start: ByteBuffer = ByteBuffer(),
-        maxItems: UInt32
+        maxItems: UInt32, unlessInArrears: Bool = false
     ) {
         self.exchange = exchange
         self.epoch = epoch
@@ -48,6 +50,7 @@ public struct ListPage: Hashable, Sendable {
         self.question = question
         self.start = start
         self.maxItems = maxItems
+        self.unlessInArrears = unlessInArrears
     }
 }
 

@@ -175,3 +175,53 @@ import Testing
         #expect(hash.cluster[hash.owners[0]].machine.counters.updatesCatchingUp == 1)
     }
 }
+
+// Owners miss writes without being away, too: they do not all learn a layout at once.
+extension ComebackTests {
+    private func decide(_ layout: Layout, at nodes: [Int]) {
+        cluster.decidesByHand = true
+        for node in nodes { cluster.decide(layout, at: node) }
+        cluster.settle()
+    }
+
+    /// With each later version anti-entropy begins anew.
+    @Test(arguments: 0 ... 6) func itHasRefusedAWriteOfTheOlderLayout(laterVersions: Int) throws {
+        cluster.swallow { message, _, _ in message.kind == .layoutReply || message.kind == .pull }
+        decide(cluster.layout.goingOn(), at: [back])
+        writeElsewhere()
+        decide(cluster.layout, at: others + strangers)
+        for _ in 0 ..< laterVersions {
+            cluster.pass(.seconds(1))
+            decide(cluster.layout.goingOn(), at: Array(1 ... 5))
+        }
+        #expect(cluster.call(back, append("c")).isStored)
+        #expect(try text() == "abc")
+    }
+
+    @Test func oneOfTheNewerLayoutWaitsThere() throws {
+        cluster.swallow { message, _, _ in message.kind == .layoutReply }
+        decide(cluster.layout.goingOn(), at: others)
+        writeElsewhere()
+        cluster.settle()
+        let write = cluster.ask(back, append("c"))
+        decide(cluster.layout, at: [back])
+        #expect(cluster.reply(write)?.isStored == true)
+        #expect(try text() == "abc")
+    }
+
+    @Test func itsSuccessorLacksWhatItLacked() throws {
+        cluster.swallow { [back] message, _, to in message.isStore && to == back || message.kind == .adverts }
+        writeElsewhere()
+        let move = SlotMove(partition: cluster.layout.partition(for: append("").key), slot: 0, to: member(strangers[0]))
+        decide(try cluster.layout.beginning([move], members: cluster.layout.members), at: others)
+        cluster.pass(.seconds(5))
+        decide(cluster.layout.finalising(), at: others)
+        #expect(cluster.call(strangers[0], append("c")).receipt.coordinator == member(strangers[0]))
+        #expect(try text() == "abc")
+    }
+
+    @Test func aNewLayoutAloneIsNoReasonToRead() {
+        decide(cluster.layout.goingOn(), at: others)
+        #expect(cluster.call(back, append("b")).isStored && readsFirst(back) == 0)
+    }
+}

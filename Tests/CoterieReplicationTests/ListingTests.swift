@@ -27,7 +27,7 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
         let (handover, names) = try partitionWithKeys(without: omitted)
         handover.cluster.swallow { message, _, _ in message.isScanReply }
         try handover.begin()
-        handover.cluster.feed(.list(token, page(handover)), to: MemberNumber(UInt32(handover.successor)))
+        ask(handover, at: handover.successor)
         let told = try answer(handover.cluster)
         #expect(told == (omitted.isEmpty ? names : []))
     }
@@ -53,7 +53,7 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
     @Test func aKeyWhoseRecordIsLostIsToldByAnotherOwner() throws {
         let (handover, names) = try partitionWithKeys()
         handover.cluster[handover.owner].engine.corrupt = [key(names[3]).bytes]
-        handover.cluster.feed(.list(token, page(handover)), to: MemberNumber(UInt32(handover.owner)))
+        ask(handover, at: handover.owner)
         #expect(try answer(handover.cluster) == names)
     }
 
@@ -79,14 +79,14 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
             guard case .listedPage = message else { return false }
             return from == handover.owner
         }
-        cluster.feed(.list(token, page(handover)), to: MemberNumber(UInt32(handover.successor)))
+        ask(handover, at: handover.successor)
         cluster.settle()
         #expect(cluster.listed[token] == nil)
         cluster.pass(.seconds(7))
         #expect(try answer(cluster) == names)
         // The next page does not wait for it again.
         cluster.listed[token] = nil
-        cluster.feed(.list(token, page(handover)), to: MemberNumber(UInt32(handover.successor)))
+        ask(handover, at: handover.successor)
         cluster.settle()
         #expect(cluster.listed[token] != nil)
     }
@@ -108,7 +108,7 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
         let (handover, names) = try partitionWithKeys()
         let large = String(repeating: "x", count: 900_000)
         for name in names.prefix(5) { #expect(handover.write(handover.owner, large, w: 3, name).isStored) }
-        handover.cluster.feed(.list(token, page(handover)), to: MemberNumber(UInt32(handover.owner)))
+        ask(handover, at: handover.owner)
         #expect(cutAnswer(handover) == Array(names.prefix(5)))
         #expect(try answer(handover.cluster) == Array(names.dropFirst(5)))
     }
@@ -126,18 +126,66 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
         #expect(try answer(cluster) == Array(names[1 ... 3]))
     }
 
+    // MARK: Owners that are behind
+
+    @Test(arguments: [true, false]) func anOwnerThatWasAwayLeavesItToOthers(atThatOwner: Bool) throws {
+        let (handover, names) = try partitionWithKeys(ownerIsDown: true)
+        handover.cluster.restart(handover.owner)
+        handover.cluster.settle()
+        ask(handover, at: atThatOwner ? handover.owner : handover.successor)
+        #expect(try answer(handover.cluster) == names)
+    }
+
+    @Test(arguments: [true, false]) func itWaitsAMomentForOneOfThem(whoComes: Bool) throws {
+        let (handover, names) = try partitionWithKeys(ownerIsDown: true)
+        let cluster = handover.cluster
+        cluster.restart(handover.owner, reaching: [])
+        cluster.settle()
+        ask(handover, at: handover.owner)
+        cluster.pass(whoComes ? .milliseconds(100) : .milliseconds(1_500))
+        if whoComes { cluster.connect(cluster[handover.owner].member, cluster[handover.third].member) }
+        #expect(try answer(cluster) == (whoComes ? names : []))
+    }
+
+    @Test func whereAllWereAwayOneTellsAllTheSame() throws {
+        let (handover, names) = try partitionWithKeys()
+        for node in 1 ... 4 { handover.cluster.restart(node) }
+        handover.cluster.settle()
+        ask(handover, at: handover.successor)
+        #expect(try answer(handover.cluster) == names)
+    }
+
+    @Test(arguments: [true, false]) func membersLearnALayoutOneAfterTheOther(askerFirst: Bool) throws {
+        let (handover, names) = try partitionWithKeys()
+        let (cluster, next) = (handover.cluster, handover.cluster.layout.goingOn())
+        cluster.swallow { message, _, _ in message.kind == .layoutReply }
+        for node in 1 ... 4 where (node == handover.successor) == askerFirst { cluster.decide(next, at: node) }
+        cluster.settle()
+        ask(handover, at: handover.successor)
+        cluster.settle()
+        for node in 1 ... 4 { cluster.decide(next, at: node) }
+        #expect(try answer(cluster) == names)
+    }
+
     // MARK: One partition
 
     private let token = ReplyToken(rawValue: 1 << 40)
 
-    /// The keys of one partition, on all of its owners.
-    private func partitionWithKeys(without omitted: OmittedRules = []) throws -> (Handover, [String]) {
+    /// The keys of one partition, on all of its owners that are up.
+    private func partitionWithKeys(without omitted: OmittedRules = [], ownerIsDown: Bool = false) throws -> (
+        Handover, [String]
+    ) {
         let handover = try Handover(without: omitted)
+        if ownerIsDown { handover.cluster.kill(handover.owner) }
         let names = handover.names(among: 200)
             .sorted()
         try #require(names.count > 5)
-        for name in names { #expect(handover.write(handover.owner, "v", w: 3, name).isStored) }
+        for name in names { #expect(handover.write(handover.second, "v", w: ownerIsDown ? 2 : 3, name).isStored) }
         return (handover, names)
+    }
+
+    private func ask(_ handover: Handover, at node: Int) {
+        handover.cluster.feed(.list(token, page(handover)), to: handover.cluster[node].member)
     }
 
     private func page(_ handover: Handover, from start: ByteBuffer = ByteBuffer()) -> ListPage {
@@ -261,12 +309,12 @@ private final class MovingIndex {
             progress: ListingProgress(.terms(bucket: bucket, range), of: type, in: cluster.layout))
     }
 
-    /// Takes the answer if there is one, and asks for the next page; for the same one where it was refused.
+    /// Takes the answer if there is one, and asks for the next page.
     private func goOn(_ question: inout Question) {
         if question.isAsked {
             guard let status = cluster.listed.removeValue(forKey: question.token) else { return }
             question.isAsked = false
-            if case .refused = status { return }
+            if case .refused(let code) = status { return wrong.append("n\(question.node) refused a page: \(code)") }
             let items = (try? question.progress.take(status)) ?? []
             question.found += items.map { String(buffer: $0.name) }
         }

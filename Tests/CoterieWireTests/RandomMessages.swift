@@ -289,7 +289,7 @@ struct RandomMessages {
             return .listPage(
                 ListPage(
                     exchange: number(), epoch: epoch(), group: group(), question: questions[generator.below(3)],
-                    start: bytes(), maxItems: UInt32(generator.below(1_000))))
+                    start: bytes(), maxItems: UInt32(generator.below(1_000)), unlessInArrears: generator.below(2) == 0))
         case .listedPage:
             let items = [ListedPage.Item(name: bytes()), ListedPage.Item(name: bytes(), term: bytes())]
             return .listedPage(

@@ -112,7 +112,7 @@ extension NodeMachine {
     /// Asks for what is lacking and not just on its way.
     private func lookForLacking(_ now: Now, _ effects: inout Effects) {
         exchanges.due.removeAll(keepingCapacity: true)
-        var lacking: Set<Group> = []
+        var lacking: [PartitionIndex] = []
         for group in exchanges.suspects.sorted() {
             // Who takes a slot over gets what it lacks with the scan, and after it as any owner.
             if !transition.takeovers.isEmpty, transition.takeovers[group.partition]?.isDone == false { continue }
@@ -132,7 +132,7 @@ extension NodeMachine {
                 guard let clock = before[member], isReachable(member) else { return false }
                 return !clock.isSubset(of: known.clock)
             }
-            if !sources.isEmpty { lacking.insert(group) }
+            if !sources.isEmpty { lacking.append(group.partition) }
             guard !exchanges.isPulling(group) else { continue }
             // Each in its turn: one that is refilled refuses, and one that hangs does not answer.
             let next = exchanges.lastSource[group].flatMap { last in sources.first { $0 > last } }

@@ -56,6 +56,8 @@ extension NodeMachine {
             transition.changes.append(MetadataChange(name: MetadataName.takeover(partition), value: ByteBuffer()))
             if layout.owner(of: partition, slot: takeover.move.slot) == me {
                 isWhole = isWhole && takeover.isDone
+                // It has what the former owner had, who may have missed writes.
+                arrears.doubt(partition)
                 renewIdentityIfMinted(in: partition, &effects)
             }
         }

@@ -2,7 +2,9 @@
 // first. So a listing shows each key once, and what one owner has: as much as a read with r=1.
 //
 // An owner that goes away, refuses, or does not answer in time is followed by the next one. Its answer may have been dropped: a
-// member that has too much to say to another says some things never.
+// member that has too much to say to another says some things never. One in arrears is asked again behind the others that are well.
+//
+// What must hold: no page is refused because its owners are in arrears, or because members learn a layout one after the other.
 
 import CoteriePrimitives
 import CoterieRing
@@ -12,11 +14,11 @@ import CoterieWire
 struct Listing {
     let token: ReplyToken
     var page: ListPage
-    /// Who is asked now.
-    var owner: MemberNumber
-    /// Owners that were not asked yet, the next one last.
+    /// Who is asked now; nil: it is parked, until there is another connection or layout.
+    var owner: MemberNumber?
+    /// Owners that are still to be asked, the next one last. One that stands here twice may refuse first for being in arrears.
     var others: [MemberNumber]
-    /// When the owner was asked.
+    /// When the owner was asked, or it was parked.
     var since: Instant
     var refusal = ErrorCode.insufficientReplicas
 }
@@ -32,15 +34,27 @@ extension NodeMachine {
         }
         let owners = layout.preferenceList(for: page.group).primaries
         // Asked from the end: this node, then those that answer and that nobody doubts.
-        var order: [MemberNumber] = []
-        order.reserveCapacity(owners.count)
-        for owner in owners where owner != me && isReachable(owner) && !isResponsive(owner, now) { order.append(owner) }
-        for owner in owners.reversed() where owner != me && isResponsive(owner, now) { order.append(owner) }
-        if owners.contains(me) { order.append(me) }
+        let responsive = owners.reversed().filter { isResponsive($0, now) }
+        let well = owners.contains(me) ? responsive + [me] : responsive
+        var order = owners.filter { isReachable($0) && !responsive.contains($0) } + well + well
         if settings.omitted.contains(.readsFromOwners), let underWay = layout.handover(in: page.group) {
             order.append(underWay.to)
         }
-        askNext(Listing(token: token, page: page, owner: me, others: order, since: now.monotonic), now, &effects)
+        let listing = Listing(token: token, page: page, others: order, since: now.monotonic)
+        if responsive.isEmpty, owners.contains(where: { isAwaited($0, now) }) { return park(listing, now) }
+        askNext(listing, now, &effects)
+    }
+
+    private func park(_ listing: consuming Listing, _ now: Now) {
+        (listing.owner, listing.since) = (nil, now.monotonic)
+        listings[exchanges.nextExchange()] = listing
+    }
+
+    /// A member is connected, or a layout adopted.
+    func unparkListings(_ now: Now, _ effects: inout Effects) {
+        for listing in takeListings(where: { $0.owner == nil }) {
+            list(listing.page, for: listing.token, now, &effects)
+        }
     }
 
     private func askNext(_ listing: consuming Listing, _ now: Now, _ effects: inout Effects) {
@@ -53,6 +67,7 @@ extension NodeMachine {
         listing.since = now.monotonic
         listing.page.exchange = exchanges.nextExchange()
         listing.page.epoch = layout.epoch
+        listing.page.unlessInArrears = listing.others.contains(owner)
         listings[listing.page.exchange] = listing
         if owner == me {
             receive(listing.page, from: me, now, &effects)
@@ -73,7 +88,10 @@ extension NodeMachine {
             effects.append(.listed(listing.token, listed.status))
             return
         }
+        if listing.page.epoch < layout.epoch { return list(listing.page, for: listing.token, now, &effects) }
         listing.refusal = code
+        if code != .notInSync { listing.others.removeAll { $0 == member } }
+        if listed.epoch > layout.epoch { return park(listing, now) }
         askNext(listing, now, &effects)
     }
 
@@ -84,15 +102,20 @@ extension NodeMachine {
 
     /// What was not answered in time never will be.
     func tendListings(_ now: Now, _ effects: inout Effects) {
-        let patience = settings.repairTimeout
-        askOthers(now, &effects) { now.monotonic - $0.since >= patience }
+        askOthers(now, &effects) {
+            now.monotonic - $0.since >= ($0.owner == nil ? settings.hintAfter : settings.repairTimeout)
+        }
     }
 
     private func askOthers(_ now: Now, _ effects: inout Effects, where isLost: (Listing) -> Bool) {
-        guard !listings.isEmpty else { return }
-        for (_, listing) in listings.filter({ isLost($0.value) }).sorted(by: { $0.key < $1.key }) {
-            listings[listing.page.exchange] = nil
+        for var listing in takeListings(where: isLost) {
+            listing.others.removeAll { [owner = listing.owner] in $0 == owner }
             askNext(listing, now, &effects)
         }
+    }
+
+    /// The oldest first.
+    private func takeListings(where condition: (Listing) -> Bool) -> [Listing] {
+        listings.filter { condition($0.value) }.keys.sorted().compactMap { listings.removeValue(forKey: $0) }
     }
 }

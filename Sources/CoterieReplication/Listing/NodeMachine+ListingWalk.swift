@@ -64,6 +64,7 @@ extension NodeMachine {
     func receive(
         _ page: ListPage, from member: MemberNumber, _ now: Now, _ effects: inout Effects
     ) {
+        if isEarly(page.epoch, .listPage(page), from: member, now, &effects) { return }
         if page.epoch != layout.epoch {
             if page.epoch < layout.epoch, member != me { sendLayout(to: member, &effects) }
             answer(page, .refused(.wrongEpoch), member, now, &effects)
@@ -73,6 +74,8 @@ extension NodeMachine {
             answer(page, .refused(.notOwner), member, now, &effects)
         } else if let code = objectionToReading ?? (disk.reads.isStalled ? .overloaded : nil) {
             answer(page, .refused(code), member, now, &effects)
+        } else if page.unlessInArrears, arrears.contains(page.group.partition, at: now.monotonic) {
+            answer(page, .refused(.notInSync), member, now, &effects)
         } else {
             var walk = ListingWalk(page, from: member, asked: now)
             go(&walk, now, &effects)

@@ -161,7 +161,7 @@ public final class NodeMachine {
     /// For how many ticks a version could have followed that follows by itself.
     var ticksSinceReady = 0
     var staging = StagingTable()
-    /// Pages of listings that owners were asked for, by exchange.
+    /// Pages of listings that are under way, by exchange.
     var listings: [UInt64: Listing] = [:]
     /// Keys whose record here cannot be read, until something is stored over it; each with the number of its loss.
     var corruptKeys: [ObjectKey: UInt64] = [:]

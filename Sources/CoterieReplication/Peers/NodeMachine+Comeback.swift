@@ -27,10 +27,16 @@ extension NodeMachine {
         if comeback?.unmet.isEmpty == true { comeback = nil }
     }
 
+    /// Whether the member has yet to be connected after this node's start, and is still waited for.
+    func isAwaited(_ member: MemberNumber, _ now: Now) -> Bool {
+        guard let comeback, now.monotonic < comeback.until else { return false }
+        return comeback.unmet.contains(member) && mayComeBack(member)
+    }
+
     /// Until when the request is parked; nil: not at all.
     func waitAfterStart(_ coordination: Coordination, _ now: Now) -> Instant? {
-        guard let comeback, now.monotonic < comeback.until, coordination.request.operation.isWrite,
-            coordination.owners(where: { comeback.unmet.contains($0) && mayComeBack($0) }) > 0
+        guard let comeback, coordination.request.operation.isWrite,
+            coordination.owners(where: { isAwaited($0, now) }) > 0
         else { return nil }
         let until = min(comeback.until, endOfCourtesy(coordination, from: coordination.started))
         return now.monotonic < until ? until : nil

@@ -80,6 +80,9 @@ extension NodeMachine {
     func adopt(_ newer: Layout, _ now: Now, _ effects: inout Effects) {
         guard newer.epoch > layout.epoch else { return }
         guard isNamed(in: newer, &effects) else { return }
+        // What requests make of that they do under the layout of their plans: none goes on again before it has followed the newer one.
+        for member in peers.keys where newer.member(member) == nil { disconnected(member, now, &effects) }
+        tell(nil, now, &effects)
         endQuestions(now)
         let older = layout
         layout = newer
@@ -94,6 +97,7 @@ extension NodeMachine {
         rounds.forgetAll()
         knowledge.forgetHeard()
         exchanges.restart()
+        arrears.prolong()
         markers.disturb()
         for target in deliveries.keys.sorted() { interruptHints(to: target) }
         if beginTransition(after: older, now, &effects) || service != .serving {
@@ -105,6 +109,7 @@ extension NodeMachine {
         reportRound(&effects)
         followWithRequests(now, &effects)
         receiveEarly(now, &effects)
+        unparkListings(now, &effects)
         wakeHints(now, &effects)
         askForSlots(now, &effects)
         followWithChain(now, &effects)
@@ -113,7 +118,6 @@ extension NodeMachine {
     /// Members that are new, and those that are gone.
     private func followMembers(_ now: Now, _ effects: inout Effects) {
         for member in peers.keys where layout.member(member) == nil {
-            disconnected(member, now, &effects)
             peers[member] = nil
             clocks.forget(member)
         }

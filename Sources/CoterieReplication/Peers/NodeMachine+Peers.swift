@@ -53,6 +53,7 @@ extension NodeMachine {
         resumeRefill(from: member, &effects)
         advertiseAll(to: member, &effects)
         unpark(now, &effects)
+        unparkListings(now, &effects)
         wakeHints(now, &effects)
         askForSlots(now, &effects)
         scheduleHandover(now, &effects)

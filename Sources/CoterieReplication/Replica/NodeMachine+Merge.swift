@@ -11,7 +11,7 @@ import NIOCore
 extension NodeMachine {
     /// An object of another coordinator: merged, made durable, then acknowledged.
     func receive(_ store: Store, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
-        if isEarly(store.epoch, .store(store), from: member, now, &effects) { return }
+        if isEarly(store.epoch, .store(store), from: member, now, &effects) { return arrears.miss(store) }
         counters.stores += 1
         guard !disk.isBacklogged else { return refuse(store, .overloaded, member, &effects) }
         if let target = store.hintFor {
@@ -243,6 +243,7 @@ extension NodeMachine {
     }
 
     func refuse(_ store: Store, _ code: ErrorCode, _ member: MemberNumber, _ effects: inout Effects) {
+        arrears.miss(store)
         guard store.exchange != 0 else { return }
         answer(StoreReply(exchange: store.exchange, epoch: layout.epoch, status: .refused(code)), to: member, &effects)
     }

@@ -1,4 +1,4 @@
-// An update acts on what its owner holds. One that was away would append to an old string, or count on from an old number: so it reads a
+// An update acts on what its owner holds. One that has missed writes would append to an old string, or count on from an old number: so it reads a
 // majority first, until anti-entropy has brought what it missed.
 //
 // What must hold: no update is refused for that. Where no majority answers soon, it acts on what was found; one that waits for no
@@ -16,7 +16,7 @@ extension NodeMachine {
         let majority = read.asked.quorum
         guard case .update = coordination.request.operation, majority > 1, !settings.omitted.contains(.takingIn),
             coordination.plan.options.asked.most >= majority,
-            arrears.contains(coordination.key, of: coordination.plan.group, at: now.monotonic),
+            arrears.contains(coordination.key, of: coordination.plan.group.partition, at: now.monotonic),
             coordination.owners(where: { $0 == me || isWell($0) }) >= majority
         else { return false }
         counters.updatesCatchingUp += 1
@@ -29,8 +29,6 @@ extension NodeMachine {
     func endCatchingUp(
         _ coordination: Coordination, _ machine: ReadMachine, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
-        // An owner has gone with the layout that is being adopted: all requests begin anew in a moment.
-        guard coordination.plan.epoch == layout.epoch else { return awaitLayout(coordination, slot) }
         if machine.quorum.verdict == .enough {
             coordination.hasReadMajority = true
             if engine.isLarge(machine.merged) { arrears.remove(coordination.key) }

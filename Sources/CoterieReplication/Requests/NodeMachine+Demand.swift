@@ -80,7 +80,8 @@ extension NodeMachine {
         hasTimedOut(demanding.owner)
         reject(
             coordination, slot,
-            Failure(.timeout, "request timed out: \(demanding.why), and \(demanding.owner) has not answered"), now,
+            Failure(.timeout, "request timed out: \(demanding.why), and \(name(of: demanding.owner)) has not answered"),
+            now,
             &effects)
     }
 }

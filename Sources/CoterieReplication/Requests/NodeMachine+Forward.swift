@@ -18,7 +18,7 @@ extension NodeMachine {
             let failure =
                 owns
                 ? Failure(service == .serving ? .corrupt : .notInSync, "this owner cannot write the key now")
-                : Failure(.notOwner, "\(me) does not own \(coordination.plan.group)")
+                : Failure(.notOwner, "\(name(of: me)) does not own \(coordination.plan.group)")
             reject(coordination, slot, failure, now, &effects)
             return
         }
@@ -178,7 +178,7 @@ extension NodeMachine {
             forwards[forwarding.id] = nil
             hasTimedOut(forwarding.owner)
             let failure = Failure(
-                .timeout, "request timed out: owner \(forwarding.owner) has not answered", outcome: .unknown)
+                .timeout, "request timed out: owner \(name(of: forwarding.owner)) has not answered", outcome: .unknown)
             answer(
                 coordination, .failed(failure), receipt(of: coordination, coordination.plan.options.asked, now),
                 &effects)
@@ -203,7 +203,7 @@ extension NodeMachine {
             return
         }
         let failure = Failure(
-            .ownerLost, "owner \(forwarding.owner) went away with the write",
+            .ownerLost, "owner \(name(of: forwarding.owner)) went away with the write",
             outcome: .unknown)
         answer(
             coordination, .failed(failure), receipt(of: coordination, coordination.plan.options.asked, now), &effects)

@@ -35,10 +35,8 @@ extension NodeMachine {
         parked = []
         for slot in slots {
             guard let coordination = requests.take(slot) else { continue }
-            // One whose time is up is not begun: its deadline ends it. Nor is one that is about to follow a new layout.
-            guard case .parked = coordination.phase, coordination.deadline > now.monotonic,
-                coordination.plan.epoch == layout.epoch
-            else {
+            // One whose time is up is not begun: its deadline ends it.
+            guard case .parked = coordination.phase, coordination.deadline > now.monotonic else {
                 requests.put(coordination, at: slot)
                 continue
             }
@@ -48,9 +46,8 @@ extension NodeMachine {
 
     /// How many owners this request needs to reach from here: one, where another node counts for it.
     private func ownersNeeded(_ coordination: Coordination) -> Int {
-        let asked = coordination.plan.options.asked
         let isForwarded = coordination.request.operation.isWrite && !servesAsOwner(coordination)
-        return isForwarded ? 1 : max(asked.quorum, asked.primary, asked.durable, asked.nodeConfirms)
+        return isForwarded ? 1 : coordination.plan.options.asked.most
     }
 
     @inline(__always)

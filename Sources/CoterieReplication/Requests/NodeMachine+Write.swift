@@ -21,6 +21,7 @@ extension NodeMachine {
 
     /// A write that has waited for others begins anew: elsewhere, if this node has ceased to serve meanwhile.
     func resumeWrite(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) {
+        precondition(coordination.plan.epoch == layout.epoch, "a write goes on that has not followed the layout")
         coordination.phase = .arrived
         if service == .serving {
             startWrite(coordination, slot, now, &effects)
