@@ -6,6 +6,7 @@ other would have been told.
 
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 sys.dont_write_bytecode = True
 from resp import Client
@@ -49,17 +50,13 @@ def race(clients, before, says, fits):
     for command in before:
         clients[0](*command)
     barrier = threading.Barrier(CLIENTS)
-    answers = [None] * CLIENTS
 
     def run(place):
         barrier.wait()
-        answers[place] = clients[place](*says(place))
+        return clients[place](*says(place))
 
-    threads = [threading.Thread(target=run, args=(place,)) for place in range(CLIENTS)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+    with ThreadPoolExecutor(CLIENTS) as pool:
+        answers = list(pool.map(run, range(CLIENTS)))
     return None if fits(answers, clients[0]) else answers
 
 
