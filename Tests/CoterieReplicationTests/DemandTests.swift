@@ -79,6 +79,32 @@ import Testing
         #expect(amount(cluster, through: 2) == 0)
     }
 
+    /// The asker has missed the versions between, and is still connected to it.
+    @Test func anOwnerThatIsNoMemberAnyMoreIsNotWaitedFor() throws {
+        let cluster = try TestCluster(nodes: 4, types: Self.types)
+        cluster.decidesByHand = true
+        let owners = cluster.owners("k", type: "bcounters")
+        #expect(cluster.call(owners[0], stock(.add(5))).isStored)
+        #expect(cluster.call(owners[2], stock(.add(1))).isStored)
+        cluster.swallow { _, from, to in from == owners[0] || to == owners[0] }
+        let token = cluster.ask(owners[1], stock(.take(1)))
+        cluster.settle()
+        try #require(cluster.reply(token) == nil)
+
+        let gone = cluster[owners[0]].member
+        let lost = try cluster.layout.aborting(lost: [gone])
+        let moves = lost.partitions.compactMap { partition -> SlotMove? in
+            let slots = Array(lost.slots(of: partition))
+            let free = cluster.numbers.first { !slots.contains($0) }!
+            return slots.firstIndex(of: gone).map { SlotMove(partition: partition, slot: $0, to: free) }
+        }
+        let without = try lost.beginning(moves, members: lost.members).finalising().dismissing()
+        try #require(without.member(gone) == nil)
+        cluster.decide(without, at: owners[1])
+        cluster.settle()
+        #expect(cluster.reply(token)?.isStored == true)
+    }
+
     @Test func anOwnerThatGoesAwayIsNotWaitedFor() throws {
         let cluster = try TestCluster(types: Self.types)
         #expect(cluster.call(1, stock(.add(5))).isStored)

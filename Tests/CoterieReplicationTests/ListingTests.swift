@@ -130,10 +130,17 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
 
     @Test(arguments: [true, false]) func anOwnerThatWasAwayLeavesItToOthers(atThatOwner: Bool) throws {
         let (handover, names) = try partitionWithKeys(ownerIsDown: true)
+        var asked: [Int] = []
+        // Nothing brings what it has missed, while the others come to take it for well.
+        handover.cluster.swallow { message, _, to in
+            if message.kind == .listPage { asked.append(to) }
+            return message.isStore || message.isOfAntiEntropy
+        }
         handover.cluster.restart(handover.owner)
-        handover.cluster.settle()
+        handover.cluster.pass(.seconds(2))
         ask(handover, at: atThatOwner ? handover.owner : handover.successor)
         #expect(try answer(handover.cluster) == names)
+        #expect(asked == (atThatOwner ? [] : [handover.owner]) + [handover.second])
     }
 
     @Test(arguments: [true, false]) func itWaitsAMomentForOneOfThem(whoComes: Bool) throws {

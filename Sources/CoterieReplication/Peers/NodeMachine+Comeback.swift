@@ -35,7 +35,7 @@ extension NodeMachine {
 
     /// Until when the request is parked; nil: not at all.
     func waitAfterStart(_ coordination: Coordination, _ now: Now) -> Instant? {
-        guard let comeback, coordination.request.operation.isWrite,
+        guard let comeback, now.monotonic < comeback.until, coordination.request.operation.isWrite,
             coordination.owners(where: { isAwaited($0, now) }) > 0
         else { return nil }
         let until = min(comeback.until, endOfCourtesy(coordination, from: coordination.started))

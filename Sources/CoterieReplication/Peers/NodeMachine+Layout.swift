@@ -81,7 +81,8 @@ extension NodeMachine {
         guard newer.epoch > layout.epoch else { return }
         guard isNamed(in: newer, &effects) else { return }
         // What requests make of that they do under the layout of their plans: none goes on again before it has followed the newer one.
-        for member in peers.keys where newer.member(member) == nil { disconnected(member, now, &effects) }
+        let departed = peers.keys.filter { newer.member($0) == nil }
+        for member in departed { disconnected(member, now, &effects) }
         tell(nil, now, &effects)
         endQuestions(now)
         let older = layout
@@ -92,7 +93,7 @@ extension NodeMachine {
         layoutsAsked = []
         effects.append(.note(.layoutLearnt(newer.epoch)))
         effects.append(.adopt(newer))
-        followMembers(now, &effects)
+        followMembers(without: departed, now, &effects)
         // In a new epoch everybody tells anew what it has, and how far it is.
         rounds.forgetAll()
         knowledge.forgetHeard()
@@ -116,8 +117,8 @@ extension NodeMachine {
     }
 
     /// Members that are new, and those that are gone.
-    private func followMembers(_ now: Now, _ effects: inout Effects) {
-        for member in peers.keys where layout.member(member) == nil {
+    private func followMembers(without departed: [MemberNumber], _ now: Now, _ effects: inout Effects) {
+        for member in departed {
             peers[member] = nil
             clocks.forget(member)
         }

@@ -78,10 +78,7 @@ extension NodeMachine {
         }
         forwards[demanding.id] = nil
         hasTimedOut(demanding.owner)
-        reject(
-            coordination, slot,
-            Failure(.timeout, "request timed out: \(demanding.why), and \(name(of: demanding.owner)) has not answered"),
-            now,
-            &effects)
+        let why = "request timed out: \(demanding.why), and \(name(of: demanding.owner)) has not answered"
+        reject(coordination, slot, Failure(.timeout, why), now, &effects)
     }
 }
