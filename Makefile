@@ -11,7 +11,7 @@
 # make parts      what single parts take, in instructions, allocations and references, against their budget (PARTS_FLAGS=--renew)
 # make profile    notes what runs often, for the optimiser (after large changes; takes as long as a build from nothing)
 # make start-order   notes what a node runs when it starts, for the linker (after make profile; half a minute)
-# make sim        a minute of simulated clusters under faults, seeds from the commit (FROM=n: from there); planted bugs; changing layouts and members; two bad disks; the types' laws
+# make sim        a minute of simulated clusters under faults, seeds from the commit (FROM=n: from there); planted bugs; changing layouts and members; two bad disks; keys of Redis and maps; the types' laws
 # make random     the random tests of single modules with more seeds (SEEDS=n multiplies them)
 # make races      real nodes with several event loops under the thread sanitizer (a build of its own)
 # make digests    notes the digests of simulated runs, after a change of what a run does
@@ -259,6 +259,8 @@ sim: release
 	$(COTERIE) sim swarm --layouts --members --from $(FROM) --seeds 10000 --minutes 1
 	$(COTERIE) sim swarm --two-bad-disks --from $(FROM) --seeds 1000
 	$(COTERIE) sim swarm --two-bad-disks --layouts --from $(FROM) --seeds 500
+	$(COTERIE) sim swarm --embedded --from $(FROM) --seeds 700
+	$(COTERIE) sim swarm --embedded --layouts --from $(FROM) --seeds 350
 
 digests: release
 	$(COTERIE) sim digests > $(DIGESTS).new
@@ -285,6 +287,7 @@ soak: release
 	$(COTERIE) sim swarm --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --members --from $(FROM) --minutes $(MINUTES)
+	$(COTERIE) sim swarm --embedded --layouts --members --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --two-bad-disks --layouts --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --members --with "replicas=1 operations=100" --from $(FROM) --minutes $(MINUTES)
 	@$(COTERIE) demo --keys 100000 --seconds 60

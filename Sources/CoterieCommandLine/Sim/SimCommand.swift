@@ -42,6 +42,8 @@ struct SimFlags: ParsableArguments {
     @Flag(help: "Slots are handed over all the time, whatever the seed says.") var layouts = false
     @Flag(help: "With --layouts: members join, leave, are lost and change their weight, too.") var members = false
     @Flag(help: "Two members' disks rot, instead of one at most.") var twoBadDisks = false
+    @Flag(help: "All keys are those of Redis or maps, judged by a value, a counter or a set inside.") var embedded =
+        false
     /// The process that simulates this seed traps: how a crash is told can be tested so.
     @Option(help: .hidden) var trapAt: UInt64?
 
@@ -60,6 +62,7 @@ struct SimFlags: ParsableArguments {
         options.changesLayouts = layouts
         options.changesMembers = members
         options.hasTwoBadDisks = twoBadDisks
+        options.isEmbedded = embedded
         return options
     }
 
@@ -71,6 +74,7 @@ struct SimFlags: ParsableArguments {
         if layouts { words.append("--layouts") }
         if members { words.append("--members") }
         if twoBadDisks { words.append("--two-bad-disks") }
+        if embedded { words.append("--embedded") }
         if let trapAt { words += ["--trap-at", "\(trapAt)"] }
         return words
     }

@@ -126,9 +126,9 @@ final class KeyHistory {
             case .delete: value = nil
             case .get, .add, .remove, .increment, .update: continue
             }
-            let sent = record.replacesFound ? nil : record.context ?? VersionVector()
+            let sent = record.context ?? (record.replacesFound ? nil : VersionVector())
             // What a store chose to replace lies under the context that it answered.
-            let upper = sent ?? (record.outcome == .ok ? record.reply?.context : nil)
+            let upper = record.replacesFound ? (record.outcome == .ok ? record.reply?.context : nil) : sent
             if let value { writers[value] = writes.count }
             writes.append(
                 WriteEvent(
@@ -157,7 +157,7 @@ final class KeyHistory {
 
     /// A write does not replace itself.
     private func narrowWhatItMayReplace(_ index: Int) {
-        guard writes[index].replaces == nil, writes[index].value != nil, let upper = writes[index].mayReplace,
+        guard writes[index].record.replacesFound, writes[index].value != nil, let upper = writes[index].mayReplace,
             let dot = writes[index].dot
         else { return }
         let others = upper.lastDots.compactMap { last -> Dot? in

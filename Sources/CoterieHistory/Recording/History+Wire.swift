@@ -8,24 +8,31 @@ import CoterieWire
 
 extension History {
     /// A request is about to be sent. A put's payload should be one of `ValueID.payload`'s.
+    ///
+    /// - Parameter replacesHeld: beyond its context a put or a delete replaces whatever its owner holds, and reads no others for it.
     @discardableResult
-    public mutating func call(_ request: ClientRequest, by process: ProcessNumber, at now: Instant) -> RecordID {
+    public mutating func call(
+        _ request: ClientRequest, by process: ProcessNumber, replacesHeld: Bool = false, at now: Instant
+    ) -> RecordID {
         let options = request.options
         let isWrite = request.operation.isWrite
         let asked = Asked(
             quorum: isWrite ? options.w : options.r, primary: isWrite ? options.pw : options.pr,
             durable: isWrite ? options.dw : nil, sloppy: options.sloppy, notfoundOK: options.notfoundOK)
+        let least = replacesHeld ? VersionVector() : nil
         switch request.operation {
         case .get:
             return call(.get, key: request.key, by: process, floor: options.floor, asked: asked, at: now)
         case .put(let content, let context, let condition):
             return call(
-                .put(ValueID(reading: content.value)), key: request.key, by: process, context: context,
-                replacesFound: context == nil && condition?.namesAValue == true, isConditional: condition != nil,
+                .put(ValueID(reading: content.value)), key: request.key, by: process, context: context ?? least,
+                replacesFound: replacesHeld || context == nil && condition?.namesAValue == true,
+                isConditional: condition != nil,
                 asked: asked, at: now)
         case .delete(let context, let condition):
             return call(
-                .delete, key: request.key, by: process, context: context, replacesFound: context == nil,
+                .delete, key: request.key, by: process, context: context ?? least,
+                replacesFound: replacesHeld || context == nil,
                 isConditional: condition != nil, asked: asked, at: now)
         case .update(let operation, let context, _):
             let action = Action(operation, of: rule(of: request.key).kind)
@@ -34,17 +41,22 @@ extension History {
     }
 
     /// Its answer is there.
-    public mutating func complete(_ id: RecordID, with reply: ClientReply, at now: Instant) {
+    ///
+    /// - Parameter shown: what the laws see of an object; by default what its key's type makes of it.
+    public mutating func complete(
+        _ id: RecordID, with reply: ClientReply, at now: Instant, shown: ((CausalObject) -> Reply)? = nil
+    ) {
+        let shown = shown ?? { [kind = kind(of: id)] in Reply($0, of: kind) }
         switch reply.result {
         case .object(let object):
             // A write that is answered with an object alone is a delete that found nothing.
             let isDelete = place(of: id).map { records[$0].action.isWrite } ?? false
             complete(
-                id, isDelete ? .nothingToDelete : .ok, reply: Reply(object, of: kind(of: id)),
-                receipt: reply.receipt, at: now)
+                id, isDelete ? .nothingToDelete : .ok, reply: shown(object), receipt: reply.receipt, at: now)
         case .stored(let context, let object):
-            let shown = object.map { Reply($0, of: kind(of: id)).siblings } ?? nil
-            complete(id, .ok, reply: Reply(context: context, siblings: shown), receipt: reply.receipt, at: now)
+            complete(
+                id, .ok, reply: Reply(context: context, siblings: object.map(shown)?.siblings), receipt: reply.receipt,
+                at: now)
         case .failed(let failure):
             complete(id, Outcome(failure), code: failure.code, receipt: reply.receipt, at: now)
         }

@@ -111,7 +111,8 @@ public struct Record: Hashable, Sendable {
     public var action: Action
     /// The context that a write sent: what it replaces.
     public var context: VersionVector?
-    /// Whether the store itself chooses what is replaced: a delete without a context, a condition that names a value.
+    /// Whether the store itself chooses what is replaced: a delete without a context, a condition that names a value. It reads a
+    /// majority for that; unless there is a context, when only that is replaced for certain.
     public var replacesFound: Bool
     /// Whether the write asked for something that had to hold.
     public var isConditional: Bool

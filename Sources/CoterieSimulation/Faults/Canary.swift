@@ -22,4 +22,6 @@ public enum Canary: String, Hashable, Sendable, CaseIterable {
     case heedlessVoter
     /// One in eight parts of a listing has lost its last item.
     case shortListing
+    /// One in eight projections has lost its last entry. Nothing of it is stored: only its reader can tell.
+    case shortProjection
 }

@@ -23,13 +23,17 @@ public struct PlantedBug: Sendable {
     }
 
     /// - Parameter checker: what must tell; nil: anything.
-    init(_ canary: Canary, _ checker: Checker? = nil, changesLayouts: Bool = false, within seeds: UInt64) {
+    init(
+        _ canary: Canary, _ checker: Checker? = nil, changesLayouts: Bool = false, isEmbedded: Bool = false,
+        within seeds: UInt64
+    ) {
         name = canary.rawValue
         self.seeds = seeds
         plan = { seed in
             var options = SimulationRun.Options()
             options.canary = canary
             options.changesLayouts = changesLayouts
+            options.isEmbedded = isEmbedded
             return RunPlan(seed: seed, options: options)
         }
         shows = { report in
@@ -61,6 +65,7 @@ public struct PlantedBug: Sendable {
         PlantedBug(.swallowedHint, within: 300),
         PlantedBug(.heedlessVoter, .layouts, changesLayouts: true, within: 60),
         PlantedBug(.shortListing, .listings, within: 20),
+        PlantedBug(.shortProjection, .counters, isEmbedded: true, within: 60),
         PlantedBug("unrecognisedRepeat", .recognising, of: .counter, .counters, within: 60),
         PlantedBug("unseenRemove", .takingIn, of: .set, .sets, within: 60),
     ]

@@ -306,7 +306,8 @@ extension World {
     var finalState: FinalState {
         var final = FinalState()
         for key in keys.indices {
-            if let object = convergence?.found[key] { final.set(keys[key], object, of: kind(of: key)) }
+            guard let object = convergence?.found[key] else { continue }
+            final.set(keys[key], plan.workload.embedding?.shown(object) ?? Reply(object, of: kind(of: key)))
         }
         return final
     }

@@ -27,7 +27,7 @@ extension RunPlan {
         drawWorkload(&load)
         drawFaults(&trouble)
         var types = draws.split()
-        drawReplicatedTypes(&types)
+        if options.isEmbedded { drawEmbedding(&types) } else { drawReplicatedTypes(&types) }
         var rings = draws.split()
         if options.changesLayouts { drawTransitions(&rings) }
         var listings = draws.split()

@@ -64,7 +64,19 @@ extension RunPlan {
         ]
         draws.shuffle(&kinds)
         if draws.chance(1, in: 3) { workload.bucketTypes = [] }
-        for kind in Set(kinds.prefix(1 + draws.below(2))).sorted(by: { $0.rawValue < $1.rawValue }) {
+        drawKeys(of: Set(kinds.prefix(1 + draws.below(2))).sorted { $0.rawValue < $1.rawValue }, &draws)
+    }
+
+    /// Instead of all other keys. Of seeds in a row each has another one.
+    mutating func drawEmbedding(_ draws: inout SeededGenerator) {
+        let embedding = Embedding.allCases[Int(seed % UInt64(Embedding.allCases.count))]
+        (workload.embedding, workload.bucketTypes) = (embedding, [])
+        workload.mix.conditional = 0
+        drawKeys(of: [embedding.stored], &draws)
+    }
+
+    private mutating func drawKeys(of kinds: [TypeKind], _ draws: inout SeededGenerator) {
+        for kind in kinds {
             let n = draws.chance(2, in: 3) ? replicas : 1 + draws.below(replicas)
             bucketTypes.append(BucketType(name: "\(kind)s", n: n, kind: kind))
             workload.bucketTypes.append("\(kind)s")

@@ -37,9 +37,11 @@ extension RunPlan {
 
     private var workloadLine: String {
         let load = workload
+        let embedded = load.embedding.map { "; embedded as \($0.rawValue)" } ?? ""
         return "\(load.operations) operations, \(load.clients) clients of \(load.sessionsPerClient) sessions, "
             + "\(load.doorSessions) of 1000 at a node's door; \(load.keysPerType) keys of each of "
             + load.bucketTypes.joined(separator: ", ") + "; pause up to \(load.thinkTime), timeout \(load.timeout)"
+            + embedded
             + (load.listingInterval > .zero ? "; a part of a bucket is listed each \(load.listingInterval)" : "")
     }
 

@@ -100,8 +100,10 @@ extension RunPlan {
         for type in definition.bucketTypes {
             let w = type.properties.w ?? .quorum
             let dw = replication.durability == .fsync ? w : .count(0)
+            let judged = workload.bucketTypes.contains(type.name) ? workload.embedding?.judged : nil
             rules[type.name] = BucketRule(
-                n: type.n, kind: type.kind, r: type.properties.r ?? .quorum, w: w, dw: type.properties.dw ?? dw)
+                n: type.n, kind: judged ?? type.kind, r: type.properties.r ?? .quorum, w: w,
+                dw: type.properties.dw ?? dw)
         }
         return rules
     }

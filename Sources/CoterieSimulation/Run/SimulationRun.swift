@@ -25,6 +25,8 @@ public struct SimulationRun: Sendable {
         public var changesMembers = false
         /// Two members' disks rot, whatever the seed says.
         public var hasTwoBadDisks = false
+        /// All keys are those of Redis or maps, and are judged by what they keep inside (``Embedding``).
+        public var isEmbedded = false
         /// Whether somebody lists buckets meanwhile, where the seed says so. Seeds that were kept before anybody did go without.
         public var lists = true
         /// Whether bucket types are created while the layout changes, where the seed says so. Seeds that were kept before go without.

@@ -31,7 +31,7 @@ extension RequestSource {
         case (.bcounter, .change): return update(BoundedCounterOperation.add(1 + Int64(draws.below(5))), nil)
         case (.bcounter, .takeAway): return update(BoundedCounterOperation.take(1 + Int64(draws.below(3))), nil)
         case (.set, .takeAway(let context?)):
-            guard let element = draws.pick(memory.elements(of: key)) else { break }
+            guard let element = draws.pick(memory.elements(of: key, in: plan.embedding)) else { break }
             return update(SetOperation.remove(element), context)
         case (.map, _): return update(mapOperation(intent, &draws, fresh), intent.context)
         case (.flag, .takeAway(let context)): return update(false, context)

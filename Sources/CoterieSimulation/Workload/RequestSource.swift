@@ -38,7 +38,7 @@ public struct RequestSource: Sendable {
             (0 ..< plan.keysPerType).map { ObjectKey(type: type, bucket: bucket, key: "k\($0)") }
         }
         kinds = plan.bucketTypes.flatMap { type in
-            let kind = bucketTypes.first { $0.name == type }?.kind ?? .siblings
+            let kind = plan.embedding?.judged ?? bucketTypes.first { $0.name == type }?.kind ?? .siblings
             return Array(repeating: kind, count: plan.keysPerType)
         }
     }

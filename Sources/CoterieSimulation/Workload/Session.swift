@@ -46,13 +46,13 @@ enum DoorCaller {
     case layout(node: Int)
     /// An operator writes a lost record off.
     case writeOff(node: Int)
-    /// A read of a part of an object.
-    case projection(node: Int)
+    /// A request beside a session's, which is not recorded.
+    case aside(node: Int)
 
     var node: Int {
         switch self {
         case .session(_, _, let node), .convergence(_, let node), .step(_, let node), .layout(let node),
-            .writeOff(let node), .projection(let node):
+            .writeOff(let node), .aside(let node):
             node
         }
     }

@@ -41,7 +41,9 @@ public struct SessionMemory: Sendable {
     }
 
     /// The elements that its last read of a set showed, ascending.
-    public func elements(of key: Int) -> [ByteBuffer] { (try? ReplicatedSet.value(of: sets[key])) ?? [] }
+    func elements(of key: Int, in embedding: Embedding?) -> [ByteBuffer] {
+        (try? embedding?.elements(of: sets[key]) ?? ReplicatedSet.value(of: sets[key])) ?? []
+    }
 
     public mutating func forget() { self = SessionMemory(keys: contexts.count) }
 }

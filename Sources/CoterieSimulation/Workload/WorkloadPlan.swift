@@ -57,6 +57,8 @@ public struct WorkloadPlan: Hashable, Sendable {
     public var mix = Mix()
     /// Bucket types that are used, by name, each as likely.
     public var bucketTypes = [BucketType.defaultName]
+    /// All keys are of its stored type, and are used and judged as its plain one; nil: each as what it is.
+    public var embedding: Embedding?
     public var keysPerType = 4
     /// 0: all keys are as likely; 1, 2, …: the first ones more and more.
     public var skewness = 1

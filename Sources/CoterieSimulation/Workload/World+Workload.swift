@@ -71,22 +71,31 @@ extension World {
         if isOfTypeToCome(key), !workloadDraws.chance(1, in: 20) { return think(index, atLeast: 5_000_000) }
         operationsLeft -= 1
         ask(request, key: key, next, session: index)
-        if requests.kinds[key] == .redis { askForProjection(beside: request) }
+        askAside(request, key: key)
     }
 
-    /// The laws speak of whole objects, so it is not recorded. They tell if it does harm, or if a part is stored for the whole.
-    private func askForProjection(beside request: ClientRequest) {
+    /// A part of the key is read, or another entry of it is written. That is not recorded: the laws tell if it does harm.
+    private func askAside(_ request: ClientRequest, key: Int) {
         let node = members[statistics.operations % members.count]
         guard node.state != .down else { return }
-        var read = ClientRequest(key: request.key, operation: .get, options: request.options)
-        read.options.projection = Projection(onto: request.operation.isWrite ? [] : [ByteBuffer(string: "a")])
-        callDoor(of: node, as: .projection(node: node.index)) { .client($0, read) }
+        var aside = ClientRequest(key: request.key, operation: .get, options: request.options)
+        if request.operation.isWrite, let operation = plan.workload.embedding?.neighbouringOperation(&workloadDraws) {
+            aside.operation = .update(operation, context: nil, id: nil)
+        } else if requests.kinds[key] == .redis {
+            aside.options.projection = Projection(onto: request.operation.isWrite ? [] : [ByteBuffer(string: "a")])
+        } else {
+            return
+        }
+        callDoor(of: node, as: .aside(node: node.index)) { .client($0, aside) }
     }
 
     private func ask(_ request: ClientRequest, key: Int, _ next: Session.Next, session index: Int) {
         sessions[index].calls += 1
         let number = sessions[index].calls
-        let record = history.call(request, by: sessions[index].process, at: Instant(nanoseconds: now))
+        let embedding = plan.workload.embedding
+        let record = history.call(
+            request, by: sessions[index].process, replacesHeld: embedding == .string, at: Instant(nanoseconds: now))
+        let request = embedding?.translated(request) ?? request
         sessions[index].call = Session.Call(
             number: number, record: record, key: key, isWrite: request.operation.isWrite, next: next)
         statistics.operations += 1
@@ -152,7 +161,7 @@ extension World {
         case .convergence(let key, _): converged(key, reply)
         case .layout: note("proposed", caller.node, reply.result.line)
         case .writeOff: note("writeOff", caller.node, reply.result.line)
-        case .projection: note("projected", caller.node, reply.result.line)
+        case .aside: note("aside", caller.node, reply.result.line)
         case .step(let step, _): stepAnswered(step, .reply(reply))
         }
     }
@@ -167,7 +176,7 @@ extension World {
             case .session(let index, let call, _):
                 answered(index, call: call, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
             case .convergence(let key, _): convergence?.asked.remove(key)
-            case .layout, .writeOff, .projection: break
+            case .layout, .writeOff, .aside: break
             case .step(let step, _):
                 stepAnswered(step, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
             }
@@ -182,7 +191,7 @@ extension World {
         let at = Instant(nanoseconds: now)
         switch answer {
         case .reply(let reply):
-            history.complete(call.record, with: reply, at: at)
+            history.complete(call.record, with: reply, at: at, shown: plan.workload.embedding?.shown)
             learn(reply, call, index)
         case .failure(let failure):
             history.complete(call.record, failure: failure, at: at)

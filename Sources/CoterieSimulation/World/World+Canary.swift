@@ -15,7 +15,13 @@ extension World {
     func spoiled(_ message: Message) -> Message? {
         guard let canary = plan.canary else { return nil }
         switch (canary, message) {
-        case (.droppedSibling, .store(let store)): return .store(withoutSibling(store))
+        case (.droppedSibling, .store(var store)):
+            store.object = without(\.first, of: store.object)
+            return .store(store)
+        case (.shortProjection, .fetchReply(var reply)):
+            guard case .projection(let part) = reply.status else { return nil }
+            reply.status = .projection(without(\.last, of: part))
+            return .fetchReply(reply)
         case (.heedlessVoter, .promised(var promise)):
             promise.outcome = .promised(Pledge())
             statistics.canaries += 1
@@ -28,15 +34,13 @@ extension World {
         }
     }
 
-    private func withoutSibling(_ store: Store) -> Store {
-        var store = store
-        guard var object = try? CausalObject(decoding: store.object), object.siblings.count > 1,
-            canaryDraws.chance(1, in: 8), let victim = object.siblings.first?.dot
-        else { return store }
+    private func without(_ sibling: (SiblingList) -> Sibling?, of bytes: ByteBuffer) -> ByteBuffer {
+        guard var object = try? CausalObject(decoding: bytes), object.siblings.count > 1,
+            canaryDraws.chance(1, in: 8), let victim = sibling(object.siblings)?.dot
+        else { return bytes }
         object.retain { $0.dot != victim }
-        store.object = object.encoded()
         statistics.canaries += 1
-        return store
+        return object.encoded()
     }
 
     /// A store as the canary opens it.
