@@ -1,6 +1,6 @@
 // One connection: bytes to messages, messages to bytes, and how much of either may wait.
 //
-// Messages are encoded straight into one outbound buffer, which is handed to the channel at the end of the tick. While
+// Messages are encoded straight into an outbound buffer, which is handed to the channel at the end of the tick. While
 // the channel cannot take more, bytes wait here, where they are counted.
 
 import CoteriePrimitives
@@ -55,6 +55,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private var channel: (any Channel)?
     private var decoder: FrameDecoder
     private var outbound = ByteBuffer()
+    /// Earlier outbound buffers that have not left yet, the oldest first, and their bytes.
+    private var full: (buffers: [ByteBuffer], bytes: Int) = ([], 0)
     private var isDirty = false
     /// All that is unsent is in no hurry.
     private var isPatient = false
@@ -121,7 +123,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     /// Bytes that the operating system has not taken yet; an upper bound of them while it takes none.
-    var backlogBytes: Int { outbound.readableBytes + bytesInChannel + (faults?.outgoing.count ?? 0) }
+    var backlogBytes: Int { unsentBytes + bytesInChannel + (faults?.outgoing.count ?? 0) }
 
     /// Whether bytes have moved since this was last asked, within a long message too. What the operating system takes at once tells nothing
     /// of the other end: of what is sent only that counts which had to wait.
@@ -163,9 +165,22 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             return size > maxFrameBytes ? .tooLong(bytes: size) : .backlogFull
         }
         traffic.framesOut += 1
+        if outbound.readableBytes > Self.fullBytes { beginNextBuffer() }
         if patiently, settings.patience > .zero { waitForCompany() } else { markDirty() }
         if let pauseBytes, backlogBytes > pauseBytes { pauseReading() }
         return .accepted
+    }
+
+    /// A buffer grows no further beyond this: each time all of it would be copied, into memory that the system has to clear first.
+    private static let fullBytes = 512 << 10
+
+    /// What the channel has not been handed yet.
+    private var unsentBytes: Int { full.bytes + outbound.readableBytes }
+
+    @inline(never)
+    private func beginNextBuffer() {
+        full.bytes += outbound.readableBytes
+        full.buffers.append(exchange(&outbound, with: ByteBuffer()))
     }
 
     private func markDirty() {
@@ -198,17 +213,17 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     /// Hands what waits to the channel, where that takes anything.
     private func handOver() {
-        guard let context, outbound.readableBytes > 0, context.channel.isWritable else { return }
-        // Emptied first: writing may call back to say that the channel can take more.
+        guard let context, unsentBytes > 0, context.channel.isWritable else { return }
+        traffic.flushes += 1
+        // Each is taken out just before: writing may call back to say that the channel can take more, or to end it when none is left.
+        while full.bytes > 0 {
+            full.bytes -= full.buffers[0].readableBytes
+            write(full.buffers.removeFirst(), to: context)
+        }
         var bytes = ByteBuffer()
         swap(&bytes, &outbound)
-        traffic.flushes += 1
-        traffic.bytesOut += UInt64(bytes.readableBytes)
-        if let faults {
-            faults.outgoing.append(bytes)
-            return resumeWhereDrained()
-        }
-        context.write(wrapOutboundOut(bytes), promise: nil)
+        if bytes.readableBytes > 0 { write(bytes, to: context) }
+        guard faults == nil else { return resumeWhereDrained() }
         context.flush()
         // Where the operating system took all at once, the buffer is ours alone again and is used on.
         if outbound.capacity == 0, bytes.capacity <= Self.keptCapacity {
@@ -216,7 +231,14 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             outbound = bytes
         }
         measureChannel()
+        // The channel tells only of the buffer that has filled it.
+        if bytesInChannel > 0 { countHeldAnswers(context) }
         resumeWhereDrained()
+    }
+
+    private func write(_ bytes: ByteBuffer, to context: ChannelHandlerContext) {
+        traffic.bytesOut += UInt64(bytes.readableBytes)
+        if let faults { faults.outgoing.append(bytes) } else { context.write(wrapOutboundOut(bytes), promise: nil) }
     }
 
     private static let keptCapacity = 256 << 10
@@ -264,7 +286,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     private func closeOutputWhenDrained() {
-        guard case .draining = state, let context, outbound.readableBytes == 0, faults?.outgoing.isEmpty ?? true
+        guard case .draining = state, let context, unsentBytes == 0, faults?.outgoing.isEmpty ?? true
         else { return }
         context.close(mode: .output, promise: nil)
     }
@@ -275,7 +297,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         let told: ConnectionEnd = if case .draining(let first) = state { first } else { end }
         state = .ended
         helloTimer.take()?.cancel()
-        outbound = ByteBuffer()
+        (outbound, full) = (ByteBuffer(), ([], 0))
         faults?.discard()
         faults = nil
         decoder = FrameDecoder(maxFrameBytes: Frame.headerBytes)
@@ -423,8 +445,12 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     private static let greedy = ConnectionEnd.lost("clients hold too much (limits.maxHeldBytes), and it wants more")
 
-    func channelWritabilityChanged(context: ChannelHandlerContext) {
+    private func countHeldAnswers(_ context: ChannelHandlerContext) {
         if let hold, !hold.holdsAnswers(in: context.channel) { doom(Self.greedy) }
+    }
+
+    func channelWritabilityChanged(context: ChannelHandlerContext) {
+        countHeldAnswers(context)
         guard context.channel.isWritable else {
             measureChannel()
             return

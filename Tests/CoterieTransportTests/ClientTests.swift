@@ -3,11 +3,12 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
-import CoterieTransport
 import CoterieWire
 import NIOCore
 import NIOPosix
 import Testing
+
+@testable import CoterieTransport
 
 struct ClientTests {
     private let first = ConnectionID(rawValue: 1)
@@ -222,6 +223,20 @@ struct ClientTests {
             try #require(sent < 2_000, "the backlog is not bounded")
         }
         try await node.waitFor(.clientGone(first))
+        try await node.stop()
+    }
+
+    @Test func allAnswersOfATickCountAsHeld() async throws {
+        let node = try await node { $0.maxClientBacklogBytes = 64 << 20 }
+        let raw = try await RawConnection.connect(to: node.endpoint, reading: false)
+        try await raw.say(.helloClient(), .get(1))
+        try await node.waitFor(.received(.get(1), .client(first)))
+        let held = try await node.run { node in
+            for _ in 0 ..< 48 { _ = node.network.send(.answer(1, size: 1 << 20), to: ConnectionID(rawValue: 1)) }
+            node.network.tick.endEarly()
+            return node.network.heldByClients.usedBytes
+        }
+        #expect(held > 16 << 20, "the system takes a few megabytes")
         try await node.stop()
     }
 

@@ -191,6 +191,20 @@ struct ConnectionTests {
         #expect(accepted(.heartbeat(1)))
     }
 
+    /// The last buffer is full after six.
+    @Test(arguments: [6, 7] as [UInt64]) func largeMessagesWaitInSeveralBuffersAndLeaveInOrder(count: UInt64) throws {
+        let answers = (0 ..< count).map { Message.answer($0, size: 300_000) }
+        let bytes = frames(answers).readableBytes
+        connection.raiseLimits(maxFrameBytes: 1 << 20, maxBacklogBytes: bytes + 1, pauseBytes: nil)
+        for answer in answers { #expect(accepted(answer)) }
+        #expect(!accepted(.heartbeat(1)))
+        channel.embeddedEventLoop.run()
+        let (messages, writes) = try written()
+        #expect(messages == answers)
+        #expect(writes == (count + 1) / 2)
+        #expect(connection.traffic.flushes == 1 && connection.traffic.bytesOut == bytes && connection.backlogBytes == 0)
+    }
+
     @Test func oneFrameMayExceedTheBacklogButNotTheFrameLimit() throws {
         #expect(accepted(.answer(1, size: 50_000)))
         channel.embeddedEventLoop.run()

@@ -19,7 +19,7 @@ struct WriteQueue: ~Copyable {
         var seals: Bool
     }
 
-    /// Chunks that are complete: of sealed segments, or returned by a failed write.
+    /// Chunks that are complete: full, of sealed segments, or returned by a failed write.
     private(set) var closed: [Chunk] = []
     /// Chunks that a write is at work on.
     private(set) var inFlight: [Chunk] = []
@@ -100,6 +100,7 @@ struct WriteQueue: ~Copyable {
         guard let active else { preconditionFailure("a record needs a segment") }
         let offset = tailEnd
         let length = head.length
+        if length > tail.writableBytes { closeFullTail(before: length) }
         tail.write(atMost: length) {
             let raw = $0.room(length)
             head.write(key: key, to: raw, segment: active, offset: offset)
@@ -118,30 +119,36 @@ struct WriteQueue: ~Copyable {
         if location.segment == active, location.offset >= tailBase {
             return tail.getSlice(at: tail.readerIndex + Int(location.offset - tailBase), length: Int(location.length))
         }
-        for chunk in closed where Self.holds(chunk, location) { return Self.slice(chunk, location) }
-        for chunk in inFlight where Self.holds(chunk, location) { return Self.slice(chunk, location) }
-        return nil
+        return Self.slice(closed, at: location) ?? Self.slice(inFlight, at: location)
     }
 
-    private static func holds(_ chunk: Chunk, _ location: Location) -> Bool {
-        chunk.segment == location.segment && location.offset >= chunk.base
-            && location.offset - chunk.base < UInt32(chunk.bytes.readableBytes)
-    }
-
-    private static func slice(_ chunk: Chunk, _ location: Location) -> ByteBuffer? {
-        chunk.bytes.getSlice(
+    /// O(log chunks): behind a disk that hangs there are hundreds.
+    private static func slice(_ chunks: [Chunk], at location: Location) -> ByteBuffer? {
+        let behind = chunks.indices.partitionPoint {
+            (chunks[$0].segment, chunks[$0].base) <= (location.segment, location.offset)
+        }
+        guard behind > 0, chunks[behind - 1].segment == location.segment else { return nil }
+        let chunk = chunks[behind - 1]
+        return chunk.bytes.getSlice(
             at: chunk.bytes.readerIndex + Int(location.offset - chunk.base), length: Int(location.length))
     }
 
-    /// Bytes of memory that a tail begins with, at most.
+    /// Bytes of memory that a tail has at most, unless its first record needs more.
     private static var largestTail: Int { 1 << 20 }
 
-    private mutating func closeTail(seals: Bool) {
+    /// A tail is copied whole when it grows, and when it is appended to while somebody holds a record of it: so it stays small.
+    @inline(never)
+    private mutating func closeFullTail(before length: Int) {
+        if tail.readableBytes + length > Self.largestTail { closeTail(seals: false, room: length) }
+    }
+
+    /// - Parameter room: the next tail has at least so many bytes.
+    private mutating func closeTail(seals: Bool, room: Int = 1 << 10) {
         guard let active, seals || tail.readableBytes > 0 else { return }
         let length = tail.readableBytes
         closed.append(Chunk(segment: active, base: tailBase, bytes: tail, seals: seals))
         tailBase += UInt32(length)
-        let wanted = min(max(2 * length, 1 << 10), Self.largestTail)
+        let wanted = max(room, min(2 * length, Self.largestTail))
         if var spare = spare.take(), (wanted ... 4 * wanted).contains(spare.capacity) {
             spare.clear()
             tail = spare
