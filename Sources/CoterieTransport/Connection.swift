@@ -4,6 +4,7 @@
 // the channel cannot take more, bytes wait here, where they are counted.
 
 import CoteriePrimitives
+import CoterieRing
 import CoterieWire
 import NIOCore
 
@@ -421,7 +422,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private func opened() {
         guard case .open = state, let context, !wasOpened else { return }
         wasOpened = true
-        remoteAddress = context.channel.remoteAddress.map { "\($0)" } ?? remoteAddress
+        remoteAddress =
+            context.channel.remoteAddress.map { Endpoint(host: $0.ipAddress ?? "", port: $0.port ?? 0).description }
+            ?? remoteAddress
         owner?.connectionOpened(self)
     }
 

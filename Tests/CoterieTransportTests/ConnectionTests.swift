@@ -205,6 +205,21 @@ struct ConnectionTests {
         #expect(connection.traffic.flushes == 1 && connection.traffic.bytesOut == bytes && connection.backlogBytes == 0)
     }
 
+    /// The direction that has no fault delivers each buffer at once, and looks each time whether that was the last.
+    @Test(arguments: [6, 7] as [UInt64]) func underFaultsAllBuffersLeaveBeforeTheEnd(count: UInt64) throws {
+        let answers = (0 ..< count).map { Message.answer($0, size: 300_000) }
+        connection.raiseLimits(maxFrameBytes: 1 << 20, maxBacklogBytes: 1 << 30, pauseBytes: nil)
+        connection.setFaults(
+            outgoing: nil, incoming: FaultyLink(LinkFault(cut: .stall), draws: SeededGenerator(seed: 1)))
+        for answer in answers { #expect(accepted(answer)) }
+        connection.drain(.lost("enough"))
+        channel.embeddedEventLoop.run()
+        #expect(try written().messages.map(\.sequence) == answers.map(\.sequence))
+        #expect(owner.end != nil)
+    }
+
+    @Test func theOtherEndIsNamedAsAddressesAreWritten() { #expect(connection.remoteAddress == "127.0.0.1:1") }
+
     @Test func oneFrameMayExceedTheBacklogButNotTheFrameLimit() throws {
         #expect(accepted(.answer(1, size: 50_000)))
         channel.embeddedEventLoop.run()

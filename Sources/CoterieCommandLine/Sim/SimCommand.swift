@@ -42,8 +42,8 @@ struct SimFlags: ParsableArguments {
     @Flag(help: "Slots are handed over all the time, whatever the seed says.") var layouts = false
     @Flag(help: "With --layouts: members join, leave, are lost and change their weight, too.") var members = false
     @Flag(help: "Two members' disks rot, instead of one at most.") var twoBadDisks = false
-    @Flag(help: "All keys are those of Redis or maps, judged by a value, a counter or a set inside.") var embedded =
-        false
+    @Flag(help: "All keys are those of Redis or maps, judged by a value, a counter or a set inside.")
+    var embedded = false
     /// The process that simulates this seed traps: how a crash is told can be tested so.
     @Option(help: .hidden) var trapAt: UInt64?
 

@@ -48,8 +48,10 @@ extension Action {
 }
 
 extension Reply {
-    /// An object of a key of this type, as an answer shows it. Elements that are no numbers are 0; where the object means
-    /// nothing, there is neither a count nor elements.
+    /// Elements as laws see them. One that is no number is 0, which nobody adds.
+    package static func numbers(_ elements: [ByteBuffer]) -> [UInt64] { elements.map { Action.number($0) ?? 0 } }
+
+    /// An object of a key of this type, as an answer shows it. Where the object means nothing, there is neither a count nor elements.
     public init(_ object: CausalObject, of kind: TypeKind) {
         switch kind {
         case .siblings, .lww: self.init(object)
@@ -57,7 +59,7 @@ extension Reply {
         case .bcounter: self.init(context: object.context, count: (try? BoundedCounter.value(of: object))?.amount)
         case .set, .gset:
             let elements = try? ReplicatedSet.value(of: object)
-            self.init(context: object.context, elements: elements?.map { Action.number($0) ?? 0 })
+            self.init(context: object.context, elements: elements.map(Self.numbers))
         default: self.init(context: object.context)
         }
     }

@@ -124,8 +124,9 @@ struct WriteQueue: ~Copyable {
 
     /// O(log chunks): behind a disk that hangs there are hundreds.
     private static func slice(_ chunks: [Chunk], at location: Location) -> ByteBuffer? {
+        let wanted = LogPosition(segment: location.segment, offset: location.offset)
         let behind = chunks.indices.partitionPoint {
-            (chunks[$0].segment, chunks[$0].base) <= (location.segment, location.offset)
+            LogPosition(segment: chunks[$0].segment, offset: chunks[$0].base) <= wanted
         }
         guard behind > 0, chunks[behind - 1].segment == location.segment else { return nil }
         let chunk = chunks[behind - 1]
