@@ -232,6 +232,7 @@ profile: deps
 	    -Xswiftc -Xfrontend -Xswiftc -ir-profile-generate -Xswiftc -Xclang-linker -Xswiftc -fprofile-generate
 	rm -f $(COUNTING)/*.profraw
 	@cd $(COUNTING) && python3 "$(abspath Tests/Benchmarks/compare.py)" --coterie "$(abspath $(COTERIE))" --quick
+	python3 Tests/Benchmarks/everyday_commands.py $(COTERIE)
 	python3 Tests/Benchmarks/large_collections.py $(COTERIE) 300 3000
 	$(call on-a-cluster,--nodes 3,bench --duration 5s)
 	$(call on-a-cluster,--nodes 5,storage rebalance --keys 20000)

@@ -1,4 +1,4 @@
-"""Requests about few entries of a collection that has many. A curve of `make scale`, and by itself:
+"""Requests about a collection that has many entries. A curve of `make scale`, and by itself:
 
     large_collections.py COTERIE SIZE...
 """
@@ -50,13 +50,18 @@ def of_redis(target, size, count=1_000):
     fill_hash(target, f"hash{size}", size)
     fill(target, "ZADD", f"scores{size}", size, lambda name: [str(int(name) * 7_919 % size), name])
     fill(target, "PFADD", f"sketch{size}", size, lambda name: [name])
-    commands = [
-        "HSET hash{} # w", "HGET hash{} #", "HLEN hash{}", "ZRANK scores{} #", "ZREVRANGE scores{} 0 9", "PFADD sketch{} #",
-    ]  # fmt: skip
-    return [
-        redis_row(target, f"{words.split()[0]}, {size:,}", count, f"-r {size} {words.format(size).replace('#', '__rand_int__')}")
-        for words in commands
-    ]
+    fill(target, "SADD", f"set{size}", size, lambda name: [name])
+
+    def row(words, count=count, note=""):
+        name = f"{words.split()[0]}{note}, {size:,}"
+        return redis_row(target, name, count, f"-r {size} {words.replace('{}', str(size)).replace('#', '__rand_int__')}")
+
+    best = "ZREVRANGE scores{} 0 9"
+    return (
+        [row(words) for words in ("HSET hash{} # w", "HGET hash{} #", "HLEN hash{}", "ZRANK scores{} #", best, "PFADD sketch{} #")]
+        + [row(words, count // 4) for words in ("HGETALL hash{}", "SMEMBERS set{}", "SINTER set{} set{}")]
+        + [row("ZINCRBY scores{} 1.5 #", max(count, size)), row(best, note=" of sums")]
+    )
 
 
 def of_riak(target, size, count=200):
@@ -135,4 +140,4 @@ if __name__ == "__main__":
         with cluster(sys.argv[1], f"{scratch}/five", 5) as five:
             rows += by_node(five, max(sizes)) + without_each(SimpleNamespace(coterie=sys.argv[1]), five, max(sizes))
     for each in rows:
-        print(f"{each['name']:<24}{each['perSecond']:>8,}/s{each['processorMicroseconds']:>10,.0f} µs")
+        print(f"{each['name']:<28}{each['perSecond']:>8,}/s{each['processorMicroseconds']:>10,.0f} µs")

@@ -13,6 +13,7 @@ import pathlib
 import tempfile
 from statistics import median
 
+import everyday_commands
 import large_collections
 import leavings
 import neighbours
@@ -50,6 +51,7 @@ def main():
                 for name, more in [("uniform", []), ("zipfian 0.99", ["--distribution", "zipfian"]), ("one key", ["--keys", "1"])]
             ]
             curves["one counter"] = [redis_row(three, "INCR", 50_000, "INCR counter")]
+            curves["everyday commands"] = everyday_commands.curve(three)
             curves["entries of one collection"] = large_collections.by_size(three)
         with cluster(options.coterie, f"{scratch}/five", nodes=5) as five:
             curves["a large hash through each node"] = large_collections.by_node(five)

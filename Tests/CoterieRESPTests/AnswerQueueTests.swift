@@ -47,7 +47,8 @@ import Testing
             #expect(queue.isReady == (commands.first?.isAnswered ?? false))
             guard draws.chance(1, in: 2) else { continue }
             while let (answer, _) = queue.next() {
-                #expect(answer == .integer(Int64(commands.removeFirst().ticket)))
+                let number: Int64? = if case .integer(let number) = answer { number } else { nil }
+                #expect(number == Int64(commands.removeFirst().ticket))
             }
             #expect(queue.count == commands.count)
         }

@@ -1,14 +1,17 @@
 // The bytes of answers, where their numbers change in length.
 
+import CoterieCausality
+import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 import Testing
 
 @testable import CoterieRESP
 
 @Suite struct RESPValueTests {
-    private func text(_ value: RESPValue) -> String {
+    private func text(_ value: RESPValue, _ version: RESPVersion = .two) -> String {
         var bytes = ByteBuffer()
-        bytes.write(value, .two)
+        bytes.write(value, version)
         return String(buffer: bytes)
     }
 
@@ -21,5 +24,29 @@ import Testing
     func aStringFollowsItsLength(length: Int) {
         let value = String(repeating: "v", count: length)
         #expect(text(.string(value)) == "$\(length)\r\n\(value)\r\n")
+    }
+
+    @Test(arguments: [RESPVersion.two, .three]) func aTableIsWrittenAndMeasuredAsItsPartsAre(version: RESPVersion)
+        throws
+    {
+        let (name, value) = (ByteBuffer(repeating: 110, count: 100), ByteBuffer(repeating: 118, count: 300))
+        let minter = ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 1))
+        var object = CausalObject()
+        let event = try RedisUnion.event(
+            of: .fields([RedisPair(name, value)]), on: object, first: Dot(minter, 1),
+            Occasion(minter: minter, now: WallTime(milliseconds: 1)))
+        object.perform(try #require(event))
+        let table = try RedisTable(of: .hash, in: object)
+        let both: [RESPValue] = [.bulk(name), .bulk(value)]
+        let forms: [TableAnswer.Form: RESPValue] = [
+            .names: .array([both[0]]), .texts: .array([both[1]]), .pairs: .array(both), .set: .set([both[0]]),
+            .map: .map(both),
+        ]
+        for (form, parts) in forms {
+            let answer = RESPValue.table(TableAnswer(table: table, form: form, numbers: [0]))
+            let written = text(answer, version)
+            #expect(written == text(parts, version))
+            #expect(answer.isLonger(than: written.utf8.count - 1) && !answer.isLonger(than: written.utf8.count + 72))
+        }
     }
 }

@@ -53,15 +53,17 @@ import Testing
         #expect(refused > 0 || name == "flag", "\(name) refused nothing")
     }
 
-    @Test func scoresThatAreNoneAreLookedAtWithinTheirBytes() throws {
+    @Test(arguments: [RedisFamily.hash, .sortedSet]) func tablesLookAtEntriesWithinTheirBytes(family: RedisFamily)
+        throws
+    {
         var keeper = Keeper(1, RedisUnion.self)
-        try keeper.perform(.scores([RedisScore("a", 1)]))
-        try keeper.perform(.add(RedisNumber(1_000), to: .score("a"), isWhole: false))
+        try keeper.perform(family == .hash ? .fields([RedisPair("a", "1")]) : .scores([RedisScore("a", 1)]))
+        try keeper.perform(.add(RedisNumber(1_000), to: family == .hash ? .field("a") : .score("a"), isWhole: false))
         let good = keeper.object.siblings
         var random = SeededGenerator(seed: 1)
         let refused = (0 ..< 1_000).count { _ in
             let object = keeper.object.part(good.map { Sibling(dot: $0.dot, payload: random.damaged([$0.payload])) })
-            return (try? RedisRanking(object)) == nil
+            return (try? RedisTable(of: family, in: object)) == nil
         }
         #expect(refused > 0)
     }

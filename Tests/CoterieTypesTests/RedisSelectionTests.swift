@@ -20,12 +20,13 @@ import Testing
         case (2 ..< 6, _): return .take(ElementList(some), from: family)
         case (let drawn, .set): return .addMembers(ElementList(some), replacing: drawn == 6)
         case (6 ..< 12, _):
-            let number = RedisNumber(ByteBuffer(string: "-\(draws.below(100_000)).25"))!
+            let number = RedisNumber(ByteBuffer(string: draws.chance(1, in: 8) ? "0" : "-\(draws.below(100_000)).25"))!
             return .add(number, to: RedisCell(family: family, name: some[0]), isWhole: false)
         case (let drawn, _):
             let plain: RedisOperation =
                 family == .hash
-                ? .fields(some.map { RedisPair($0, "1") }) : .scores(some.map { RedisScore($0, Double(drawn % 3)) })
+                ? .fields(some.map { RedisPair($0, ["1", "2.5", "word", ""][drawn % 4]) })
+                : .scores(some.map { RedisScore($0, Double(drawn % 3)) })
             return drawn < 15 ? .guarded(.absent, plain) : plain
         }
     }
@@ -59,7 +60,7 @@ import Testing
                 }
                 try #require(changes[0] == changes[1], "\(operation)")
             }
-            _ = try? keepers[place].perform(operation)
+            _ = try? keepers[place].perform(operation, at: Int64(draws.below(3)))
         }
     }
 
@@ -104,11 +105,17 @@ import Testing
             RedisNames(of: family, in: object).sorted { $0.isOrderedBefore($1) }
         }
         switch content {
-        case .hash(let pairs): try #require(names(.hash) == pairs.map(\.name))
-        case .set(let members): try #require(names(.set) == members)
+        case .hash(let pairs):
+            try #require(names(.hash) == pairs.map(\.name))
+            let table = try RedisTable(of: .hash, in: object)
+            try #require(table.ascending().map { RedisPair(table.names[$0], table.texts[$0]) } == pairs)
+        case .set(let members):
+            try #require(names(.set) == members)
+            let table = try RedisTable(of: .set, in: object)
+            try #require(table.ascending().map { table.names[$0] } == members)
         case .sortedSet(let scores):
             try #require(names(.sortedSet).count == scores.count)
-            let ranking = try RedisRanking(object)
+            let ranking = RedisRanking(try RedisTable(of: .sortedSet, in: object))
             for (isReversed, all) in [(false, scores), (true, scores.reversed())] {
                 for name in self.names {
                     try #require(ranking.rank(of: name, isReversed: isReversed) == all.firstIndex { $0.member == name })
@@ -119,6 +126,15 @@ import Testing
                 }
             }
         case .nothing, .string, .sketch: break
+        }
+    }
+
+    /// Of up to six places it is found by a division.
+    @Test func aSumIsTheBinaryNumberNearestToItsDigits() throws {
+        var draws = SeededGenerator(seed: 1)
+        for _ in 0 ..< 5_000 {
+            let text = "\(Int64(bitPattern: draws.next()) >> draws.below(64))e-\(draws.below(10))"
+            try #require(RedisNumber(ByteBuffer(string: text))?.double == Double(text), "\(text)")
         }
     }
 

@@ -24,7 +24,11 @@ extension Part {
             use(RedisNames(of: .sortedSet, in: $0))
         },
         collection("sorted set of 1,000: best 10", RedisUnion.self, of: score) {
-            use(try RedisRanking($0).page(offset: 0, limit: 10, isReversed: true))
+            use(try bestTen(of: $0))
+        },
+        collection("sorted set of 1,000 sums: best 10", RedisUnion.self, of: sum) { use(try bestTen(of: $0)) },
+        collection("hash of 1,000: all", RedisUnion.self, of: pair) {
+            use(try RedisTable(of: .hash, in: $0).ascending())
         },
     ]
 
@@ -36,6 +40,20 @@ extension Part {
 
     private static func score(_ number: Int) -> RedisOperation {
         .scores([RedisScore(ByteBuffer(string: "member \(number)"), Double(number * 7_919 % 1_000))])
+    }
+
+    private static func sum(_ number: Int) -> RedisOperation {
+        .add(
+            RedisNumber(Int64(number * 7_919 % 1_000)), to: .score(ByteBuffer(string: "member \(number)")),
+            isWhole: false)
+    }
+
+    private static func pair(_ number: Int) -> RedisOperation {
+        .fields([RedisPair(ByteBuffer(string: "field \(number * 7_919 % 1_000)"), ByteBuffer(string: "value"))])
+    }
+
+    private static func bestTen(of object: CausalObject) throws -> [RedisScore] {
+        RedisRanking(try RedisTable(of: .sortedSet, in: object)).page(offset: 0, limit: 10, isReversed: true)
     }
 
     private static func collection<T: ReplicatedType>(

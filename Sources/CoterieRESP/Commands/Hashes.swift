@@ -15,13 +15,6 @@ extension RESPClient {
         }
     }
 
-    private func readFields(
-        _ name: ByteBuffer, _ selection: RedisSelection = .all,
-        _ answer: @escaping @Sendable ([RedisPair]) throws(RESPError) -> RESPValue
-    ) -> Step {
-        read(name, selection) { (found) throws(RESPError) in .answer(try answer(try Self.fields(found.content))) }
-    }
-
     private func readField(
         _ arguments: Arguments, _ answer: @escaping @Sendable (ByteBuffer?) -> RESPValue
     ) -> Step {
@@ -65,24 +58,15 @@ extension RESPClient {
     }
 
     func hmget(_ arguments: Arguments) throws(RESPError) -> Step {
-        readFields(arguments[1], .named(arguments.dropFirst(2))) { fields in
-            let values = Dictionary(uniqueKeysWithValues: fields.map { ($0.name, $0.value) })
-            return .array(arguments.dropFirst(2).map { .bulkOrNull(values[$0]) })
+        read(arguments[1], .named(arguments.dropFirst(2))) { (found) throws(RESPError) in
+            let values = Dictionary(uniqueKeysWithValues: try Self.fields(found.content).map { ($0.name, $0.value) })
+            return .answer(.array(arguments.dropFirst(2).map { .bulkOrNull(values[$0]) }))
         }
     }
 
-    func hgetall(_ arguments: Arguments) throws(RESPError) -> Step {
-        readFields(arguments[1]) { .map($0.flatMap { [.bulk($0.name), .bulk($0.value)] }) }
-    }
-
-    func hkeys(_ arguments: Arguments) throws(RESPError) -> Step {
-        readFields(arguments[1]) { .array($0.map { .bulk($0.name) }) }
-    }
-
-    func hvals(_ arguments: Arguments) throws(RESPError) -> Step {
-        readFields(arguments[1]) { .array($0.map { .bulk($0.value) }) }
-    }
-
+    func hgetall(_ arguments: Arguments) throws(RESPError) -> Step { tell(arguments[1], .hash, as: .map) }
+    func hkeys(_ arguments: Arguments) throws(RESPError) -> Step { tell(arguments[1], .hash, as: .names) }
+    func hvals(_ arguments: Arguments) throws(RESPError) -> Step { tell(arguments[1], .hash, as: .texts) }
     func hlen(_ arguments: Arguments) throws(RESPError) -> Step { count(arguments[1], .hash) }
 
     func hdel(_ arguments: Arguments) throws(RESPError) -> Step {

@@ -10,8 +10,9 @@ struct Pattern: Sendable {
     init(_ pattern: ByteBuffer) { self.pattern = Array(pattern.readableBytesView) }
 
     /// O(pattern × name): of several stars only the last one is tried anew.
-    func matches(_ name: ByteBuffer) -> Bool {
-        let name = Array(name.readableBytesView)
+    func matches(_ name: ByteBuffer) -> Bool { name.withUnsafeReadableBytes { matches($0) } }
+
+    func matches(_ name: UnsafeRawBufferPointer) -> Bool {
         var (at, place) = (0, 0)
         var star: (at: Int, place: Int)?
         while place < name.count {

@@ -6,25 +6,27 @@ import CoterieWire
 import NIOCore
 
 extension RESPClient {
-    func sscan(_ arguments: Arguments) throws(RESPError) -> Step {
-        try scan(arguments) { (content) throws(RESPError) in try Self.members(content).map { ($0, nil) } }
-    }
+    func sscan(_ arguments: Arguments) throws(RESPError) -> Step { try scan(arguments, .set, as: .names) }
+    func hscan(_ arguments: Arguments) throws(RESPError) -> Step { try scan(arguments, .hash, as: .pairs) }
 
-    func hscan(_ arguments: Arguments) throws(RESPError) -> Step {
-        try scan(arguments) { (content) throws(RESPError) in
-            try Self.fields(content).map { ($0.name, .bulk($0.value)) }
+    func zscan(_ arguments: Arguments) throws(RESPError) -> Step {
+        try scan(arguments, .sortedSet) { table, pattern in
+            let all = RedisRanking(table).page(offset: 0, limit: .max, isReversed: false)
+            let fitting = all.filter { pattern?.matches($0.member) ?? true }
+            return .array(fitting.flatMap { [.bulk($0.member), .string($0.score.redisText)] })
         }
     }
 
-    func zscan(_ arguments: Arguments) throws(RESPError) -> Step {
-        try scan(arguments) { (content) throws(RESPError) in
-            try Self.scores(content).map { ($0.member, .string($0.score.redisText)) }
+    private func scan(_ arguments: Arguments, _ family: RedisFamily, as form: TableAnswer.Form) throws(RESPError)
+        -> Step
+    {
+        try scan(arguments, family) { table, pattern in
+            .table(TableAnswer(table: table, form: form, numbers: table.ascending { pattern?.matches($0) ?? true }))
         }
     }
 
     private func scan(
-        _ arguments: Arguments,
-        _ parts: @escaping @Sendable (RedisValue.Content) throws(RESPError) -> [(name: ByteBuffer, value: RESPValue?)]
+        _ arguments: Arguments, _ family: RedisFamily, _ parts: @escaping @Sendable (RedisTable, Pattern?) -> RESPValue
     ) throws(RESPError) -> Step {
         guard let cursor = arguments[2].wholeNumber, cursor >= 0 else { throw .bad("invalid cursor") }
         var pattern: Pattern?
@@ -36,10 +38,9 @@ extension RESPClient {
             default: throw .syntax
             }
         }
-        return read(arguments[1]) { [pattern] (found) throws(RESPError) in
-            let fitting = try parts(found.content).filter { pattern?.matches($0.name) ?? true }
-            let told = fitting.flatMap { [.bulk($0.name)] + ($0.value.map { [$0] } ?? []) }
-            return .answer(.array([.string("0"), .array(cursor == 0 ? told : [])]))
+        return read(arguments[1], .undecoded) { [pattern] (found) throws(RESPError) in
+            let table = try found.table(of: family)
+            return .answer(.array([.string("0"), cursor == 0 ? parts(table, pattern) : .array([])]))
         }
     }
 }

@@ -15,13 +15,6 @@ extension RESPClient {
         }
     }
 
-    func readMembers(
-        _ name: ByteBuffer, _ selection: RedisSelection = .all,
-        _ answer: @escaping @Sendable ([ByteBuffer]) throws(RESPError) -> RESPValue
-    ) -> Step {
-        read(name, selection) { (found) throws(RESPError) in .answer(try answer(try Self.members(found.content))) }
-    }
-
     func sadd(_ arguments: Arguments) throws(RESPError) -> Step {
         let members = ElementList(Array(arguments.dropFirst(2))).elements
         return try add(members[...], to: arguments[1]) { part, _ in .addMembers(ElementList(part)) }
@@ -66,10 +59,7 @@ extension RESPClient {
         }
     }
 
-    func smembers(_ arguments: Arguments) throws(RESPError) -> Step {
-        readMembers(arguments[1]) { .set($0.map { .bulk($0) }) }
-    }
-
+    func smembers(_ arguments: Arguments) throws(RESPError) -> Step { tell(arguments[1], .set, as: .set) }
     func scard(_ arguments: Arguments) throws(RESPError) -> Step { count(arguments[1], .set) }
 
     func sismember(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -79,9 +69,9 @@ extension RESPClient {
     }
 
     func smismember(_ arguments: Arguments) throws(RESPError) -> Step {
-        readMembers(arguments[1], .named(arguments.dropFirst(2))) { members in
-            let members = Set(members)
-            return .array(arguments.dropFirst(2).map { .flag(members.contains($0)) })
+        read(arguments[1], .named(arguments.dropFirst(2))) { (found) throws(RESPError) in
+            let members = Set(try Self.members(found.content))
+            return .answer(.array(arguments.dropFirst(2).map { .flag(members.contains($0)) }))
         }
     }
 
@@ -151,39 +141,45 @@ extension RESPClient {
         }
     }
 
-    func sunion(_ arguments: Arguments) throws(RESPError) -> Step { combine(arguments.dropFirst(1), Self.union) }
-    func sinter(_ arguments: Arguments) throws(RESPError) -> Step { combine(arguments.dropFirst(1), Self.intersection) }
-    func sdiff(_ arguments: Arguments) throws(RESPError) -> Step { combine(arguments.dropFirst(1), Self.difference) }
+    func sunion(_ arguments: Arguments) throws(RESPError) -> Step { combine(arguments.dropFirst(1), .union) }
+    func sinter(_ arguments: Arguments) throws(RESPError) -> Step { combine(arguments.dropFirst(1), .intersection) }
+    func sdiff(_ arguments: Arguments) throws(RESPError) -> Step { combine(arguments.dropFirst(1), .difference) }
 
-    func sunionstore(_ arguments: Arguments) throws(RESPError) -> Step { store(arguments, Self.union) }
-    func sinterstore(_ arguments: Arguments) throws(RESPError) -> Step { store(arguments, Self.intersection) }
-    func sdiffstore(_ arguments: Arguments) throws(RESPError) -> Step { store(arguments, Self.difference) }
+    func sunionstore(_ arguments: Arguments) throws(RESPError) -> Step { store(arguments, .union) }
+    func sinterstore(_ arguments: Arguments) throws(RESPError) -> Step { store(arguments, .intersection) }
+    func sdiffstore(_ arguments: Arguments) throws(RESPError) -> Step { store(arguments, .difference) }
 
-    private typealias Combination = @Sendable (Set<ByteBuffer>, Set<ByteBuffer>) -> Set<ByteBuffer>
+    private enum Combination { case union, intersection, difference }
 
-    private static let union: Combination = { $0.union($1) }
-    private static let intersection: Combination = { $0.intersection($1) }
-    private static let difference: Combination = { $0.subtracting($1) }
-
-    private func combine(_ names: ArraySlice<ByteBuffer>, _ combination: @escaping Combination) -> Step {
-        readAll(names) { (found) throws(RESPError) in
-            .answer(.set(try Self.combined(found, combination).map { .bulk($0) }))
+    private func combine(_ names: ArraySlice<ByteBuffer>, _ combination: Combination) -> Step {
+        readAll(names, .undecoded) { (found) throws(RESPError) in
+            let (table, numbers) = try Self.combined(found[...], combination)
+            return .answer(.table(TableAnswer(table: table, form: .set, numbers: numbers)))
         }
     }
 
-    private static func combined(_ found: [Found], _ combination: Combination) throws(RESPError) -> [ByteBuffer] {
-        var result: Set<ByteBuffer>?
-        for each in found {
-            let members = Set(try members(each.content))
-            result = result.map { combination($0, members) } ?? members
+    /// Of one set or more. Only two tables are there at a time.
+    private static func combined(
+        _ found: ArraySlice<Found>, _ combination: Combination
+    ) throws(RESPError) -> (table: RedisTable, ascending: [Int]) {
+        var table = try found[found.startIndex].table(of: .set)
+        if combination == .union {
+            for each in found.dropFirst() { table.formUnion(try each.table(of: .set)) }
+            return (table, table.ascending())
         }
-        return (result ?? []).sorted { $0.isOrderedBefore($1) }
+        var numbers = table.ascending()
+        for each in found.dropFirst() {
+            let other = try each.table(of: .set)
+            numbers.removeAll { table.withName($0, other.has) == (combination == .difference) }
+        }
+        return (table, numbers)
     }
 
     /// In place of whatever the first key was.
-    private func store(_ arguments: Arguments, _ combination: @escaping Combination) -> Step {
-        readAll(arguments.dropFirst(1)) { (found) throws(RESPError) in
-            let members = try Self.combined(Array(found.dropFirst()), combination)
+    private func store(_ arguments: Arguments, _ combination: Combination) -> Step {
+        readAll(arguments.dropFirst(1), .undecoded) { (found) throws(RESPError) in
+            let (table, numbers) = try Self.combined(found.dropFirst(), combination)
+            let members = numbers.map { table.withName($0) { ByteBuffer(bytes: $0) } }
             if members.isEmpty {
                 guard found[0].isThere else { return .answer(.count(0)) }
                 return self.write(arguments[1], .remove, seen: found[0].context) { _ in .count(0) }

@@ -19,7 +19,9 @@ extension RESPClient {
     private func readRanking(
         _ name: ByteBuffer, _ answer: @escaping @Sendable (RedisRanking) throws(RESPError) -> RESPValue
     ) -> Step {
-        read(name, .undecoded) { (found) throws(RESPError) in .answer(try answer(try found.ranking())) }
+        read(name, .undecoded) { (found) throws(RESPError) in
+            .answer(try answer(RedisRanking(try found.table(of: .sortedSet))))
+        }
     }
 
     // MARK: Changing

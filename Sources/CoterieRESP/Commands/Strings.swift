@@ -12,12 +12,19 @@ extension RESPClient {
     }
 
     static func string(in reply: ClientReply, of node: any RESPNode) throws(RESPError) -> RESPValue {
-        // The usual case without looking for more.
-        switch reply.result {
-        case .object(let object): if let value = RedisUnion.plainString(of: object) { return .bulk(value) }
-        case .stored, .failed: break
-        }
+        if let usual = usualString(in: reply, of: node) { return usual }
         return .bulkOrNull(try string(try Found(reply, at: node.now).content))
+    }
+
+    /// Of a key that one SET has left, or none; nil where it takes more to tell.
+    @inline(__always)
+    private static func usualString(in reply: ClientReply, of node: any RESPNode) -> RESPValue? {
+        switch reply.result {
+        case .object(let object):
+            if let value = RedisUnion.plainString(of: object, at: node.now) { return .bulk(value) }
+            return object.siblings.isEmpty ? .null : nil
+        case .stored, .failed: return nil
+        }
     }
 
     /// Nil where nothing is there.
@@ -116,9 +123,15 @@ extension RESPClient {
     }
 
     func mget(_ arguments: Arguments) throws(RESPError) -> Step {
-        readAll(arguments.dropFirst(1)) { (found) throws(RESPError) in
-            .answer(
-                .array(found.map { if case .string(let value) = $0.content { .bulk(value) } else { .null } }))
+        .askAll(arguments.dropFirst(1).map { reading(Self.key($0)) }) { (replies) throws(RESPError) in
+            let values = try replies.map { (reply) throws(RESPError) -> RESPValue in
+                if let usual = Self.usualString(in: reply, of: self.node) { return usual }
+                guard case .string(let value) = try Found(reply, .outline, at: self.node.now).content else {
+                    return .null
+                }
+                return .bulk(value)
+            }
+            return .answer(.array(values))
         }
     }
 

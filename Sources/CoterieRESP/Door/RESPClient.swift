@@ -103,10 +103,10 @@ final class RESPClient: @unchecked Sendable {
             RedisNames(of: family, in: try state(of: family) == nil ? CausalObject() : whole)
         }
 
-        /// All its scores, likewise.
-        func ranking() throws(RESPError) -> RedisRanking {
-            let shown = try state(of: .sortedSet) == nil ? CausalObject() : whole
-            do throws(TypeFault) { return try RedisRanking(shown) } catch { throw .bad("\(error)") }
+        /// The same with what they hold.
+        func table(of family: RedisFamily) throws(RESPError) -> RedisTable {
+            let shown = try state(of: family) == nil ? CausalObject() : whole
+            do throws(TypeFault) { return try RedisTable(of: family, in: shown) } catch { throw .bad("\(error)") }
         }
     }
 
@@ -138,6 +138,14 @@ final class RESPClient: @unchecked Sendable {
     /// Answers how many fields or members the key has.
     func count(_ name: ByteBuffer, _ family: RedisFamily) -> Step {
         read(name, .undecoded) { (found) throws(RESPError) in .answer(.count(try found.names(of: family).count)) }
+    }
+
+    /// Answers with all of them, ascending by name.
+    func tell(_ name: ByteBuffer, _ family: RedisFamily, as form: TableAnswer.Form) -> Step {
+        read(name, .undecoded) { (found) throws(RESPError) in
+            let table = try found.table(of: family)
+            return .answer(.table(TableAnswer(table: table, form: form, numbers: table.ascending())))
+        }
     }
 
     func readAll(

@@ -11,7 +11,7 @@ enum RESPVersion: Int, Sendable {
 }
 
 /// An answer, or a part of one.
-enum RESPValue: Hashable, Sendable {
+enum RESPValue: Sendable {
     case ok
     case simple(String)
     case error(RESPError)
@@ -24,6 +24,7 @@ enum RESPValue: Hashable, Sendable {
     case set([RESPValue])
     /// Keys and values in turn.
     case map([RESPValue])
+    indirect case table(TableAnswer)
     case double(Double)
     /// Text for people.
     case text(String)
@@ -53,6 +54,7 @@ enum RESPValue: Hashable, Sendable {
         case .ok, .integer, .null, .nullArray, .double: 24
         case .bulk(let bytes): bytes.readableBytes + 24
         case .simple(let text), .text(let text): text.utf8.count + 28
+        case .table(let answer): answer.length
         case .error(let error): error.description.utf8.count + 3
         case .array(let parts), .set(let parts), .map(let parts): parts.reduce(24) { $0 + $1.length }
         }
@@ -78,12 +80,8 @@ extension ByteBuffer {
             // A line's end within would end the answer.
             writeLine("-", String(error.description.map { $0.isNewline ? " " : $0 }))
         case .integer(let number): writeHead(":", number)
-        case .bulk(let bytes):
-            write(atMost: bytes.readableBytes + 25) {
-                $0.head("$", Int64(bytes.readableBytes))
-                $0.raw(bytes)
-                $0.endLine()
-            }
+        case .bulk(let bytes): bytes.withUnsafeReadableBytes { writeBulk($0) }
+        case .table(let answer): answer.write(to: &self, version)
         case .null: writeStaticString(version == .two ? "$-1\r\n" : "_\r\n")
         case .nullArray: writeStaticString(version == .two ? "*-1\r\n" : "_\r\n")
         case .array(let parts): write(parts, "*", parts.count, version)
@@ -116,7 +114,16 @@ extension ByteBuffer {
         writeStaticString("\r\n")
     }
 
-    private mutating func writeHead(_ sign: Unicode.Scalar, _ number: Int64) {
+    @inline(__always)
+    mutating func writeBulk(_ bytes: UnsafeRawBufferPointer) {
+        write(atMost: bytes.count + 25) {
+            $0.head("$", Int64(bytes.count))
+            $0.raw(bytes)
+            $0.endLine()
+        }
+    }
+
+    mutating func writeHead(_ sign: Unicode.Scalar, _ number: Int64) {
         write(atMost: 23) { $0.head(sign, number) }
     }
 }

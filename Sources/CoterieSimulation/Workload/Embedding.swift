@@ -118,14 +118,14 @@ extension Embedding {
             switch self {
             case .string:
                 reply.siblings = object.siblings.map { sibling in
-                    let value = RedisUnion.plainString(of: object.keeping([sibling]))
+                    let value = RedisUnion.plainString(of: object.keeping([sibling]), at: WallTime(milliseconds: 0))
                     return SeenValue(dot: sibling.dot, value: value.map(ValueID.init(reading:)) ?? .unreadable)
                 }
             case .number, .field: reply.count = try RedisState(object).text(of: cell)?.wholeNumber ?? 0
             case .score: reply.count = Int64(try RedisState(object).score(of: entry) ?? 0)
             case .mapCounter:
                 reply.count = try ReplicatedMap.value(of: object).value(Self.name, ReplicatedCounter.self) ?? 0
-            case .members, .mapSet: reply.elements = try elements(of: object).compactMap { $0.wholeNumber?.magnitude }
+            case .members, .mapSet: reply.elements = Reply.numbers(try elements(of: object))
             }
         } catch {
             preconditionFailure("an answer is no \(stored): \(error)")

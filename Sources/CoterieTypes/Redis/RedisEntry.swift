@@ -44,14 +44,6 @@ extension RedisEntry {
     static let takenKind: UInt8 = 10
     static let lifetimeKind: UInt8 = 11
 
-    fileprivate static func assignedKind(_ cell: RedisCell, ends: Bool) -> UInt8 {
-        switch cell.family {
-        case .string: ends ? endingKind : plainKind
-        case .hash: 3
-        default: 4
-        }
-    }
-
     fileprivate static func tallyKind(_ cell: RedisCell) -> UInt8 {
         switch cell.family {
         case .string: 5
@@ -79,12 +71,34 @@ extension RedisEntry {
         }
     }
 
-    /// The score that a payload assigns, without decoding it; nil of other payloads.
+    /// What the entry of a field or member says beside the name.
+    enum Holding {
+        case membership
+        /// The value is the payload from this byte on.
+        case text(from: Int, HybridTime)
+        case score(Double, HybridTime)
+        case tally(RedisNumber, origin: Dot)
+    }
+
+    /// Of a payload that has a `name`, likewise; nil where it could not be decoded either.
     @inline(__always)
-    static func assignedScore(in payload: UnsafeRawBufferPointer) -> Double? {
-        var place = Self.nameOfAssigned
-        guard payload.lengthPrefixed(at: &place) != nil, payload[1] == 4, payload.count == place + 8 else { return nil }
-        return Double(bitPattern: UInt64(bigEndian: payload.loadUnaligned(fromByteOffset: place, as: UInt64.self)))
+    static func holding(in payload: UnsafeRawBufferPointer, under dot: Dot) -> Holding? {
+        func word(at place: Int) -> UInt64 { payload.loadUnaligned(fromByteOffset: place, as: UInt64.self).bigEndian }
+        switch payload[1] {
+        case 3, 4:
+            var place = Self.nameOfAssigned
+            guard payload.lengthPrefixed(at: &place) != nil else { return nil }
+            let time = HybridTime(rawValue: word(at: 2))
+            if payload[1] == 3 { return .text(from: place, time) }
+            return payload.count == place + 8 ? .score(Double(bitPattern: word(at: place)), time) : nil
+        case 6, 7:
+            var place = 2
+            guard let origin = payload.varint(at: &place), origin < dot.counter,
+                let number = RedisNumber(in: payload, at: &place)
+            else { return nil }
+            return .tally(number, origin: origin == 0 ? dot : Dot(dot.replica, origin))
+        default: return .membership
+        }
     }
 
     /// Behind version, kind, time and whether it is new.
@@ -127,12 +141,13 @@ enum RedisEntry: Hashable {
 }
 
 extension RedisEntry {
-    /// The payload of a string that is assigned for ever.
-    static func plain(_ value: ByteBuffer, at time: HybridTime) -> ByteBuffer {
-        ByteBuffer(atMost: 10 + value.readableBytes) {
+    /// The payload of a string that is assigned.
+    static func string(_ value: ByteBuffer, at time: HybridTime, until: WallTime?) -> ByteBuffer {
+        ByteBuffer(atMost: (until == nil ? 10 : 20) + value.readableBytes) {
             $0.byte(1)
-            $0.byte(plainKind)
+            $0.byte(until == nil ? plainKind : endingKind)
             $0.integer(time.rawValue)
+            if let until { $0.varint(until.asEnd) }
             $0.raw(value)
         }
     }
@@ -146,19 +161,17 @@ extension RedisEntry {
             }
         }
         switch self {
-        case .assigned(let cell, let value, let time, nil, _) where cell.family == .string:
-            return Self.plain(value, at: time)
         case .assigned(let cell, let value, let time, let until, let isNew):
-            begin(
-                Self.assignedKind(cell, ends: until != nil),
-                expecting: value.readableBytes + cell.name.readableBytes + 24)
-            out.writeInteger(time.rawValue)
-            if until != nil { out.writeEnd(until) }
-            if cell.family != .string {
-                isNew.append(to: &out)
-                out.writeLengthPrefixed(cell.name)
+            if cell.family == .string { return Self.string(value, at: time, until: until) }
+            return ByteBuffer(atMost: Self.nameOfAssigned + 10 + cell.name.readableBytes + value.readableBytes) {
+                $0.byte(1)
+                $0.byte(cell.family == .hash ? 3 : 4)
+                $0.integer(time.rawValue)
+                $0.byte(isNew ? 1 : 0)
+                $0.varint(UInt64(cell.name.readableBytes))
+                $0.raw(cell.name)
+                $0.raw(value)
             }
-            out.writeImmutableBuffer(value)
         case .tally(let cell, let number, let origin):
             begin(Self.tallyKind(cell), expecting: cell.name.readableBytes + 24)
             out.writeVarint(origin ?? 0)
@@ -246,7 +259,12 @@ extension RedisEntry {
 
 extension ByteBuffer {
     /// Appends until when something is there; nil is for ever.
-    mutating func writeEnd(_ until: WallTime?) { writeVarint(until.map { UInt64(max(1, $0.milliseconds)) } ?? 0) }
+    mutating func writeEnd(_ until: WallTime?) { writeVarint(until?.asEnd ?? 0) }
+}
+
+extension WallTime {
+    /// Never 0, which stands for no end.
+    fileprivate var asEnd: UInt64 { UInt64(Swift.max(1, milliseconds)) }
 }
 
 extension TypeReader {

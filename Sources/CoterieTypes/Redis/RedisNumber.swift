@@ -56,7 +56,12 @@ public struct RedisNumber: Canonical, Hashable, Sendable {
     public var whole: Int64? { units % Self.one == 0 ? Int64(units / Self.one) : nil }
 
     /// The nearest binary number.
-    public var double: Double { whole.map { Double($0) } ?? Double(description) ?? 0 }
+    public var double: Double {
+        // The quotient of two numbers that are exact is rounded rightly (Clinger, "How to read floating point numbers accurately", 1990).
+        let (millionths, rest) = units.quotientAndRemainder(dividingBy: Self.one / 1_000_000)
+        if rest == 0, millionths.magnitude < 1 << 53 { return Double(Int64(millionths)) / 1_000_000 }
+        return whole.map { Double($0) } ?? Double(description) ?? 0
+    }
 
     /// The whole part, rounded down, and what lies above it.
     public func append(to out: inout ByteBuffer) {
@@ -71,6 +76,14 @@ public struct RedisNumber: Canonical, Hashable, Sendable {
         let above = try reader.varint("places behind the point")
         guard above < UInt64(Self.one) else { throw reader.fault("more than one behind the point") }
         units = Int128(whole) * Self.one + Int128(above)
+    }
+
+    /// The same where it lies; nil where it is none.
+    @inline(__always)
+    init?(in bytes: UnsafeRawBufferPointer, at place: inout Int) {
+        guard let whole = bytes.varint(at: &place), let above = bytes.varint(at: &place), above < UInt64(Self.one)
+        else { return nil }
+        units = Int128(Int64(zigzag: whole)) * Self.one + Int128(above)
     }
 }
 

@@ -94,7 +94,7 @@ public enum RedisOperation: Hashable, Sendable {
 extension Array {
     /// Of what has the same name the last one; ascending by name.
     package func lastOfEach(_ name: (Element) -> ByteBuffer) -> Self {
-        if count < 2 { return self }
+        if indices.dropFirst().allSatisfy({ name(self[$0 - 1]).isOrderedBefore(name(self[$0])) }) { return self }
         let names = map(name)
         var places: [Int] = []
         for place in names.order() {

@@ -2,49 +2,16 @@
 //
 // What must hold: it tells what the sorted whole would (`RedisValue`).
 
-import CoterieCausality
 import NIOCore
 
 /// The members of a sorted set with their scores, in the order of `RedisScore.isOrdered`.
 package struct RedisRanking {
-    private var members: NameTable
+    private let members: NameTable
     /// By the members' numbers: in no order.
-    package private(set) var scores: [Double] = []
+    package let scores: [Double]
 
-    /// O(live dots). A member that has one assignment and nothing else is not decoded.
-    package init(_ object: CausalObject) throws(TypeFault) {
-        members = NameTable(expecting: object.siblings.count)
-        // Of each sibling.
-        var numbers: [Int?] = []
-        numbers.reserveCapacity(object.siblings.count)
-        var isPlain: [Bool] = []
-        for page in object.siblings.pages {
-            for slot in page.indices {
-                page[slot].payload.withUnsafeReadableBytes { payload in
-                    guard case (.sortedSet, let name)? = RedisEntry.name(in: payload) else {
-                        return numbers.append(nil)
-                    }
-                    let member = members.insert(name)
-                    numbers.append(member)
-                    guard member == scores.count else { return isPlain[member] = false }
-                    let score = RedisEntry.assignedScore(in: payload)
-                    scores.append(RedisScore.normal(score ?? 0))
-                    isPlain.append(score != nil)
-                }
-            }
-        }
-        guard isPlain.contains(false) else { return }
-        let state = try RedisState(object, .outline)
-        var readings = Array(repeating: RedisReading(), count: scores.count)
-        var next = numbers.makeIterator()
-        try object.siblings.visit { (sibling) throws(TypeFault) in
-            guard case let member?? = next.next(), !isPlain[member] else { return }
-            state.add(RedisState.Live(dot: sibling.dot, entry: try RedisEntry(sibling)), to: &readings[member])
-        }
-        for member in scores.indices where !isPlain[member] {
-            scores[member] = RedisScore.normal(readings[member].score ?? 0)
-        }
-    }
+    /// - Parameter table: of a sorted set.
+    package init(_ table: RedisTable) { (members, scores) = (table.names, table.scores) }
 
     /// How many come before the member; nil where it is none. O(members).
     package func rank(of member: ByteBuffer, isReversed: Bool) -> Int? {

@@ -15,8 +15,10 @@ public struct RedisState: Sendable {
     private(set) var live: [Live] = []
     /// Nil where nothing is there.
     public private(set) var family: RedisFamily?
+    /// Whether entries of other families are hidden behind it.
+    private(set) var isMixed = false
     /// Of each tally what was taken of it last.
-    private var taken: [Dot: RedisTaken] = [:]
+    private(set) var taken: [Dot: RedisTaken] = [:]
     /// The family of which fields or members may have been left out.
     private(set) var abridged: RedisFamily?
 
@@ -42,28 +44,36 @@ public struct RedisState: Sendable {
                 }
             }
         }
-        family = live.compactMap(\.entry.family).min()
+        findFamily()
     }
 
     /// Leaves out what fits.
     mutating func remove(where isRemoved: (Live) -> Bool) {
         live.removeAll(where: isRemoved)
-        family = live.compactMap(\.entry.family).min()
+        findFamily()
+    }
+
+    private mutating func findFamily() {
+        (family, isMixed) = (nil, false)
+        for place in live.indices {
+            guard let next = live[place].entry.family, next != family else { continue }
+            (family, isMixed) = (min(family ?? next, next), family != nil)
+        }
     }
 
     /// Until when the key is there; nil: for ever. Of concurrent lifetimes the longest counts.
     public var until: WallTime? {
-        let (value, end) = family == .string ? (latestString?.dot, latestString?.until) : (nil, nil)
+        let string = family == .string ? reading(of: .string).assignment : nil
         var longest: WallTime??
         for each in live {
-            guard case .lifetime(let until, let of) = each.entry, of == value else { continue }
+            guard case .lifetime(let until, let of) = each.entry, of == string?.dot else { continue }
             if let known = longest {
                 longest = .some(Self.later(known, until))
             } else {
                 longest = .some(until)
             }
         }
-        return longest ?? end
+        return longest ?? string?.until
     }
 
     /// Whether the key's lifetime is over.
@@ -76,8 +86,6 @@ public struct RedisState: Sendable {
         guard let a, let b else { return nil }
         return max(a, b)
     }
-
-    private var latestString: RedisReading.Assignment? { reading(of: .string).assignment }
 
     /// What a cell holds. O(live dots).
     func reading(of cell: RedisCell) -> RedisReading {
@@ -104,7 +112,7 @@ public struct RedisState: Sendable {
         return readings
     }
 
-    func add(_ each: Live, to reading: inout RedisReading) {
+    private func add(_ each: Live, to reading: inout RedisReading) {
         switch each.entry {
         case .assigned(_, let value, let time, let until, _):
             reading.offer(.init(dot: each.dot, value: value, time: time, until: until))
@@ -159,13 +167,12 @@ struct RedisReading {
         added = added &+ (number.units - taken.units)
     }
 
-    /// What was added, apart from what was assigned.
-    var sum: RedisNumber { RedisNumber(clamping: added) }
-
     /// What a string or a field is to its readers; nil where it is not there. Additions to what is no number do not show.
-    var text: ByteBuffer? {
-        guard let assignment else { return isThere ? ByteBuffer(string: sum.description) : nil }
-        guard added != 0, let base = RedisNumber(assignment.value) else { return assignment.value }
+    var text: ByteBuffer? { isThere ? Self.text(assignment?.value, plus: added) : nil }
+
+    static func text(_ assigned: ByteBuffer?, plus added: Int128) -> ByteBuffer {
+        guard let assigned else { return ByteBuffer(string: RedisNumber(clamping: added).description) }
+        guard added != 0, let base = RedisNumber(assigned) else { return assigned }
         return ByteBuffer(string: RedisNumber(clamping: base.units &+ added).description)
     }
 
@@ -173,7 +180,11 @@ struct RedisReading {
     var score: Double? {
         guard isThere else { return nil }
         let bits: UInt64 = assignment?.value.getInteger(at: assignment?.value.readerIndex ?? 0) ?? 0
-        return added == 0 ? Double(bitPattern: bits) : Double(bitPattern: bits) + sum.double
+        return Self.score(Double(bitPattern: bits), plus: added)
+    }
+
+    static func score(_ assigned: Double, plus added: Int128) -> Double {
+        added == 0 ? assigned : assigned + RedisNumber(clamping: added).double
     }
 }
 

@@ -37,7 +37,9 @@ public enum RedisUnion: ReplicatedType {
     public static func apply(
         _ operation: RedisOperation, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
-        if case .assign(let value, .forEver, .none) = operation, let change = plainAssignment(value, object, occasion) {
+        if case .assign(let value, let lifetime, .none) = operation,
+            let change = plainAssignment(value, lifetime, object, occasion)
+        {
             return change
         }
         var writer = try RedisWriter(object, operation.selection, occasion)
@@ -45,36 +47,8 @@ public enum RedisUnion: ReplicatedType {
         return writer.change
     }
 
-    /// The usual case by itself: a string over nothing, or over one that was assigned.
-    private static func plainAssignment(
-        _ value: ByteBuffer, _ object: CausalObject, _ occasion: Occasion
-    ) -> TypeChange? {
-        var latest: HybridTime?
-        let takesMore = object.siblings.anySatisfy { sibling in
-            guard latest == nil, sibling.kind == RedisEntry.plainKind,
-                let time: UInt64 = sibling.payload.getInteger(at: sibling.payload.readerIndex + 2)
-            else { return true }
-            latest = HybridTime(rawValue: time)
-            return false
-        }
-        if takesMore { return nil }
-        let time = HybridTime.next(at: occasion.now, after: latest)
-        return TypeChange(
-            drops: object.liveDots, payloads: [RedisEntry.plain(value, at: time)])
-    }
-
     public static func value(of object: CausalObject) throws(TypeFault) -> RedisValue {
         RedisValue(try RedisState(object))
-    }
-
-    /// The value of a key that is one string and was assigned for ever; nil where it takes more to tell.
-    public static func plainString(of object: CausalObject) -> ByteBuffer? {
-        guard object.siblings.count == 1 else { return nil }
-        let only = object.siblings[0]
-        guard only.kind == RedisEntry.plainKind, only.payload.readableBytes >= 10 else { return nil }
-        var value = only.payload
-        value.moveReaderIndex(forwardBy: 10)
-        return value
     }
 
     public static func isThere(_ object: CausalObject) -> Bool {
@@ -83,7 +57,7 @@ public enum RedisUnion: ReplicatedType {
     }
 
     public static func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
-        if plainString(of: object) != nil { return true }
+        if let sole = SoleString(object) { return sole.isThere(at: time) }
         guard !object.siblings.isEmpty, let state = try? RedisState(object, .outline) else {
             return !object.siblings.isEmpty
         }
@@ -92,7 +66,9 @@ public enum RedisUnion: ReplicatedType {
 
     public static func end(of object: CausalObject) -> WallTime? {
         let mayEnd = hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.kind == RedisEntry.lifetimeKind }
-        guard mayEnd, let state = try? RedisState(object, .outline), state.family != nil else { return nil }
+        guard mayEnd else { return nil }
+        if let sole = SoleString(object) { return sole.until }
+        guard let state = try? RedisState(object, .outline), state.family != nil else { return nil }
         return state.until
     }
 

@@ -29,12 +29,11 @@ struct RedisWriter {
     /// The notes come first, so that the last dots are those of what was added.
     var change: TypeChange {
         if isRepeat { return .repeated }
-        return TypeChange(drops: drops, payloads: (notes + entries).map { $0.encoded() })
+        return TypeChange(drops: drops, payloads: (taken.isEmpty ? entries : notes + entries).map { $0.encoded() })
     }
 
     /// One for each replica: it alone discharges it.
     private var notes: [RedisEntry] {
-        if taken.isEmpty { return [] }
         let byReplica = Dictionary(grouping: taken, by: \.origin.replica)
         return byReplica.sorted { $0.key < $1.key }.map { .taken($0.value.sorted()) }
     }
@@ -104,16 +103,17 @@ struct RedisWriter {
 
     // MARK: Taking away
 
-    /// Drops what fits, and notes what others may go on adding to.
+    /// Drops what fits, and notes what others may go on adding to. Each entry is asked about once.
     private mutating func take(where isTaken: (RedisState.Live) -> Bool) {
-        for each in state.live where isTaken(each) {
+        state.remove { each in
+            guard isTaken(each) else { return false }
             drops.append(each.dot)
             if case .tally(_, let number, let origin) = each.entry, each.dot.replica != occasion.minter {
                 let first = Dot(each.dot.replica, origin ?? each.dot.counter)
                 taken.append(RedisTaken(origin: first, last: each.dot.counter, number: number))
             }
+            return true
         }
-        state.remove(where: isTaken)
     }
 
     private mutating func takeAll() { take { if case .taken = $0.entry { false } else { true } } }
@@ -133,7 +133,7 @@ struct RedisWriter {
     private mutating func expect(_ family: RedisFamily) throws(TypeFault) {
         guard let known = state.family else { return }
         guard known == family else { throw .refused(RedisUnion.Refusal.wrongType) }
-        take { $0.entry.family.map { $0 != family } ?? false }
+        if state.isMixed { take { $0.entry.family.map { $0 != family } ?? false } }
     }
 
     // MARK: Strings and numbers
@@ -204,36 +204,35 @@ struct RedisWriter {
 
     private mutating func set(_ pairs: [RedisPair], in family: RedisFamily) throws(TypeFault) {
         try expect(family)
-        let (names, live) = (NameTable(pairs.map(\.name)), state.live)
-        var known: Set<ByteBuffer> = []
-        var latest: [ByteBuffer: HybridTime] = [:]
-        for each in live {
-            guard let cell = each.entry.cell, names.has(cell.name) else { continue }
-            known.insert(cell.name)
+        let names = NameTable(pairs.lazy.map(\.name))
+        precondition(names.count == pairs.count, "a name is given twice")
+        var before: [(isNew: Bool, latest: HybridTime?)] = Array(repeating: (true, nil), count: names.count)
+        take { each in
+            guard let cell = each.entry.cell, let number = names.number(of: cell.name) else { return false }
+            before[number].isNew = false
             if case .assigned(_, _, let time, _, _) = each.entry {
-                latest[cell.name] = max(latest[cell.name] ?? time, time)
+                before[number].latest = max(before[number].latest ?? time, time)
             }
+            return true
         }
-        take { $0.entry.cell.map { names.has($0.name) } ?? false }
-        for pair in pairs {
-            entries.append(
-                .assigned(
-                    RedisCell(family: family, name: pair.name), pair.value,
-                    at: .next(at: occasion.now, after: latest[pair.name]),
-                    isNew: !known.contains(pair.name)))
+        entries += zip(pairs, before).map { pair, before in
+            .assigned(
+                RedisCell(family: family, name: pair.name), pair.value,
+                at: .next(at: occasion.now, after: before.latest), isNew: before.isNew)
         }
     }
 
+    /// - Parameter members: each once.
     private mutating func add(_ members: [ByteBuffer]) throws(TypeFault) {
         try expect(.set)
         let names = NameTable(members)
-        var known: Set<ByteBuffer> = []
+        var isNew = Array(repeating: true, count: members.count)
         take { each in
-            guard case .member(let member, _) = each.entry, names.has(member) else { return false }
-            known.insert(member)
+            guard case .member(let member, _) = each.entry, let number = names.number(of: member) else { return false }
+            isNew[number] = false
             return true
         }
-        for member in members { entries.append(.member(member, isNew: !known.contains(member))) }
+        entries += zip(members, isNew).map(RedisEntry.member)
     }
 
     /// Elements that were counted before change nothing.

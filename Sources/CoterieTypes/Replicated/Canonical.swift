@@ -72,8 +72,7 @@ public struct TypeReader {
 
     /// A number as `writeSigned` writes it.
     public mutating func signed(_ field: String) throws(TypeFault) -> Int64 {
-        let raw = try varint(field)
-        return Int64(bitPattern: raw >> 1) ^ -Int64(bitPattern: raw & 1)
+        Int64(zigzag: try varint(field))
     }
 
     public mutating func fixed64(_ field: String) throws(TypeFault) -> UInt64 {
@@ -135,6 +134,9 @@ extension ByteBuffer {
 }
 
 extension Int64: Canonical {
+    /// From the varint that `writeSigned` writes.
+    init(zigzag raw: UInt64) { self = Int64(bitPattern: raw >> 1) ^ -Int64(bitPattern: raw & 1) }
+
     public func append(to out: inout ByteBuffer) { out.writeSigned(self) }
     public init(from reader: inout TypeReader) throws(TypeFault) { self = try reader.signed("number") }
 }

@@ -18,9 +18,10 @@ struct NameTable: RandomAccessCollection, Sendable {
     /// To compare with so many costs less than to hash.
     private static let few = 8
     private static let probes = 32
+    private static let usualBytes = 16
     private static let free: Int32 = -1
 
-    /// - Parameter expected: once there are more than a few, room is made for so many.
+    /// - Parameter expected: room is made for so many as soon as it is needed.
     init(expecting expected: Int = 0) { self.expected = expected }
 
     init(_ names: some Sequence<ByteBuffer>) {
@@ -56,6 +57,10 @@ struct NameTable: RandomAccessCollection, Sendable {
             if let known = number(of: name, in: slot) { return known }
             if let slot { slots[slot] = Int32(ends.count) } else { crowded[Array(name)] = ends.count }
         }
+        if ends.isEmpty, expected > 1 {
+            ends.reserveCapacity(expected)
+            bytes.reserveCapacity(expected * Self.usualBytes)
+        }
         bytes.append(contentsOf: name.bindMemory(to: UInt8.self))
         ends.append(bytes.count)
         if ends.count > Swift.max(Self.few, slots.count / 2) { grow() }
@@ -64,6 +69,22 @@ struct NameTable: RandomAccessCollection, Sendable {
 
     /// By their bytes.
     func isOrdered(_ a: Int, before b: Int) -> Bool { withName(a) { a in withName(b) { compareBytes(a, $0) < 0 } } }
+
+    /// The numbers of those that fit, in that order. O(n log n).
+    func ascending(where fits: (UnsafeRawBufferPointer) -> Bool) -> [Int] {
+        // Names are mostly told apart by the first bytes behind what all begin with.
+        var shared = ends.first ?? 0
+        for number in ends.indices where shared > 0 {
+            shared = withName(0) { first in withName(number) { Swift.min(shared, commonPrefix(first, $0)) } }
+        }
+        var heads: [ElementHead] = []
+        heads.reserveCapacity(count)
+        for number in ends.indices {
+            withName(number) { if fits($0) { heads.append(ElementHead(.init(rebasing: $0[shared...]), at: number)) } }
+        }
+        heads.sort { $0.precedes($1) ?? isOrdered($0.place, before: $1.place) }
+        return heads.map(\.place)
+    }
 
     private mutating func grow() {
         let least = 2 * Swift.max(expected, ends.count)
@@ -101,7 +122,7 @@ struct NameTable: RandomAccessCollection, Sendable {
     }
 
     @inline(__always)
-    private func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T {
+    func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T {
         let range = (number == 0 ? 0 : ends[number - 1]) ..< ends[number]
         return bytes.withUnsafeBytes { body(.init(rebasing: $0[range])) }
     }

@@ -1,0 +1,45 @@
+// An answer that is most of a hash or a set is written straight from its table: a `RESPValue` for each part would take longer than all else.
+
+import CoterieTypes
+import NIOCore
+
+/// Fields or members of a table, as one aggregate of bulk strings.
+struct TableAnswer: Sendable {
+    /// What is told of each, and in which aggregate.
+    enum Form {
+        /// Arrays.
+        case names, texts, pairs
+        /// Of names.
+        case set
+        /// From names to texts.
+        case map
+    }
+
+    let table: RedisTable
+    let form: Form
+    /// In the order of the answer.
+    let numbers: [Int]
+
+    private var tellsNames: Bool { form != .texts }
+    private var tellsTexts: Bool { form != .names && form != .set }
+
+    /// Its bytes when it is written, or a few more. O(parts).
+    var length: Int {
+        numbers.reduce(24) { length, number in
+            length + (tellsNames ? table.withName(number) { $0.count } + 24 : 0)
+                + (tellsTexts ? table.texts[number].readableBytes + 24 : 0)
+        }
+    }
+
+    func write(to out: inout ByteBuffer, _ version: RESPVersion) {
+        switch (form, version) {
+        case (.map, .three): out.writeHead("%", Int64(numbers.count))
+        case (.set, .three): out.writeHead("~", Int64(numbers.count))
+        default: out.writeHead("*", Int64(tellsNames && tellsTexts ? 2 * numbers.count : numbers.count))
+        }
+        for number in numbers {
+            if tellsNames { table.withName(number) { out.writeBulk($0) } }
+            if tellsTexts { table.texts[number].withUnsafeReadableBytes { out.writeBulk($0) } }
+        }
+    }
+}

@@ -1,0 +1,60 @@
+"""What caches, sessions and counters ask of small keys, pipelined. A curve of `make scale`, a load of `make profile`, and by itself:
+
+    everyday_commands.py [--rounds N] COTERIE...
+
+prints the processor time of a command in µs: of Redis, and of three nodes of each program. They run in turn.
+"""
+
+import argparse
+import tempfile
+from contextlib import ExitStack
+from statistics import median
+
+from clusters import cluster, redis_server
+from loads import VALUE_BYTES, redis_row
+
+KEYS = 5_000
+VALUE = "v" * VALUE_BYTES
+# Name, how often, and words; # is a number below KEYS. Reads find what the writes before them have left.
+COMMANDS = [
+    ("SET", 60_000, f"SET plain:# {VALUE}"),
+    ("GET", 150_000, "GET plain:#"),
+    ("SET with EX", 60_000, f"SET ending:# {VALUE} EX 3600"),
+    ("GET of those", 150_000, "GET ending:#"),
+    ("GET of nothing", 150_000, "GET none:#"),
+    ("MGET of 10", 15_000, "MGET" + " plain:#" * 10),
+    ("EXISTS", 100_000, "EXISTS plain:#"),
+    ("INCR", 50_000, "INCR counter:#"),
+    ("HSET of 10", 25_000, "HSET hash:#" + "".join(f" field{n * 7 % 10} value" for n in range(10))),
+    ("HSET of 1", 25_000, "HSET hash:# field3 other"),
+    ("HGET", 60_000, "HGET hash:# field3"),
+    ("HGETALL", 50_000, "HGETALL hash:#"),
+    ("EXPIRE", 25_000, "EXPIRE hash:# 3600"),
+    ("SADD", 25_000, "SADD set:# #"),
+    ("SMEMBERS", 50_000, "SMEMBERS set:#"),
+]
+
+
+def row(target, name, count, words):
+    return redis_row(target, name, count, f"-P 16 -r {KEYS} {words.replace('#', '__rand_int__')}")
+
+
+def curve(target):
+    return [row(target, *command) for command in COMMANDS]
+
+
+def main():
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("--rounds", type=int, default=1, help="of which the median is told")
+    parser.add_argument("programs", metavar="COTERIE", nargs="+")
+    options = parser.parse_args()
+    with tempfile.TemporaryDirectory() as scratch, ExitStack() as stack:
+        clusters = [cluster(program, f"{scratch}/{number}", 3) for number, program in enumerate(options.programs)]
+        targets = list(map(stack.enter_context, [redis_server(), *clusters]))
+        for command in COMMANDS:
+            rounds = [[row(target, *command)["processorMicroseconds"] for target in targets] for _ in range(options.rounds)]
+            print(f"{command[0]:<16}" + "".join(f"{median(times):>8.1f} µs" for times in zip(*rounds)), flush=True)
+
+
+if __name__ == "__main__":
+    main()
