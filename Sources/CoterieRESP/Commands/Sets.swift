@@ -170,7 +170,7 @@ extension RESPClient {
         var numbers = table.ascending()
         for each in found.dropFirst() {
             let other = try each.table(of: .set)
-            numbers.removeAll { table.withName($0, other.has) == (combination == .difference) }
+            numbers.removeAll { table.shares($0, with: other) == (combination == .difference) }
         }
         return (table, numbers)
     }
@@ -179,7 +179,7 @@ extension RESPClient {
     private func store(_ arguments: Arguments, _ combination: Combination) -> Step {
         readAll(arguments.dropFirst(1), .undecoded) { (found) throws(RESPError) in
             let (table, numbers) = try Self.combined(found.dropFirst(), combination)
-            let members = numbers.map { table.withName($0) { ByteBuffer(bytes: $0) } }
+            let members = numbers.map(table.name)
             if members.isEmpty {
                 guard found[0].isThere else { return .answer(.count(0)) }
                 return self.write(arguments[1], .remove, seen: found[0].context) { _ in .count(0) }

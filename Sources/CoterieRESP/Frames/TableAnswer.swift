@@ -26,7 +26,7 @@ struct TableAnswer: Sendable {
     /// Its bytes when it is written, or a few more. O(parts).
     var length: Int {
         numbers.reduce(24) { length, number in
-            length + (tellsNames ? table.withName(number) { $0.count } + 24 : 0)
+            length + (tellsNames ? table.lengthOfName(number) + 24 : 0)
                 + (tellsTexts ? table.texts[number].readableBytes + 24 : 0)
         }
     }

@@ -26,7 +26,8 @@ package struct RedisTable: Sendable {
         names = NameTable(expecting: most)
         if family == .hash { texts.reserveCapacity(most) }
         if family == .sortedSet { scores.reserveCapacity(most) }
-        var cells = Array(repeating: Cell(), count: family == .set ? 0 : most)
+        var cells: [Cell] = []
+        if family != .set { cells.reserveCapacity(most) }
         let hasNotes = RedisUnion.hasUnnamed(object) { $0.kind == RedisEntry.takenKind }
         let taken = hasNotes ? try RedisState(object, .outline).taken : [:]
         for page in object.siblings.pages {
@@ -37,6 +38,7 @@ package struct RedisTable: Sendable {
                     return (names.insert(name), RedisEntry.holding(in: payload, under: dot))
                 }
                 guard let (number, holding) = found else { continue }
+                if family != .set, number == cells.count { cells.append(Cell()) }
                 switch holding {
                 case nil: throw .malformed("a payload of the type redis: that of \(dot) holds no value")
                 case .membership: break
@@ -73,11 +75,18 @@ package struct RedisTable: Sendable {
         names.ascending(where: fits)
     }
 
-    /// The bytes must not outlive the call.
-    @inline(__always)
-    package func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T { names.withName(number, body) }
+    /// The bytes must not outlive the call. It returns nothing: other modules could not specialise a generic one.
+    package func withName(_ number: Int, _ body: (UnsafeRawBufferPointer) -> Void) { names.withName(number, body) }
 
-    package func has(_ name: UnsafeRawBufferPointer) -> Bool { names.number(of: name) != nil }
+    /// A copy.
+    package func name(_ number: Int) -> ByteBuffer { names[number] }
+
+    package func lengthOfName(_ number: Int) -> Int { names.withName(number) { $0.count } }
+
+    /// Whether the other has that name too.
+    package func shares(_ number: Int, with other: Self) -> Bool {
+        names.withName(number) { other.names.number(of: $0) != nil }
+    }
 
     /// Of sets. O(the other's members).
     package mutating func formUnion(_ other: Self) {

@@ -66,7 +66,12 @@ public enum RedisUnion: ReplicatedType {
 
     public static func end(of object: CausalObject) -> WallTime? {
         let mayEnd = hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.kind == RedisEntry.lifetimeKind }
-        guard mayEnd else { return nil }
+        return mayEnd ? findEnd(of: object) : nil
+    }
+
+    /// By itself, as `dropOrphans` is.
+    @inline(never)
+    private static func findEnd(of object: CausalObject) -> WallTime? {
         if let sole = SoleString(object) { return sole.until }
         guard let state = try? RedisState(object, .outline), state.family != nil else { return nil }
         return state.until
