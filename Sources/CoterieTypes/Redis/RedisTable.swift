@@ -26,8 +26,7 @@ package struct RedisTable: Sendable {
         names = NameTable(expecting: most)
         if family == .hash { texts.reserveCapacity(most) }
         if family == .sortedSet { scores.reserveCapacity(most) }
-        var cells: [Cell] = []
-        if family != .set { cells.reserveCapacity(most) }
+        var cells = Array(repeating: Cell(), count: family == .set ? 0 : most)
         let hasNotes = RedisUnion.hasUnnamed(object) { $0.kind == RedisEntry.takenKind }
         let taken = hasNotes ? try RedisState(object, .outline).taken : [:]
         for page in object.siblings.pages {
@@ -38,7 +37,6 @@ package struct RedisTable: Sendable {
                     return (names.insert(name), RedisEntry.holding(in: payload, under: dot))
                 }
                 guard let (number, holding) = found else { continue }
-                if family != .set, number == cells.count { cells.append(Cell()) }
                 switch holding {
                 case nil: throw .malformed("a payload of the type redis: that of \(dot) holds no value")
                 case .membership: break
