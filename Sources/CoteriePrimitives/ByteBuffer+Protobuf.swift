@@ -164,7 +164,7 @@ extension ByteWriter {
     /// A varint field of a signed number, also where it is zero.
     @inlinable @inline(__always)
     public mutating func present(_ field: Int, zigzag value: Int64) {
-        present(field, varint: UInt64(bitPattern: value << 1 ^ value >> 63))
+        present(field, varint: value.zigzag)
     }
 
     /// A fixed64 field, also where it is zero.

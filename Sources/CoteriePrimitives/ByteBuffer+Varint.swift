@@ -55,14 +55,14 @@ extension UnsafeRawBufferPointer {
         }
         return nil
     }
+}
 
-    /// The same of a varint length and that many bytes.
-    @inlinable @inline(__always)
-    public func lengthPrefixed(at place: inout Int) -> Self? {
-        guard let length = varint(at: &place), length <= count - place else { return nil }
-        defer { place += Int(length) }
-        return Self(rebasing: self[place ..< place + Int(length)])
-    }
+extension Int64 {
+    /// What its varint holds, so that small numbers of either sign are short: 0, -1, 1, -2 are 0, 1, 2, 3.
+    @inlinable public var zigzag: UInt64 { UInt64(bitPattern: self << 1 ^ self >> 63) }
+
+    /// The inverse.
+    @inlinable public init(zigzag: UInt64) { self = Int64(bitPattern: zigzag >> 1) ^ -Int64(bitPattern: zigzag & 1) }
 }
 
 /// How many bytes the varint of `value` takes.

@@ -88,10 +88,7 @@ public struct ProtobufReader {
     }
 
     /// A signed number as `writeField(_:zigzag:)` writes it.
-    @inlinable public mutating func zigzag() throws(ProtobufError) -> Int64 {
-        let value = try varint()
-        return Int64(bitPattern: value >> 1) ^ -Int64(bitPattern: value & 1)
-    }
+    @inlinable public mutating func zigzag() throws(ProtobufError) -> Int64 { Int64(zigzag: try varint()) }
 
     /// A varint that must be the raw value of a case.
     @inlinable public mutating func choice<T: RawRepresentable>(

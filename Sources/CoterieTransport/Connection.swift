@@ -422,9 +422,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private func opened() {
         guard case .open = state, let context, !wasOpened else { return }
         wasOpened = true
-        remoteAddress =
-            context.channel.remoteAddress.map { Endpoint(host: $0.ipAddress ?? "", port: $0.port ?? 0).description }
-            ?? remoteAddress
+        remoteAddress = context.channel.remoteAddress?.endpoint.description ?? remoteAddress
         owner?.connectionOpened(self)
     }
 

@@ -39,8 +39,7 @@ extension Network {
     }
 
     func endpoint(of channel: any Channel) -> Endpoint {
-        let address = channel.localAddress
-        return Endpoint(host: address?.ipAddress ?? "", port: address?.port ?? 0)
+        channel.localAddress?.endpoint ?? Endpoint(host: "", port: 0)
     }
 
     /// Somebody connected. It has until the hello's deadline to say who it is.

@@ -26,9 +26,8 @@ import Testing
         #expect(text(.string(value)) == "$\(length)\r\n\(value)\r\n")
     }
 
-    @Test(arguments: [RESPVersion.two, .three]) func aTableIsWrittenAndMeasuredAsItsPartsAre(version: RESPVersion)
-        throws
-    {
+    @Test(arguments: [RESPVersion.two, .three])
+    func aTableIsWrittenAndMeasuredAsItsPartsAre(version: RESPVersion) throws {
         let (name, value) = (ByteBuffer(repeating: 110, count: 100), ByteBuffer(repeating: 118, count: 300))
         let minter = ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 1))
         var object = CausalObject()

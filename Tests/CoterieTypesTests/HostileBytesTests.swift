@@ -53,19 +53,28 @@ import Testing
         #expect(refused > 0 || name == "flag", "\(name) refused nothing")
     }
 
-    @Test(arguments: [RedisFamily.hash, .sortedSet]) func tablesLookAtEntriesWithinTheirBytes(family: RedisFamily)
-        throws
-    {
+    private static let entriesOfRedis: [RedisOperation] = [
+        .fields([RedisPair("a", "1")]), .scores([RedisScore("a", 1)]), .addMembers(ElementList("a")),
+        .add(RedisNumber(1_000), to: .field("a"), isWhole: true),
+        .add(RedisNumber(1_000), to: .score("a"), isWhole: false),
+        .assign("a", .forEver), .assign("a", .until(WallTime(milliseconds: 1 << 40))),
+    ]
+
+    @Test(arguments: entriesOfRedis) func whatIsReadInPlaceIsCheckedAsIfDecoded(operation: RedisOperation) throws {
         var keeper = Keeper(1, RedisUnion.self)
-        try keeper.perform(family == .hash ? .fields([RedisPair("a", "1")]) : .scores([RedisScore("a", 1)]))
-        try keeper.perform(.add(RedisNumber(1_000), to: family == .hash ? .field("a") : .score("a"), isWhole: false))
-        let good = keeper.object.siblings
+        try keeper.perform(operation)
+        let good = keeper.object.siblings[0]
         var random = SeededGenerator(seed: 1)
-        let refused = (0 ..< 1_000).count { _ in
-            let object = keeper.object.part(good.map { Sibling(dot: $0.dot, payload: random.damaged([$0.payload])) })
-            return (try? RedisTable(of: family, in: object)) == nil
+        for _ in 0 ..< 2_000 {
+            let payload = random.damaged([good.payload])
+            let object = keeper.object.part([Sibling(dot: good.dot, payload: payload)])
+            let isString = RedisUnion.plainString(of: object, at: WallTime(milliseconds: 0)) != nil
+            let isTable =
+                (try? RedisState(object, .outline)) != nil
+                && RedisFamily.allCases.allSatisfy { (try? RedisTable(of: $0, in: object)) != nil }
+            let isDecoded = (try? RedisState(object, .all)) != nil
+            try #require(isDecoded == (isString || isTable), "\(Array(buffer: payload))")
         }
-        #expect(refused > 0)
     }
 
     @Test func aPathThatEndsInAMapIsRefused() throws {
@@ -92,13 +101,16 @@ import Testing
 }
 
 extension SeededGenerator {
-    /// One of these, cut off, with bits turned over, or prolonged.
+    /// One of these, cut off, prolonged, with bits turned over, or with a varint longer than it has to be.
     fileprivate mutating func damaged(_ choices: [ByteBuffer]) -> ByteBuffer {
         var bytes = Array((pick(choices) ?? ByteBuffer()).readableBytesView)
         for _ in 0 ..< 1 + below(4) {
-            switch below(4) {
+            switch below(5) {
             case 0: bytes = Array(bytes.prefix(below(bytes.count + 1)))
             case 1: bytes += (0 ..< below(9)).map { _ in UInt8(below(256)) }
+            case 2 where !bytes.isEmpty:
+                let place = below(bytes.count)
+                bytes.replaceSubrange(place ... place, with: [bytes[place] | 0x80, 0])
             default: if !bytes.isEmpty { bytes[below(bytes.count)] ^= UInt8(1 << below(8)) }
             }
         }

@@ -25,15 +25,18 @@ import Testing
     }
 
     /// Zeros look like the end of a name in its head.
-    @Test(arguments: ["", "u", "a beginning that all share"], [0, 1, 2, 400]) func namesAreSorted(
-        start: String, count: Int
-    ) {
+    @Test(arguments: ["", "u", "a beginning that all share"], [0, 1, 2, 400])
+    func namesAreSorted(start: String, count: Int) {
         var draws = SeededGenerator(seed: 1)
         let names = (0 ..< count).map { _ in
             Array(start.utf8) + (0 ..< draws.below(14)).map { _ in draws.chance(1, in: 4) ? 255 : 0 }
         }
-        let table = NameTable(names.map { ByteBuffer(bytes: $0) })
-        let sorted = table.ascending { $0.count != 5 }.map { Array(buffer: table[$0]) }
-        #expect(sorted == Set(names).filter { $0.count != 5 }.sorted { $0.lexicographicallyPrecedes($1) })
+        let buffers = names.map { ByteBuffer(bytes: $0) }
+        let sorted = Set(names).sorted { $0.lexicographicallyPrecedes($1) }.map { ByteBuffer(bytes: $0) }
+        #expect(buffers.ascending() == sorted)
+        #expect(buffers.order() == sorted.flatMap { name in buffers.indices.filter { buffers[$0] == name } })
+        let table = NameTable(buffers)
+        let some = table.order(of: table.indices.filter { table[$0].readableBytes != 5 })
+        #expect(some.map { table[$0] } == sorted.filter { $0.readableBytes != 5 })
     }
 }

@@ -100,7 +100,7 @@ struct HdrEncoding {
 
     /// ZigZag LEB128, of nine bytes at most.
     private static func write(_ number: Int, to out: inout ByteBuffer) {
-        var rest = UInt64(bitPattern: Int64((number << 1) ^ (number >> 63)))
+        var rest = Int64(number).zigzag
         for _ in 0 ..< 8 {
             guard rest >= 0x80 else { break }
             out.writeInteger(UInt8(truncatingIfNeeded: rest) | 0x80)

@@ -17,11 +17,12 @@ extension RESPClient {
         }
     }
 
-    private func scan(_ arguments: Arguments, _ family: RedisFamily, as form: TableAnswer.Form) throws(RESPError)
-        -> Step
-    {
+    private func scan(
+        _ arguments: Arguments, _ family: RedisFamily, as form: TableAnswer.Form
+    ) throws(RESPError) -> Step {
         try scan(arguments, family) { table, pattern in
-            .table(TableAnswer(table: table, form: form, numbers: table.ascending { pattern?.matches($0) ?? true }))
+            let fitting = table.numbers { pattern?.matches($0) ?? true }
+            return .table(TableAnswer(table: table, form: form, numbers: table.ascending(fitting)))
         }
     }
 

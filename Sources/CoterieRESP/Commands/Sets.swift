@@ -167,12 +167,12 @@ extension RESPClient {
             for each in found.dropFirst() { table.formUnion(try each.table(of: .set)) }
             return (table, table.ascending())
         }
-        var numbers = table.ascending()
+        var numbers = table.numbers()
         for each in found.dropFirst() {
             let other = try each.table(of: .set)
             numbers.removeAll { table.shares($0, with: other) == (combination == .difference) }
         }
-        return (table, numbers)
+        return (table, table.ascending(numbers))
     }
 
     /// In place of whatever the first key was.

@@ -54,7 +54,7 @@ public struct RESPDoor: Sendable {
             let roster = Roster(before: node(loop), on: loop)
             return { channel in
                 let id = figures.accepted.add(1, ordering: .relaxed).newValue
-                let address = channel.remoteAddress.map { "\($0.ipAddress ?? ""):\($0.port ?? 0)" } ?? ""
+                let address = channel.remoteAddress.map { "\($0.endpoint)" } ?? ""
                 let client = RESPClient(node: roster.node, door: figures, id: id, address: address)
                 return RESPSession(client, roster: roster, settings: settings, held: held, logger: logger)
             }

@@ -10,6 +10,9 @@ enum RESPVersion: Int, Sendable {
     case three = 3
 }
 
+/// What holds several answers.
+enum RESPAggregate { case array, set, map }
+
 /// An answer, or a part of one.
 enum RESPValue: Sendable {
     case ok
@@ -48,15 +51,18 @@ enum RESPValue: Sendable {
         }
     }
 
+    /// The bytes that are counted for the sign, number and ends of lines around a value.
+    static let framing = 24
+
     /// Its bytes when it is written, or a few more.
     private var length: Int {
         switch self {
-        case .ok, .integer, .null, .nullArray, .double: 24
-        case .bulk(let bytes): bytes.readableBytes + 24
-        case .simple(let text), .text(let text): text.utf8.count + 28
+        case .ok, .integer, .null, .nullArray, .double: Self.framing
+        case .bulk(let bytes): bytes.readableBytes + Self.framing
+        case .simple(let text), .text(let text): text.utf8.count + 4 + Self.framing
         case .table(let answer): answer.length
         case .error(let error): error.description.utf8.count + 3
-        case .array(let parts), .set(let parts), .map(let parts): parts.reduce(24) { $0 + $1.length }
+        case .array(let parts), .set(let parts), .map(let parts): parts.reduce(Self.framing) { $0 + $1.length }
         }
     }
 }
@@ -84,14 +90,9 @@ extension ByteBuffer {
         case .table(let answer): answer.write(to: &self, version)
         case .null: writeStaticString(version == .two ? "$-1\r\n" : "_\r\n")
         case .nullArray: writeStaticString(version == .two ? "*-1\r\n" : "_\r\n")
-        case .array(let parts): write(parts, "*", parts.count, version)
-        case .set(let parts): write(parts, version == .two ? "*" : "~", parts.count, version)
-        case .map(let parts):
-            if version == .two {
-                write(parts, "*", parts.count, version)
-            } else {
-                write(parts, "%", parts.count / 2, version)
-            }
+        case .array(let parts): write(parts, as: .array, version)
+        case .set(let parts): write(parts, as: .set, version)
+        case .map(let parts): write(parts, as: .map, version)
         case .double(let number):
             if version == .two { write(.string(number.redisText), version) } else { writeLine(",", number.redisText) }
         case .text(let text):
@@ -103,9 +104,18 @@ extension ByteBuffer {
         }
     }
 
-    private mutating func write(_ parts: [RESPValue], _ sign: Unicode.Scalar, _ count: Int, _ version: RESPVersion) {
-        writeHead(sign, Int64(count))
+    private mutating func write(_ parts: [RESPValue], as aggregate: RESPAggregate, _ version: RESPVersion) {
+        writeHead(of: aggregate, parts: parts.count, version)
         for part in parts { write(part, version) }
+    }
+
+    /// Of a map, keys and values are parts alike.
+    mutating func writeHead(of aggregate: RESPAggregate, parts: Int, _ version: RESPVersion) {
+        switch (aggregate, version) {
+        case (.map, .three): writeHead("%", Int64(parts / 2))
+        case (.set, .three): writeHead("~", Int64(parts))
+        default: writeHead("*", Int64(parts))
+        }
     }
 
     private mutating func writeLine(_ sign: Unicode.Scalar, _ text: String) {
@@ -123,7 +133,7 @@ extension ByteBuffer {
         }
     }
 
-    mutating func writeHead(_ sign: Unicode.Scalar, _ number: Int64) {
+    private mutating func writeHead(_ sign: Unicode.Scalar, _ number: Int64) {
         write(atMost: 23) { $0.head(sign, number) }
     }
 }

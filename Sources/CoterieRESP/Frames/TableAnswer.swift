@@ -20,23 +20,27 @@ struct TableAnswer: Sendable {
     /// In the order of the answer.
     let numbers: [Int]
 
+    private var aggregate: RESPAggregate {
+        switch form {
+        case .names, .texts, .pairs: .array
+        case .set: .set
+        case .map: .map
+        }
+    }
+
     private var tellsNames: Bool { form != .texts }
     private var tellsTexts: Bool { form != .names && form != .set }
 
     /// Its bytes when it is written, or a few more. O(parts).
     var length: Int {
-        numbers.reduce(24) { length, number in
-            length + (tellsNames ? table.lengthOfName(number) + 24 : 0)
-                + (tellsTexts ? table.texts[number].readableBytes + 24 : 0)
+        numbers.reduce(RESPValue.framing) { length, number in
+            length + (tellsNames ? table.lengthOfName(number) + RESPValue.framing : 0)
+                + (tellsTexts ? table.texts[number].readableBytes + RESPValue.framing : 0)
         }
     }
 
     func write(to out: inout ByteBuffer, _ version: RESPVersion) {
-        switch (form, version) {
-        case (.map, .three): out.writeHead("%", Int64(numbers.count))
-        case (.set, .three): out.writeHead("~", Int64(numbers.count))
-        default: out.writeHead("*", Int64(tellsNames && tellsTexts ? 2 * numbers.count : numbers.count))
-        }
+        out.writeHead(of: aggregate, parts: tellsNames && tellsTexts ? 2 * numbers.count : numbers.count, version)
         for number in numbers {
             if tellsNames { table.withName(number) { out.writeBulk($0) } }
             if tellsTexts { table.texts[number].withUnsafeReadableBytes { out.writeBulk($0) } }

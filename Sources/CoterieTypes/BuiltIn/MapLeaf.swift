@@ -70,8 +70,7 @@ struct MapHead {
     @inline(__always)
     init?(_ payload: UnsafeRawBufferPointer) {
         var place = 1
-        guard payload.first == 1, let count = payload.varint(at: &place), count > 0, place == 1 + varintSize(count)
-        else { return nil }
+        guard payload.first == 1, let count = payload.shortestVarint(at: &place), count > 0 else { return nil }
         let start = place
         var type = payload
         for _ in 0 ..< count {
@@ -96,15 +95,5 @@ extension UnsafeRawBufferPointer {
     @inline(__always)
     fileprivate func typeOfField(at place: inout Int) -> Self? {
         lengthPrefixed(at: &place) == nil ? nil : lengthPrefixed(at: &place)
-    }
-}
-
-extension Sibling {
-    /// As the type of its field sees it.
-    @inline(__always)
-    func behind(head size: Int) -> Sibling {
-        Sibling(
-            dot: dot,
-            payload: payload.getSlice(at: payload.readerIndex + size, length: payload.readableBytes - size) ?? payload)
     }
 }

@@ -80,24 +80,25 @@ extension RedisEntry {
         case tally(RedisNumber, origin: Dot)
     }
 
-    /// Of a payload that has a `name`, likewise; nil where it could not be decoded either.
+    /// Of a payload that has a `name`, likewise; nil exactly where it could not be decoded.
     @inline(__always)
     static func holding(in payload: UnsafeRawBufferPointer, under dot: Dot) -> Holding? {
         func word(at place: Int) -> UInt64 { payload.loadUnaligned(fromByteOffset: place, as: UInt64.self).bigEndian }
+        func isFlag(at place: Int) -> Bool { payload[place] <= 1 }
         switch payload[1] {
         case 3, 4:
             var place = Self.nameOfAssigned
-            guard payload.lengthPrefixed(at: &place) != nil else { return nil }
+            guard isFlag(at: place - 1), payload.lengthPrefixed(at: &place) != nil else { return nil }
             let time = HybridTime(rawValue: word(at: 2))
             if payload[1] == 3 { return .text(from: place, time) }
             return payload.count == place + 8 ? .score(Double(bitPattern: word(at: place)), time) : nil
         case 6, 7:
             var place = 2
-            guard let origin = payload.varint(at: &place), origin < dot.counter,
+            guard let origin = payload.shortestVarint(at: &place), origin < dot.counter,
                 let number = RedisNumber(in: payload, at: &place)
             else { return nil }
             return .tally(number, origin: origin == 0 ? dot : Dot(dot.replica, origin))
-        default: return .membership
+        default: return isFlag(at: 2) ? .membership : nil
         }
     }
 
@@ -264,7 +265,7 @@ extension ByteBuffer {
 
 extension WallTime {
     /// Never 0, which stands for no end.
-    fileprivate var asEnd: UInt64 { UInt64(Swift.max(1, milliseconds)) }
+    var asEnd: UInt64 { UInt64(Swift.max(1, milliseconds)) }
 }
 
 extension TypeReader {

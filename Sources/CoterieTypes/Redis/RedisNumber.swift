@@ -81,7 +81,8 @@ public struct RedisNumber: Canonical, Hashable, Sendable {
     /// The same where it lies; nil where it is none.
     @inline(__always)
     init?(in bytes: UnsafeRawBufferPointer, at place: inout Int) {
-        guard let whole = bytes.varint(at: &place), let above = bytes.varint(at: &place), above < UInt64(Self.one)
+        guard let whole = bytes.shortestVarint(at: &place), let above = bytes.shortestVarint(at: &place),
+            above < UInt64(Self.one)
         else { return nil }
         units = Int128(Int64(zigzag: whole)) * Self.one + Int128(above)
     }

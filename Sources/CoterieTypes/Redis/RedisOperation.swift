@@ -210,7 +210,7 @@ extension RedisOperation.Lifetime: Canonical {
         switch self {
         case .forEver: out.writeVarint(0)
         case .kept: out.writeVarint(1)
-        case .until(let end): out.writeVarint(UInt64(Swift.max(1, end.milliseconds)) + 1)
+        case .until(let end): out.writeVarint(end.asEnd + 1)
         }
     }
 

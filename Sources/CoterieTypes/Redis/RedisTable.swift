@@ -68,9 +68,14 @@ package struct RedisTable: Sendable {
         }
     }
 
-    /// The numbers of those whose names fit, ascending by name. O(n log n).
-    package func ascending(where fits: (UnsafeRawBufferPointer) -> Bool = { _ in true }) -> [Int] {
-        names.ascending(where: fits)
+    /// Of those whose names fit. O(n).
+    package func numbers(where fits: (UnsafeRawBufferPointer) -> Bool = { _ in true }) -> [Int] {
+        names.indices.filter { names.withName($0, fits) }
+    }
+
+    /// These numbers by their names; nil: all. O(n log n).
+    package func ascending(_ numbers: [Int]? = nil) -> [Int] {
+        numbers.map { names.order(of: $0) } ?? names.order(of: names.indices)
     }
 
     /// The bytes must not outlive the call. It returns nothing: other modules could not specialise a generic one.

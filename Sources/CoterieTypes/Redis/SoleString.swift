@@ -27,7 +27,8 @@ struct SoleString {
         guard payload.count >= start, payload[0] == 1 else { return nil }
         time = HybridTime(rawValue: payload.loadUnaligned(fromByteOffset: 2, as: UInt64.self).bigEndian)
         if payload[1] == RedisEntry.plainKind { return }
-        guard payload[1] == RedisEntry.endingKind, let end = payload.varint(at: &start), end > 0, end <= Int64.max
+        guard payload[1] == RedisEntry.endingKind, let end = payload.shortestVarint(at: &start), end > 0,
+            end <= Int64.max
         else { return nil }
         until = WallTime(milliseconds: Int64(end))
     }

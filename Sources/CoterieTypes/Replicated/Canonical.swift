@@ -126,17 +126,29 @@ public struct TypeReader {
     }
 }
 
-extension ByteBuffer {
-    /// Appends a number of either sign in 1 to 10 bytes, small ones in few (zigzag).
-    public mutating func writeSigned(_ value: Int64) {
-        writeVarint(UInt64(bitPattern: value << 1 ^ value >> 63))
+// To read bytes where they lie. Each is nil exactly where `TypeReader` throws, and otherwise moves `place` behind what it has read.
+extension UnsafeRawBufferPointer {
+    @inline(__always)
+    func shortestVarint(at place: inout Int) -> UInt64? {
+        let start = place
+        guard let value = varint(at: &place), place == start + 1 || self[place - 1] != 0 else { return nil }
+        return value
+    }
+
+    @inline(__always)
+    func lengthPrefixed(at place: inout Int) -> Self? {
+        guard let length = shortestVarint(at: &place), length <= count - place else { return nil }
+        defer { place += Int(length) }
+        return Self(rebasing: self[place ..< place + Int(length)])
     }
 }
 
-extension Int64: Canonical {
-    /// From the varint that `writeSigned` writes.
-    init(zigzag raw: UInt64) { self = Int64(bitPattern: raw >> 1) ^ -Int64(bitPattern: raw & 1) }
+extension ByteBuffer {
+    /// Appends a number of either sign in 1 to 10 bytes, small ones in few (zigzag).
+    public mutating func writeSigned(_ value: Int64) { writeVarint(value.zigzag) }
+}
 
+extension Int64: Canonical {
     public func append(to out: inout ByteBuffer) { out.writeSigned(self) }
     public init(from reader: inout TypeReader) throws(TypeFault) { self = try reader.signed("number") }
 }

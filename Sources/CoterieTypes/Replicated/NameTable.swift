@@ -6,7 +6,7 @@ import CoteriePrimitives
 import NIOCore
 
 /// Different byte strings, numbered in the order in which they came. It keeps copies. Each operation is O(bytes of a name), expected.
-struct NameTable: RandomAccessCollection, Sendable {
+struct NameTable: Names, RandomAccessCollection, Sendable {
     private var bytes: [UInt8] = []
     private var ends: [Int] = []
     /// Numbers by hash, probed linearly; at most half are taken. Empty while there are few.
@@ -65,25 +65,6 @@ struct NameTable: RandomAccessCollection, Sendable {
         ends.append(bytes.count)
         if ends.count > Swift.max(Self.few, slots.count / 2) { grow() }
         return ends.count - 1
-    }
-
-    /// By their bytes.
-    func isOrdered(_ a: Int, before b: Int) -> Bool { withName(a) { a in withName(b) { compareBytes(a, $0) < 0 } } }
-
-    /// The numbers of those that fit, in that order. O(n log n).
-    func ascending(where fits: (UnsafeRawBufferPointer) -> Bool) -> [Int] {
-        // Names are mostly told apart by the first bytes behind what all begin with.
-        var shared = ends.first ?? 0
-        for number in ends.indices where shared > 0 {
-            shared = withName(0) { first in withName(number) { Swift.min(shared, commonPrefix(first, $0)) } }
-        }
-        var heads: [ElementHead] = []
-        heads.reserveCapacity(count)
-        for number in ends.indices {
-            withName(number) { if fits($0) { heads.append(ElementHead(.init(rebasing: $0[shared...]), at: number)) } }
-        }
-        heads.sort { $0.precedes($1) ?? isOrdered($0.place, before: $1.place) }
-        return heads.map(\.place)
     }
 
     private mutating func grow() {

@@ -3,14 +3,48 @@
 import CoteriePrimitives
 import NIOCore
 
-extension [ByteBuffer] {
+/// Numbered byte strings, to be looked at where they lie.
+protocol Names {
+    func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T
+}
+
+extension Names {
+    /// By their bytes; equal ones by their numbers.
+    func isOrdered(_ a: Int, before b: Int) -> Bool {
+        let order = withName(a) { a in withName(b) { compareBytes(a, $0) } }
+        return order == 0 ? a < b : order < 0
+    }
+
+    /// These numbers in that order. O(n log n).
+    func order(of numbers: some Collection<Int>) -> [Int] { heads(of: numbers).map(\.place) }
+
+    fileprivate func heads(of numbers: some Collection<Int>) -> [ElementHead] {
+        guard let first = numbers.first else { return [] }
+        // Names are mostly told apart by the first bytes behind what all begin with.
+        var shared = Int.max
+        for number in numbers where shared > 0 {
+            shared = withName(first) { first in withName(number) { min(shared, commonPrefix(first, $0)) } }
+        }
+        var heads = numbers.map { number in withName(number) { ElementHead(.init(rebasing: $0[shared...]), at: number) }
+        }
+        heads.sort { $0.precedes($1) ?? isOrdered($0.place, before: $1.place) }
+        return heads
+    }
+}
+
+extension [ByteBuffer]: Names {
+    @inline(__always)
+    func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T {
+        self[number].withUnsafeReadableBytes(body)
+    }
+
     /// Sorted by bytes, each once.
     func ascending() -> [ByteBuffer] {
         if count < 2 { return self }
         var result: [ByteBuffer] = []
         result.reserveCapacity(count)
         var last: ElementHead?
-        for head in heads() {
+        for head in heads(of: indices) {
             let isRepeated = last.map { $0.equals(head) ?? (self[$0.place] == self[head.place]) } ?? false
             if !isRepeated { result.append(self[head.place]) }
             last = head
@@ -19,22 +53,12 @@ extension [ByteBuffer] {
     }
 
     /// The places of all, sorted by their bytes; equal ones stay in their order.
-    func order() -> [Int] { heads().map(\.place) }
-
-    private func heads() -> [ElementHead] {
-        var heads = indices.map { place in self[place].withUnsafeReadableBytes { ElementHead($0, at: place) } }
-        heads.sort { a, b in
-            if let isFirst = a.precedes(b) { return isFirst }
-            let (x, y) = (self[a.place], self[b.place])
-            return x == y ? a.place < b.place : x.isOrderedBefore(y)
-        }
-        return heads
-    }
+    func order() -> [Int] { order(of: indices) }
 }
 
 /// How an element begins, as a number. That nearly always tells which of two comes first, and unlike the elements such heads
 /// are moved about without counting references.
-struct ElementHead {
+private struct ElementHead {
     /// The first eight bytes; zeros behind the end.
     let bytes: UInt64
     let length: Int
