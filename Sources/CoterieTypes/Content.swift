@@ -15,6 +15,15 @@ public struct NamedValue: Hashable, Sendable {
         self.name = name
         self.value = value
     }
+
+    /// By their bytes, as indexes are searched: texts that Unicode calls equivalent may differ.
+    public static func == (a: Self, b: Self) -> Bool {
+        a.name.utf8.elementsEqual(b.name.utf8) && a.value.utf8.elementsEqual(b.value.utf8)
+    }
+
+    public func hash(into hasher: inout Hasher) {
+        for text in [name, value] { hasher.combine(ByteBuffer(string: text)) }
+    }
 }
 
 /// A link to another key, as Riak's clients store them.

@@ -196,6 +196,14 @@ extension FakeNode {
         #expect(answer.text == "x")
     }
 
+    @Test func indexesThatOnlyLookAlikeAreAllKept() throws {
+        let spellings = ["\u{e9}", "e\u{301}"]
+        let entries = spellings.flatMap { name in spellings.map { NamedValue(name + "_bin", $0) } }
+        let kept = try RiakConventions.indexes(entries + entries)
+        #expect(kept.count == 4)
+        #expect(kept.joinedByName() == spellings.map { NamedValue($0 + "_bin", spellings.joined(separator: ", ")) })
+    }
+
     @Test func aStoreWhoseAnswerTheClientDoesNotAcceptIsStillDone() async throws {
         let node = FakeNode()
         let answer = try await node.answer(

@@ -109,6 +109,12 @@ private func bytes(_ texts: String...) -> [ByteBuffer] { texts.map { ByteBuffer(
         #expect(try update("set", #"{"add":"a"}"#).context == nil)
     }
 
+    @Test func aNameMayComeAgainInOtherObjectsAndInTexts() throws {
+        let json = #"{"update":[{"add":"add"},{"add":"\":"}],"add":"{"}"#
+        let expected = SetOperation(adds: ["add", "\":", "{"].map { ByteBuffer(string: $0) })
+        #expect(try update("set", json).operation == expected.canonicalBytes())
+    }
+
     @Test func anOperationOfATypeOfOnesOwnIsItsBytes() throws {
         #expect(try update("ballot", #"{"base64":"AQI="}"#).operation == ByteBuffer(bytes: [1, 2]))
     }
@@ -122,6 +128,8 @@ private func bytes(_ texts: String...) -> [ByteBuffer] { texts.map { ByteBuffer(
             ("counter", "{}", "not an object"), ("counter", "[]", "not []"), ("counter", "1.5", "not 1.5"),
             ("counter", "9223372036854775808", "not 9.2"), ("counter", #""more""#, #"not "more""#),
             ("counter", #"{"decrement":-9223372036854775808}"#, "decrement: -9223372036854775808 has no opposite"),
+            ("set", #"{"add":"}\"\\","\u0061dd":"b"}"#, #"the update: has "add" twice in one object; a set takes"#),
+            ("map", #"{"update":{"é_set":{"add":"a"},"e\u0301_set":{"add":"b"}}}"#, #"_set" twice in one object"#),
             ("set", #"{"add":5}"#, #"add: is a text, or {"base64": "…"} for other bytes, not 5"#),
             ("set", #"{"add_all":["a",5]}"#, "add_all[1]: is a text"),
             ("set", #"{"add_all":"a"}"#, #"add_all: is a list of elements, not "a""#),

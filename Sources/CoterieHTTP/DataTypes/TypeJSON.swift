@@ -63,8 +63,12 @@ struct JSONPlace: Hashable, Sendable, CustomStringConvertible {
 public enum TypeJSON {
     /// Reads the body of an update of a key of the type with this name.
     public static func update(_ json: ByteBuffer, of type: String) throws(TypeJSONError) -> TypeUpdate {
-        guard let value = try? JSONDecoder().decode(JSONValue.self, from: Data(json.readableBytesView)) else {
+        let json = Data(json.readableBytesView)
+        guard let value = try? JSONDecoder().decode(JSONValue.self, from: json) else {
             throw TypeJSONError(.body, "is not JSON; \(forms(of: type))")
+        }
+        if let name = JSONValue.repeatedMember(in: json) {
+            throw TypeJSONError(.body, "has \"\(printable(name))\" twice in one object; \(forms(of: type))")
         }
         guard case .object(var members) = value, let context = members.removeValue(forKey: "context") else {
             return TypeUpdate(operation: try operation(value, of: type, at: .body))

@@ -52,17 +52,10 @@ struct StoredHeaders: Sendable {
 
     /// Lines with one name are one entry, as HTTP has it.
     private static func metadata(_ headers: HTTPFields) -> [NamedValue] {
-        var found: [NamedValue] = []
-        for field in headers {
-            guard let suffix = suffix(of: field.name, behind: metadataPrefix) else { continue }
-            let name = MetadataName.decode(suffix)
-            if let index = found.firstIndex(where: { $0.name.lowercased() == name.lowercased() }) {
-                found[index] = NamedValue(found[index].name, found[index].value + ", " + field.value)
-            } else {
-                found.append(NamedValue(name, field.value))
-            }
+        let lines = headers.compactMap { field in
+            suffix(of: field.name, behind: metadataPrefix).map { NamedValue(MetadataName.decode($0), field.value) }
         }
-        return found
+        return lines.joinedByName { $0.lowercased() }
     }
 
     /// A line holds one value or several, with a comma and a space between them. Names are kept in lower case: they
@@ -102,6 +95,16 @@ struct StoredHeaders: Sendable {
         let raw = name.rawName
         guard raw.utf8.count > prefix.utf8.count, raw.lowercased().hasPrefix(prefix.lowercased()) else { return nil }
         return String(raw.dropFirst(prefix.count))
+    }
+}
+
+extension [NamedValue] {
+    /// Those whose names have the same bytes in that form become one, in the place of the first, as lines of a header do. O(n log n).
+    func joinedByName(_ form: (String) -> String = { $0 }) -> Self {
+        let groups = Dictionary(grouping: indices) { ByteBuffer(string: form(self[$0].name)) }
+        return groups.values.sorted { $0[0] < $1[0] }.map { places in
+            NamedValue(self[places[0]].name, places.map { self[$0].value }.joined(separator: ", "))
+        }
     }
 }
 

@@ -93,16 +93,8 @@ struct ObjectRendering: Sendable {
         for pair in content.metadata {
             append(StoredHeaders.metadataPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)
         }
-        var indexes: [(name: String, values: [String])] = []
-        for pair in content.indexes {
-            if let index = indexes.firstIndex(where: { $0.name == pair.name }) {
-                indexes[index].values.append(pair.value)
-            } else {
-                indexes.append((pair.name, [pair.value]))
-            }
-        }
-        for (name, values) in indexes {
-            append(StoredHeaders.indexPrefix + MetadataName.encode(name), values.joined(separator: ", "), to: &headers)
+        for pair in content.indexes.joinedByName() {
+            append(StoredHeaders.indexPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)
         }
         return headers
     }
