@@ -66,6 +66,17 @@ struct ConnectionTests {
         #expect(client.node.fake.requests.count == 2)
     }
 
+    @Test func aKeyIsFreeOnceItIsAnsweredAndWhatHasNoneIsAlone() {
+        let keys = ["a", "b"].map { ObjectKey(type: "t", bucket: "b", key: $0) }
+        var queue = AnswerQueue()
+        queue.answer(queue.begin(nil), ByteBuffer())
+        #expect(!queue.admits(keys[0]))
+        _ = queue.next()
+        let tickets = keys.map { queue.begin($0) }
+        queue.answer(tickets[1], ByteBuffer())
+        #expect([keys[0], keys[1], nil].map(queue.admits) == [false, true, false])
+    }
+
     @Test func aFrameThatIsTooLongIsAnsweredAndEndsTheConnection() throws {
         let client = try Conversation()
         let frames = try client.say(ByteBuffer(integer: UInt32.max))

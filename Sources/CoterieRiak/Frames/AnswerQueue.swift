@@ -18,25 +18,30 @@ struct AnswerQueue {
     }
 
     private var places: Deque<Place> = []
+    /// Of requests that have no answer yet.
+    private var busy: Set<ObjectKey> = []
     private var first: Ticket = 0
 
     var isEmpty: Bool { places.isEmpty }
     var count: Int { places.count }
 
-    /// Whether a request may begin now. O(requests under way).
+    /// Whether a request may begin now. O(1).
     func admits(_ key: ObjectKey?) -> Bool {
         guard let key else { return places.isEmpty }
-        return places.allSatisfy { $0.key != nil && ($0.key != key || $0.answer != nil) }
+        // One without a key is alone, and so the first.
+        return places.isEmpty || (places[0].key != nil && !busy.contains(key))
     }
 
     mutating func begin(_ key: ObjectKey?) -> Ticket {
         places.append(Place(key: key))
+        if let key { busy.insert(key) }
         return first + UInt64(places.count) - 1
     }
 
     mutating func answer(_ ticket: Ticket, _ frames: ByteBuffer) {
         precondition(ticket >= first && ticket < first + UInt64(places.count), "\(ticket) was answered before")
         places[Int(ticket - first)].answer = frames
+        if let key = places[Int(ticket - first)].key { busy.remove(key) }
     }
 
     /// The next answer whose turn it is.
