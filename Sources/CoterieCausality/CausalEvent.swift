@@ -133,6 +133,9 @@ extension CausalObject {
             "the dots of a part do not ascend")
         return CausalObject(context: context, siblings: siblings)
     }
+
+    /// The same of one, without an array.
+    package func part(sole sibling: Sibling) -> CausalObject { CausalObject(context: context, sole: sibling) }
 }
 
 extension [Dot] {

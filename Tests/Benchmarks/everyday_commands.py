@@ -1,17 +1,19 @@
-"""What caches, sessions and counters ask of small keys, pipelined. A curve of `make scale`, a load of `make profile`, and by itself:
+"""What caches, sessions, counters and carts ask of small keys, pipelined. A curve of `make scale`, a load of `make profile`, and by itself:
 
     everyday_commands.py [--rounds N] COTERIE...
 
-prints the processor time of a command in µs: of Redis, and of three nodes of each program. They run in turn.
+prints the processor time of a command in µs: of three nodes of each program, and of Redis where it has the command. They run in turn.
 """
 
 import argparse
+import random
 import tempfile
 from contextlib import ExitStack
 from statistics import median
 
 from clusters import cluster, redis_server
-from loads import VALUE_BYTES, redis_row
+from loads import VALUE_BYTES, Meter, redis_row
+from riak_types import INCREMENT, adding, assigning, counting, request, riak_door
 
 KEYS = 5_000
 VALUE = "v" * VALUE_BYTES
@@ -33,14 +35,34 @@ COMMANDS = [
     ("SADD", 25_000, "SADD set:# #"),
     ("SMEMBERS", 50_000, "SMEMBERS set:#"),
 ]
+NAMES = [f"name {n * 7 % 10}" for n in range(10)]
+# At Riak's door. Name, bucket type, how keys begin, and the operations of which one is drawn; None reads.
+TYPED = [
+    ("counter: add", "counters", "visits", [INCREMENT]),
+    ("counter: read", "counters", "visits", [None]),
+    ("set: add", "sets", "tags", [adding([name]) for name in NAMES]),
+    ("set: read", "sets", "tags", [None]),
+    ("cart: add", "maps", "cart", [counting([name]) for name in NAMES]),
+    ("cart: read", "maps", "cart", [None]),
+    ("map: assign 10", "maps", "user", [assigning(NAMES)]),
+    ("map: assign 1", "maps", "user", [assigning([name]) for name in NAMES]),
+    ("map: read", "maps", "user", [None]),
+]
 
 
-def row(target, name, count, words):
+def row(name, count, words, target):
     return redis_row(target, name, count, f"-P 16 -r {KEYS} {words.replace('#', '__rand_int__')}")
 
 
+def typed_row(name, bucket_type, start, operations, target, count=25_000, pipeline=200):
+    requests = [request(bucket_type, f"{start}:{random.randrange(KEYS)}", random.choice(operations)) for _ in range(count)]
+    with riak_door(target) as ask:
+        meter = Meter(target)
+        return meter.row(name, count, [ask(*requests[first : first + pipeline]) for first in range(0, count, pipeline)])
+
+
 def curve(target):
-    return [row(target, *command) for command in COMMANDS]
+    return [row(*command, target) for command in COMMANDS] + [typed_row(*command, target) for command in TYPED]
 
 
 def main():
@@ -50,10 +72,11 @@ def main():
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as scratch, ExitStack() as stack:
         clusters = [cluster(program, f"{scratch}/{number}", 3) for number, program in enumerate(options.programs)]
-        targets = list(map(stack.enter_context, [redis_server(), *clusters]))
-        for command in COMMANDS:
-            rounds = [[row(target, *command)["processorMicroseconds"] for target in targets] for _ in range(options.rounds)]
-            print(f"{command[0]:<16}" + "".join(f"{median(times):>8.1f} µs" for times in zip(*rounds)), flush=True)
+        *coteries, redis = map(stack.enter_context, [*clusters, redis_server()])
+        for measure, commands, targets in ((row, COMMANDS, [*coteries, redis]), (typed_row, TYPED, coteries)):
+            for command in commands:
+                rounds = [[measure(*command, target)["processorMicroseconds"] for target in targets] for _ in range(options.rounds)]
+                print(f"{command[0]:<16}" + "".join(f"{median(times):>8.1f} µs" for times in zip(*rounds)), flush=True)
 
 
 if __name__ == "__main__":

@@ -3,17 +3,15 @@
     large_collections.py COTERIE SIZE...
 """
 
-import socket
-import struct
 import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from types import SimpleNamespace
 
 from clusters import Target, cluster, inflict, pid_of
 from loads import Meter, fill, fill_hash, redis_row
+from riak_types import INCREMENT, adding, assigning, request, riak_door
 
 OF_A_FIELD = ("HSET hash __rand_int__ w", "HGET hash __rand_int__")
 
@@ -65,31 +63,27 @@ def of_redis(target, size, count=1_000):
 
 
 def of_riak(target, size, count=200):
-    """A map of registers; one request at a time."""
-    key = field(1, b"bench") + field(2, b"map%d" % size) + field(3, b"maps")
-
-    def assign(numbers):
-        """DtUpdateReq."""
-        registers = (field(1, field(1, b"%d" % number) + b"\x10\x03") + field(4, b"v") for number in numbers)
-        return b"\x52" + key + field(5, field(3, b"".join(field(2, register) for register in registers)))
-
+    """A map of registers, and a set; one request at a time."""
+    key = f"of{size}"
     with riak_door(target) as ask:
 
         def row(name, requests):
             meter = Meter(target)
-            return meter.row(f"{name}, {size:,}", count, [ask(request) for request in requests])
+            return meter.row(f"{name}, {size:,}", count, list(map(ask, requests)))
 
         for first in range(0, size, 100):
-            ask(assign(range(first, first + 100)))
+            names = [f"entry {number}" for number in range(first, first + 100)]
+            ask(request("maps", key, assigning(names)), request("sets", key, adding(names)))
         return [
-            row("a map's field", [assign([number % size]) for number in range(count)]),
-            row("a whole map", [b"\x50" + key] * count),
+            row("a map's field", [request("maps", key, assigning([f"entry {number % size}"])) for number in range(count)]),
+            row("a whole map", [request("maps", key)] * count),
+            row("a whole set", [request("sets", key)] * count),
         ]
 
 
 def of_a_counter(target, seconds=8, clients=50):
     """A counter is a collection of the additions of its last seconds: it takes a few until as many are folded as come."""
-    addition = b"\x52" + field(1, b"bench") + field(2, b"counter") + field(3, b"counters") + field(5, field(1, b"\x08\x02"))
+    addition = request("counters", "counter", INCREMENT)
 
     def client(end):
         with riak_door(target) as ask:
@@ -102,32 +96,6 @@ def of_a_counter(target, seconds=8, clients=50):
     with ThreadPoolExecutor(clients) as pool:
         times = sum(pool.map(client, [time.monotonic() + seconds] * clients), [])
     return meter.row("one counter", len(times), times)
-
-
-@contextmanager
-def riak_door(target):
-    """Gives a function that makes a request, and tells how many ms it took."""
-    # Riak's door is 2100 ports above that for Redis' clients.
-    with socket.create_connection(("127.0.0.1", target.ports[0] + 2_100)) as client, client.makefile("rb") as answers:
-
-        def ask(request):
-            asked = time.monotonic()
-            client.sendall(struct.pack(">I", len(request)) + request)
-            answer = answers.read(*struct.unpack(">I", answers.read(4)))
-            if answer[0] != request[0] + 1:
-                raise SystemExit(f"Riak's door answered {answer}")
-            return 1_000 * (time.monotonic() - asked)
-
-        yield ask
-
-
-def field(number, content):
-    """Of a protocol buffer."""
-    return varint(number << 3 | 2) + varint(len(content)) + content
-
-
-def varint(number):
-    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
 
 
 if __name__ == "__main__":

@@ -306,6 +306,14 @@ private func elements(_ names: String...) -> [ByteBuffer] { names.map { ByteBuff
         #expect(cluster.held(1, "k", type: "sets") == nil)
     }
 
+    @Test func aMapKnowsTheLimitBeforeItHasMadeItsEntries() throws {
+        let cluster = try TestCluster()
+        let name = String(repeating: "n", count: Limits().maxObjectBytes / 10)
+        let batch = SetOperation(adds: (0 ... 10).map { ByteBuffer(string: "\($0)") })
+        let failure = cluster.call(1, update("k", ReplicatedMap.self, .update(name, ReplicatedSet.self, batch))).failure
+        #expect(failure?.code == .operationRefused && failure?.message.contains("shorter names") == true)
+    }
+
     @Test func aSetMayHaveMoreElementsThanAKeyMayHaveSiblings() throws {
         var limits = Limits()
         limits.maxSiblings = 2

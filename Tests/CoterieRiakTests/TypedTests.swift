@@ -16,6 +16,17 @@ struct TypedTests {
         }
     }
 
+    private func field(_ name: String, _ type: UInt64) -> (inout ByteBuffer) -> Void {
+        { out in
+            out.text(1, name)
+            out.writePresent(2, varint: type)
+        }
+    }
+
+    private func entries(_ client: Conversation) throws -> [Fields] {
+        try Fields(try client.ask(.fetchTyped, key("maps")).body).message(3).all(3).map { try Fields($0) }
+    }
+
     private func update(
         _ client: Conversation, _ type: String, context: ByteBuffer? = nil, _ operation: (inout ByteBuffer) -> Void
     ) throws -> RiakFrame {
@@ -78,12 +89,6 @@ struct TypedTests {
 
     @Test func aMapHasFieldsOfEachTypeAndMapsWithinMaps() throws {
         let client = try Conversation()
-        func field(_ name: String, _ type: UInt64) -> (inout ByteBuffer) -> Void {
-            { out in
-                out.text(1, name)
-                out.writePresent(2, varint: type)
-            }
-        }
         _ = try update(client, "maps") { operation in
             operation.writeField(3) { map in
                 map.writeField(2) {
@@ -105,11 +110,34 @@ struct TypedTests {
                 }
             }
         }
-        let entries = try Fields(try client.ask(.fetchTyped, key("maps")).body).message(3).all(3).map { try Fields($0) }
+        let entries = try entries(client)
         #expect(try entries.map { try $0.message(1).text(1) } == ["inner", "is-here", "name"])
         #expect(try entries[0].message(6).signed(2) == 7)
         #expect(entries[1].number(5) == 1)
         #expect(entries[2].text(4) == "alice")
+    }
+
+    /// Riak's own codec sends a list of operations on a field so (riak_pb, `encode_map_op`).
+    @Test(arguments: [1, 5_000]) func allUpdatesOfOneFieldCount(length: Int) throws {
+        let client = try Conversation()
+        let texts = ["a", "b"].map { String(repeating: $0, count: length) }
+        _ = try update(client, "maps") {
+            $0.writeField(3) { map in
+                for text in texts {
+                    map.writeField(2) {
+                        $0.writeField(1, message: field(texts[0], 1))
+                        $0.writeField(2) { $0.writePresent(1, zigzag: 7) }
+                    }
+                    map.writeField(2) {
+                        $0.writeField(1, message: field(texts[0], 2))
+                        $0.writeField(3) { $0.text(1, text) }
+                    }
+                }
+            }
+        }
+        let entries = try entries(client)
+        #expect(entries[0].signed(2) == 14)
+        #expect(entries[1].texts(3) == texts)
     }
 
     @Test func anOperationOfAnotherTypeIsRefused() throws {

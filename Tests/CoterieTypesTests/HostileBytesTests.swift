@@ -77,19 +77,31 @@ import Testing
         }
     }
 
-    @Test func aPathThatEndsInAMapIsRefused() throws {
-        let map = Field("m", ReplicatedMap.self)
+    /// With one entry, whose path has fields of these types.
+    private func map(through types: [String]) -> CausalObject {
         var payload = ByteBuffer(integer: 1 as UInt8)
-        [map].append(to: &payload)
+        types.map { Field("m", type: $0) }.append(to: &payload)
         var object = CausalObject()
-        object.apply(
-            CausalEvent(
-                run: DotRun(Dot(Self.minter, 1), count: 2), base: VersionVector(), dropped: [],
-                payloads: [payload, payload]))
-        let fault = #expect(throws: TypeFault.self) { try ReplicatedMap.value(of: object) }
+        object.write(dot: Dot(Self.minter, 1), payload: payload, observed: VersionVector())
+        return object
+    }
+
+    @Test(arguments: [([], 2), (["map"], 8), (["set", "flag"], 15)])
+    func aPathLeadsThroughMapsToSomethingElse(types: [String], end: Int) {
+        let fault = #expect(throws: TypeFault.self) { try ReplicatedMap.value(of: map(through: types)) }
         #expect(
             fault?.description
-                == "a payload of the type map: the path does not lead through maps to something else, at byte 8")
+                == "a payload of the type map: the path does not lead through maps to something else, at byte \(end)")
+    }
+
+    /// The deepest would be too much for the stack.
+    @Test(arguments: [(1, "wheel"), (16, "flag"), (100_000, "flag")])
+    func aFieldThatCannotBeReadCanBeRemoved(maps: Int, type: String) throws {
+        let object = map(through: Array(repeating: "map", count: maps) + [type])
+        #expect(throws: TypeFault.self) { try ReplicatedMap.value(of: object) }
+        let occasion = Occasion(minter: Self.minter, now: WallTime(milliseconds: 1))
+        let change = try ReplicatedMap.apply(.remove("m", ReplicatedMap.self), to: object, occasion)
+        #expect(change.drops == object.liveDots)
     }
 
     @Test func aSketchBeyondAllHashesHasAValue() throws {

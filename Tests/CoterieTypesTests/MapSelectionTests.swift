@@ -35,9 +35,8 @@ import Testing
             if seed.isMultiple(of: 2) { keepers[place].page() }
             let (object, operation) = (keepers[place].object, operation(&draws))
             let occasion = Occasion(minter: keepers[place].identity, now: WallTime(milliseconds: 1))
-            var whole = MapWriter<ReplicatedFields>(
-                object: object, occasion: occasion, leaves: try MapLeaf.all(of: object.siblings, ReplicatedMap.name))
-            try whole.perform(operation, at: [])
+            var whole = MapWriter(try MapLeaves(ReplicatedFields.self, of: object), occasion)
+            try whole.perform(operation)
             try #require(try ReplicatedMap.apply(operation, to: object, occasion) == whole.change)
             if !operation.removes.isEmpty {
                 let named = try keepers[place].value.entries.filter { operation.removes.contains($0.field) }
@@ -83,8 +82,8 @@ import Testing
         #expect(try keeper.fold())
         keeper.page()
         let operation = within(.update("7", ReplicatedRegister.self, "w"))
-        #expect(try ReplicatedMap.leaves(of: keeper.object, for: operation).count == 1)
-        #expect(try ReplicatedMap.unsettledLeaves(of: keeper.object).isEmpty)
-        #expect(try ReplicatedMap.foldingLeaves(of: keeper.object).count == 10)
+        #expect(try ReplicatedMap.leaves(of: keeper.object, for: operation).indices.count == 1)
+        #expect(try ReplicatedMap.unsettledLeaves(of: keeper.object) == nil)
+        #expect(try ReplicatedMap.foldingLeaves(of: keeper.object).indices.count == 10)
     }
 }

@@ -1,6 +1,7 @@
 // Maps, by the stories that maps have failed in.
 
 import CoterieCausality
+import CoteriePrimitives
 import CoterieTypes
 import NIOCore
 import Testing
@@ -101,6 +102,57 @@ import Testing
         b.merge(a)
         #expect(try b.perform(update, as: 1) == nil)
         #expect(b.object == a.object)
+    }
+
+    /// However often an operation names a field: its updates do what they would one after the other, each having seen what the first one has.
+    @Test(arguments: 0 ..< 10 as Range<UInt64>) func noUpdateOfAFieldIsLost(seed: UInt64) throws {
+        var draws = SeededGenerator(seed: seed)
+        func update() -> MapOperation {
+            let (number, text) = (Int64(draws.below(1_000)), ByteBuffer(string: "\(draws.below(5))"))
+            return switch draws.below(12) {
+            case 0: .update("f", ReplicatedCounter.self, .add(number))
+            case 1: .update("f", ReplicatedSet.self, draws.chance(1, in: 2) ? .add(text) : .remove(text))
+            case 2: .update("f", GrowOnlySet.self, ElementList(text))
+            case 3: .update("f", DistinctCount.self, ElementList(text))
+            case 4: .update("f", ReplicatedRegister.self, text)
+            case 5: .update("f", ReplicatedFlag.self, draws.chance(1, in: 2))
+            case 6: .update("f", ReplicatedMaximum.self, number)
+            case 7: .update("f", ReplicatedMinimum.self, number)
+            case 8: .update("f", ReplicatedMap.self, .remove("f", ReplicatedCounter.self))
+            default: .update("f", ReplicatedMap.self, update())
+            }
+        }
+        var together = Keeper(1, ReplicatedMap.self)
+        for _ in 0 ..< 5 {
+            let parts = (0 ..< 30).map { _ in update() }
+            var apart = together
+            for part in parts { try apart.perform(part, seen: together.object.context) }
+            let sent = MapOperation(updates: parts.flatMap(\.updates)).canonicalBytes()
+            try together.perform(MapOperation(decoding: sent, as: "all parts"))
+            try #require(try together.value == apart.value)
+        }
+    }
+
+    @Test(arguments: [CounterOperation.reset, .add(.max)])
+    mutating func updatesThatCannotBeOneAreRefused(second: CounterOperation) {
+        let updates = [.add(1), second].flatMap { MapOperation.update("k", ReplicatedCounter.self, $0).updates }
+        let fault = #expect(throws: TypeFault.self) { try a.perform(MapOperation(updates: updates)) }
+        #expect(fault == .refused("the 2 updates of the field k:counter cannot be one: send them apart"))
+    }
+
+    @Test(arguments: [false, true]) func aLongNameIsNotRepeatedBeyondTheLimit(isRemoval: Bool) throws {
+        let (name, parts) = (String(repeating: "n", count: 1_000), (0 ..< 10).map { ByteBuffer(string: "\($0)") })
+        let operation: MapOperation =
+            isRemoval
+            ? .update(name, ReplicatedMap.self, MapOperation(removes: parts.map { Field($0, type: "flag") }))
+            : .update(name, ReplicatedSet.self, SetOperation(adds: parts))
+        func apply(limit: Int) throws(TypeFault) {
+            let occasion = Occasion(minter: a.identity, now: WallTime(milliseconds: 1), maxObjectBytes: limit)
+            _ = try ReplicatedMap.apply(operation, to: a.object, occasion)
+        }
+        try apply(limit: 11_000)
+        let fault = #expect(throws: TypeFault.self) { try apply(limit: 10_000) }
+        #expect(fault?.description.hasSuffix("10000 bytes (limits.maxObjectBytes): use shorter names") == true)
     }
 
     @Test mutating func countersWithinMapsFoldEachByItself() throws {

@@ -10,6 +10,7 @@ extension Part {
         collection("map of 1,000: update", ReplicatedMap.self, of: field) {
             use(try perform(field(7), ReplicatedMap.self, on: $0))
         },
+        collection("map of 1,000: all", ReplicatedMap.self, of: field) { use(try ReplicatedMap.value(of: $0)) },
         collection("counter of 1,000: add", ReplicatedCounter.self, of: { .add(Int64($0)) }) {
             use(try perform(.add(1), ReplicatedCounter.self, on: $0))
         },

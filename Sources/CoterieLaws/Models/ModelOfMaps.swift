@@ -62,6 +62,8 @@ extension MapOf: Lawful where Fields == ReplicatedFields {
                 let operation =
                     isMap
                     ? randomOperation(using: &random, depth: depth + 1).canonicalBytes() : model.random(&random)
+                // The model has one deed for each field and event.
+                updates.removeAll { $0.field == field }
                 updates.append(MapOperation.Update(field, operation))
             }
         }

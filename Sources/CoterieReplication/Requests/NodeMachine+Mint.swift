@@ -46,7 +46,7 @@ extension NodeMachine {
                 minter: first.replica,
                 observed: asFallback ? observed : observed.map { notGone($0, over: local, in: group) },
                 now: now.wall, id: settings.omitted.contains(.recognising) ? nil : id,
-                hasReadMajority: coordination.hasReadMajority)
+                hasReadMajority: coordination.hasReadMajority, maxObjectBytes: limits.maxObjectBytes)
             if let other = try update(operation, &object, &write, occasion, coordination.rule) { return other }
             try checkAge(of: id)
         }

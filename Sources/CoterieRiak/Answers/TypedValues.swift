@@ -46,23 +46,39 @@ enum RiakType: Int, CaseIterable, Sendable {
 extension ByteBuffer {
     /// Appends a MapEntry; nothing for a field of a type that Riak's maps do not have.
     fileprivate mutating func writeEntry(_ entry: MapValue.Entry, field: Int) throws(TypeFault) {
-        guard let type = RiakFieldType.number(of: entry.field.type) else { return }
-        var part = ByteBuffer()
-        part.writeField(1) {
-            $0.writeField(1, bytes: entry.field.name)
-            $0.writePresent(2, varint: type)
+        guard let type = RiakFieldType(named: entry.field.type) else { return }
+        /// The value is `parts` fields, with so many bytes of their own.
+        func append(parts: Int = 1, bytes: Int = 0, _ value: (inout ByteWriter) -> Void) {
+            write(atMost: 20 * (4 + parts) + entry.field.name.readableBytes + bytes) {
+                $0.present(field) {
+                    $0.present(1) {
+                        $0.present(1, bytes: entry.field.name)
+                        $0.present(2, varint: type.rawValue)
+                    }
+                    value(&$0)
+                }
+            }
         }
         let what = "the value of a field"
-        switch entry.field.type {
-        case ReplicatedCounter.name: part.writePresent(2, zigzag: try Int64(decoding: entry.value, as: what))
-        case ReplicatedSet.name:
-            for element in try [ByteBuffer](decoding: entry.value, as: what) { part.writeField(3, bytes: element) }
-        case ReplicatedRegister.name:
-            part.writeField(4, bytes: try ByteBuffer?(decoding: entry.value, as: what) ?? ByteBuffer())
-        case ReplicatedFlag.name: part.writePresent(5, bool: try Bool(decoding: entry.value, as: what))
-        default:
-            for entry in try MapValue(decoding: entry.value, as: what).entries { try part.writeEntry(entry, field: 6) }
+        switch type {
+        case .counter:
+            let sum = try Int64(decoding: entry.value, as: what)
+            append { $0.present(2, zigzag: sum) }
+        case .set:
+            let elements = try [ByteBuffer](decoding: entry.value, as: what)
+            append(parts: elements.count, bytes: entry.value.readableBytes) {
+                for element in elements { $0.present(3, bytes: element) }
+            }
+        case .register:
+            let value = try ByteBuffer?(decoding: entry.value, as: what) ?? ByteBuffer()
+            append(bytes: value.readableBytes) { $0.present(4, bytes: value) }
+        case .flag:
+            let isOn = try Bool(decoding: entry.value, as: what)
+            append { $0.present(5, varint: isOn ? 1 : 0) }
+        case .map:
+            var inner = ByteBuffer()
+            for entry in try MapValue(decoding: entry.value, as: what).entries { try inner.writeEntry(entry, field: 6) }
+            append(bytes: inner.readableBytes) { $0.raw(inner) }
         }
-        writeField(field, bytes: part)
     }
 }

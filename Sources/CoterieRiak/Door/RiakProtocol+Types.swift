@@ -15,17 +15,15 @@ extension RiakProtocol {
             key: try request.bucket.key(request.key), operation: .get, options: request.options)
         return .ask(question) { (reply) throws(RiakError) in
             let object = try Self.object(of: reply, bucketType)
-            var body = ByteBuffer()
-            if request.includesContext, !object.isEmpty {
-                body.writeField(1, bytes: CausalContext(object.context).encoded())
+            var value = ByteBuffer(capacity: Step.usualBytes)
+            if !object.siblings.isEmpty { try Self.write(object, type, field: 1, into: &value) }
+            return .answer(.fetchTyped) {
+                if request.includesContext, !object.isEmpty {
+                    $0.writeField(1, bytes: CausalContext(object.context).encoded())
+                }
+                $0.writePresent(2, varint: UInt64(type.rawValue))
+                if !object.siblings.isEmpty { $0.writeField(3, bytes: value) }
             }
-            body.writePresent(2, varint: UInt64(type.rawValue))
-            if !object.siblings.isEmpty {
-                var value = ByteBuffer()
-                try Self.write(object, type, field: 1, into: &value)
-                body.writeField(3, bytes: value)
-            }
-            return .answer(.fetchTyped) { $0.writeImmutableBuffer(body) }
         }
     }
 

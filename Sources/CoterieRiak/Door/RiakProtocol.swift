@@ -25,10 +25,13 @@ enum Step {
     static func answer(
         _ request: RequestCode, _ write: (inout ByteBuffer) -> Void = { _ in }
     ) -> Step {
-        var out = ByteBuffer()
+        var out = ByteBuffer(capacity: usualBytes)
         out.writeFrame(request.answer, write)
         return .answer(out)
     }
+
+    /// Room for most answers, so that their buffers need not grow.
+    static let usualBytes = 256
 }
 
 /// The conversation of one connection.

@@ -21,8 +21,7 @@ extension RiakOperation {
         switch self {
         case .counter, .hll, .gset: return nil
         case .set(let operation):
-            let present = Set(try ReplicatedSet.value(of: object))
-            return operation.removes.first { !present.contains($0) }.map { "\"\(String(buffer: $0))\"" }
+            return ReplicatedSet.firstMissing(of: operation.removes, in: object).map { "\"\(String(buffer: $0))\"" }
         case .map(let operation):
             let removes = operation.operation.removes
             let present = Set(try ReplicatedMap.value(of: object, fields: removes).entries.map(\.field))

@@ -148,7 +148,9 @@ struct RiakMapOperation: Sendable {
             return true
         }
         guard let field else { throw .missingField(1) }
-        if operation != nil, RiakFieldType.names[kind - 1] != field.type { throw .valueOutOfRange(field: kind + 1) }
+        if operation != nil, RiakFieldType(rawValue: UInt64(kind))?.name != field.type {
+            throw .valueOutOfRange(field: kind + 1)
+        }
         return (operation.map { MapOperation.Update(field, $0) }, removes)
     }
 
@@ -162,12 +164,28 @@ struct RiakMapOperation: Sendable {
 }
 
 /// Riak's numbers for the types of a map's fields.
-enum RiakFieldType {
-    static let names = [
-        ReplicatedCounter.name, ReplicatedSet.name, ReplicatedRegister.name, ReplicatedFlag.name, ReplicatedMap.name,
-    ]
+enum RiakFieldType: UInt64, CaseIterable {
+    case counter = 1
+    case set
+    case register
+    case flag
+    case map
 
-    static func number(of name: String) -> UInt64? { names.firstIndex(of: name).map { UInt64($0 + 1) } }
+    /// The name of the type here.
+    var name: String {
+        switch self {
+        case .counter: ReplicatedCounter.name
+        case .set: ReplicatedSet.name
+        case .register: ReplicatedRegister.name
+        case .flag: ReplicatedFlag.name
+        case .map: ReplicatedMap.name
+        }
+    }
+
+    init?(named name: String) {
+        guard let type = Self.allCases.first(where: { $0.name == name }) else { return nil }
+        self = type
+    }
 }
 
 extension Field {
@@ -179,11 +197,8 @@ extension Field {
             switch reader.field {
             case 1: name = try reader.slice()
             case 2:
-                let number = try reader.varint()
-                guard number >= 1, number <= UInt64(RiakFieldType.names.count) else {
-                    throw .valueOutOfRange(field: 2)
-                }
-                type = RiakFieldType.names[Int(number) - 1]
+                guard let known = RiakFieldType(rawValue: try reader.varint()) else { throw .valueOutOfRange(field: 2) }
+                type = known.name
             default: return false
             }
             return true

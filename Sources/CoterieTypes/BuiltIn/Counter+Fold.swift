@@ -24,7 +24,7 @@ extension ReplicatedCounter {
         let entries = try CounterEntries(object)
         let lives = Set(entries.all.map(\.dot.replica)).sorted().filter(occasion.mayFold)
         guard let first = lives.first else { return nil }
-        var fold = CounterFold(entries, of: first, occasion)
+        var fold = CounterFold(entries, taken: try taken(in: object), of: first, occasion)
         for life in lives {
             fold.life = life
             if let change = fold.change { return change }
@@ -58,9 +58,8 @@ private struct CounterFold {
     private let taken: Set<OperationID>
     private var copies: [OperationID: [Dot]] = [:]
 
-    init(_ entries: CounterEntries, of life: ReplicaID, _ occasion: FoldOccasion) {
-        (self.entries, self.life, self.occasion) = (entries, life, occasion)
-        taken = entries.taken
+    init(_ entries: CounterEntries, taken: Set<OperationID>, of life: ReplicaID, _ occasion: FoldOccasion) {
+        (self.entries, self.taken, self.life, self.occasion) = (entries, taken, life, occasion)
         copies.reserveCapacity(entries.all.count)
         for entry in entries.all {
             if case .addition(_, let id?) = entry.entry { copies[id, default: []].append(entry.dot) }

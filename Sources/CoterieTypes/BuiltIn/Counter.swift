@@ -69,14 +69,36 @@ public enum ReplicatedCounter: ReplicatedType {
     }
 
     public static func value(of object: CausalObject) throws(TypeFault) -> Int64 {
-        Int64(clamping: try CounterEntries(object).counted(in: object).reduce(0 as Int128) { $0 + Int128($1) })
+        var (counted, sum, left) = (try taken(in: object), 0 as Int128, object.siblings.count)
+        // They ascend by dot: of equal ids the least dot counts. The last one need not be remembered.
+        try object.siblings.visit { (sibling) throws(TypeFault) in
+            left -= 1
+            let amount = try CounterEntry(sibling).amount(in: object) { name in
+                guard left > 0 else { return !counted.contains(name) }
+                if counted.isEmpty { counted.reserveCapacity(left) }
+                return counted.insert(name).inserted
+            }
+            sum += Int128(amount ?? 0)
+        }
+        return Int64(clamping: sum)
     }
 
     /// A reset leaves the names that it took, and nothing else.
     public static func isThere(_ object: CausalObject) -> Bool {
-        guard let entries = try? CounterEntries(object) else { return !object.siblings.isEmpty }
-        let taken = entries.taken
-        return entries.all.contains { $0.entry.amount(in: object, isNew: { !taken.contains($0) }) != nil }
+        guard let taken = try? taken(in: object) else { return true }
+        return object.siblings.anySatisfy { sibling in
+            guard let entry = try? CounterEntry(sibling) else { return true }
+            return entry.amount(in: object) { !taken.contains($0) } != nil
+        }
+    }
+
+    /// Named operations that resets took. Nothing else is decoded.
+    static func taken(in object: CausalObject) throws(TypeFault) -> Set<OperationID> {
+        var taken = Set<OperationID>()
+        try object.siblings.visit { (sibling) throws(TypeFault) in
+            if CounterEntry.isTaken(sibling) { taken.formUnion(try CounterEntry(sibling).names) }
+        }
+        return taken
     }
 
     /// Drops folds whose anchor was taken away by a reset or a delete, and closings behind which nothing is left: neither can
@@ -131,28 +153,6 @@ struct CounterEntries {
             all.append(Entry(dot: sibling.dot, entry: try CounterEntry(sibling)))
         }
     }
-
-    /// Named operations that resets took.
-    var taken: Set<OperationID> {
-        var taken: Set<OperationID> = []
-        for entry in all { if case .taken(let names) = entry.entry { taken.formUnion(names) } }
-        return taken
-    }
-
-    /// The amounts that make up the value.
-    func counted(in object: CausalObject) -> [Int64] {
-        var counted = taken
-        counted.reserveCapacity(all.count)
-        var amounts: [Int64] = []
-        amounts.reserveCapacity(all.count)
-        // They ascend by dot: of equal ids the least dot counts.
-        for entry in all {
-            if let amount = entry.entry.amount(in: object, isNew: { counted.insert($0).inserted }) {
-                amounts.append(amount)
-            }
-        }
-        return amounts
-    }
 }
 
 extension CounterEntry {
@@ -180,4 +180,5 @@ extension CounterEntry {
     }
 
     fileprivate static func isClosing(_ sibling: Sibling) -> Bool { sibling.kind == 6 }
+    fileprivate static func isTaken(_ sibling: Sibling) -> Bool { sibling.kind == 7 }
 }

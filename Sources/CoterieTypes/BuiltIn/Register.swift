@@ -15,11 +15,12 @@ public enum ReplicatedRegister: ReplicatedType {
     public static func apply(
         _ value: ByteBuffer, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
-        let latest = object.siblings.compactMap { time(of: $0.payload) }.max()
-        var payload = ByteBuffer()
-        payload.writeInteger(1 as UInt8)
-        payload.writeInteger(HybridTime.next(at: occasion.now, after: latest).rawValue)
-        payload.writeImmutableBuffer(value)
+        let latest = object.siblings.lazy.compactMap { time(of: $0.payload) }.max()
+        let payload = ByteBuffer(atMost: 9 + value.readableBytes) {
+            $0.byte(1)
+            $0.integer(HybridTime.next(at: occasion.now, after: latest).rawValue)
+            $0.raw(value)
+        }
         return TypeChange(drops: object.liveDots, payloads: [payload])
     }
 

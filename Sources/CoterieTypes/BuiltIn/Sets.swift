@@ -56,14 +56,27 @@ public enum ReplicatedSet: ReplicatedType {
         _ operation: SetOperation, of object: CausalObject, _ occasion: Occasion, by labelling: any Labelling.Type
     ) -> TypeChange {
         let payloads = operation.adds.map(payload)
-        // Payloads of one version are equal where their elements are: nothing is decoded.
-        let named = payloads + operation.removes.map(payload)
-        // To compare with a few costs less than to hash each that is there.
-        let many = named.count > 8 ? Set(named) : nil
-        let dropped = object.siblings.candidates(names: named.map(Label.Name.init), by: labelling).filter { sibling in
-            (many?.contains(sibling.payload) ?? named.contains(sibling.payload)) && occasion.acts(on: sibling.dot)
+        let named = siblings(of: object, with: payloads + operation.removes.map(payload), by: labelling)
+        return TypeChange(drops: named.lazy.map(\.dot).filter(occasion.acts), payloads: payloads)
+    }
+
+    /// The first of these elements that is not there.
+    package static func firstMissing(of elements: [ByteBuffer], in object: CausalObject) -> ByteBuffer? {
+        let payloads = elements.map(payload)
+        let present = NameTable(siblings(of: object, with: payloads, by: Self.self).lazy.map(\.payload))
+        return payloads.firstIndex { !present.has($0) }.map { elements[$0] }
+    }
+
+    /// Payloads of one version are equal where their elements are: nothing is decoded.
+    private static func siblings(
+        of object: CausalObject, with payloads: [ByteBuffer], by labelling: any Labelling.Type
+    ) -> [Sibling] {
+        let named = NameTable(payloads)
+        var found: [Sibling] = []
+        object.siblings.candidates(names: named.labelNames, by: labelling).visit {
+            if named.has($0.payload) { found.append($0) }
         }
-        return TypeChange(drops: dropped.map(\.dot), payloads: payloads)
+        return found
     }
 
     /// The elements, ascending by their bytes.
@@ -75,10 +88,10 @@ public enum ReplicatedSet: ReplicatedType {
     }
 
     static func payload(_ element: ByteBuffer) -> ByteBuffer {
-        var payload = ByteBuffer()
-        payload.writeInteger(1 as UInt8)
-        payload.writeImmutableBuffer(element)
-        return payload
+        ByteBuffer(atMost: 1 + element.readableBytes) {
+            $0.byte(1)
+            $0.raw(element)
+        }
     }
 
     static func element(in payload: ByteBuffer) throws(TypeFault) -> ByteBuffer {

@@ -58,6 +58,7 @@ public enum LastWriterWins: ReplicatedType {
 
     /// The sibling with the greatest time, then with the greatest dot.
     static func latest(in object: CausalObject, time: (ByteBuffer) -> HybridTime?) -> Sibling? {
+        if object.siblings.count == 1 { return object.siblings[0] }
         var latest: (time: HybridTime, sibling: Sibling)?
         for sibling in object.siblings {
             let time = time(sibling.payload) ?? HybridTime(rawValue: 0)

@@ -13,14 +13,14 @@ public protocol Canonical {
 }
 
 extension Canonical {
-    public func canonicalBytes(expecting bytes: Int = 64) -> ByteBuffer {
+    @inlinable public func canonicalBytes(expecting bytes: Int = 64) -> ByteBuffer {
         var out = ByteBuffer(capacity: bytes)
         append(to: &out)
         return out
     }
 
     /// Reads bytes that are one value and nothing else. `what` names them in errors.
-    public init(decoding bytes: borrowing ByteBuffer, as what: borrowing String) throws(TypeFault) {
+    @inlinable public init(decoding bytes: borrowing ByteBuffer, as what: borrowing String) throws(TypeFault) {
         var reader = TypeReader(copy bytes, of: copy what)
         try self.init(from: &reader)
         try reader.expectEnd()
@@ -98,11 +98,11 @@ public struct TypeReader {
         return Int(count)
     }
 
-    /// That things which have one order were read in it, each once; `what` they are.
+    /// That things which have one order were read in it; `what` they are.
     func expectAscending<Thing>(
         _ things: [Thing], _ what: String, by precedes: (Thing, Thing) -> Bool
     ) throws(TypeFault) {
-        for (thing, next) in zip(things, things.dropFirst()) where !precedes(thing, next) {
+        for place in things.indices.dropFirst() where !precedes(things[place - 1], things[place]) {
             throw fault("the \(what) do not ascend")
         }
     }
@@ -180,7 +180,7 @@ extension Optional: Canonical where Wrapped: Canonical {
         self?.append(to: &out)
     }
 
-    public init(from reader: inout TypeReader) throws(TypeFault) {
+    @inlinable public init(from reader: inout TypeReader) throws(TypeFault) {
         self = try Bool(from: &reader) ? .some(try Wrapped(from: &reader)) : nil
     }
 }
@@ -191,7 +191,7 @@ extension Array: Canonical where Element: Canonical {
         for element in self { element.append(to: &out) }
     }
 
-    public init(from reader: inout TypeReader) throws(TypeFault) {
+    @inlinable public init(from reader: inout TypeReader) throws(TypeFault) {
         let count = try reader.count("elements")
         self.init()
         for _ in 0 ..< count { append(try Element(from: &reader)) }

@@ -25,9 +25,19 @@ extension Names {
         for number in numbers where shared > 0 {
             shared = withName(first) { first in withName(number) { min(shared, commonPrefix(first, $0)) } }
         }
-        var heads = numbers.map { number in withName(number) { ElementHead(.init(rebasing: $0[shared...]), at: number) }
+        var heads = numbers.map { number in
+            withName(number) { ElementHead(.init(rebasing: $0[shared...]), at: number) }
         }
-        heads.sort { $0.precedes($1) ?? isOrdered($0.place, before: $1.place) }
+        heads.sort()
+        // Neighbours whose heads do not tell are compared as a whole.
+        var start = 0
+        for end in 1 ... heads.count where end == heads.count || heads[start].equals(heads[end]) != nil {
+            if end - start > 1 {
+                let sorted = heads[start ..< end].sorted { isOrdered($0.place, before: $1.place) }
+                heads.replaceSubrange(start ..< end, with: sorted)
+            }
+            start = end
+        }
         return heads
     }
 }
@@ -58,9 +68,10 @@ extension [ByteBuffer]: Names {
 
 /// How an element begins, as a number. That nearly always tells which of two comes first, and unlike the elements such heads
 /// are moved about without counting references.
-private struct ElementHead {
+private struct ElementHead: Comparable {
     /// The first eight bytes; zeros behind the end.
     let bytes: UInt64
+    /// At most 9: it goes on.
     let length: Int
     /// Which element it is.
     let place: Int
@@ -70,17 +81,11 @@ private struct ElementHead {
             element.count >= 8
             ? UInt64(bigEndian: element.loadUnaligned(as: UInt64.self))
             : element.indices.reduce(0) { $0 | UInt64(element[$1]) << UInt64(56 - 8 * $1) }
-        length = element.count
+        length = min(element.count, 9)
         self.place = place
     }
 
-    /// Whether it comes first; nil where the heads do not tell.
-    func precedes(_ other: ElementHead) -> Bool? {
-        if bytes != other.bytes { return bytes < other.bytes }
-        // One of them ends here, and the other, if it does not, goes on.
-        guard min(length, other.length) <= 8 else { return nil }
-        return length == other.length ? place < other.place : length < other.length
-    }
+    static func < (a: Self, b: Self) -> Bool { (a.bytes, a.length, a.place) < (b.bytes, b.length, b.place) }
 
     /// Whether both elements are equal; nil where the heads do not tell.
     func equals(_ other: ElementHead) -> Bool? {

@@ -58,8 +58,9 @@ extension BoundedCounter {
 }
 
 extension MapOf {
-    public static func mayRepeat(_ operation: MapOperation) -> Bool { traits(of: operation, at: 1).mayRepeat }
-    public static func needsOwner(_ operation: MapOperation) -> Bool { traits(of: operation, at: 1).needsOwner }
+    public static func mayRepeat(_ operation: MapOperation) -> Bool { traits(of: operation).mayRepeat }
+    public static func needsOwner(_ operation: MapOperation) -> Bool { traits(of: operation).needsOwner }
+    public static func traits(of operation: MapOperation) -> OperationTraits { traits(of: operation, at: 1) }
 
     /// O(length of the operation): each nested operation is read once.
     private static func traits(of operation: MapOperation, at depth: Int) -> OperationTraits {
@@ -72,7 +73,7 @@ extension MapOf {
     /// Nil of what is no operation of the field's type, or too deep: it is refused where it is applied.
     private static func traits(of update: MapOperation.Update, at depth: Int) -> OperationTraits? {
         guard update.field.type == name else {
-            return try? Fields.types.first { $0.name == update.field.type }?.traits(of: update.operation)
+            return try? Fields.type(named: update.field.type).traits(of: update.operation)
         }
         guard depth < maximumDepth else { return nil }
         return (try? MapOperation(decoding: update.operation, as: "a field's operation"))

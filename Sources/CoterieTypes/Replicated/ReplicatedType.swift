@@ -144,6 +144,13 @@ public protocol ReplicatedType: Labelling {
     /// Whether only an owner of the key may perform it. A fallback knows a part of the key, or nothing, so that what takes
     /// away would take nothing away. False unless said otherwise.
     static func needsOwner(_ operation: Operation) -> Bool
+
+    /// Both of these. Only a type that finds them quicker together has one of its own.
+    static func traits(of operation: Operation) -> OperationTraits
+
+    /// One operation that does what two or more would in their order, if none observed the others: an operation of a map may update a
+    /// field several times. Nil, unless said otherwise: the map's operation is then refused as a whole.
+    static func combined(_ operations: [Operation]) -> Operation?
 }
 
 extension ReplicatedType {

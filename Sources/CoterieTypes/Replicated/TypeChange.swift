@@ -42,16 +42,19 @@ public struct Occasion: Hashable, Sendable {
     /// Whether the object has been merged with what a majority of the owners had. Else this owner may have missed what was
     /// acknowledged: what can take nothing back that it has not seen needs no more.
     public var hasReadMajority: Bool
+    /// The bytes that the object may have. The node sees to that afterwards: only a type that can make much of a short operation looks here.
+    public var maxObjectBytes: Int
 
     public init(
         minter: ReplicaID, observed: VersionVector? = nil, now: WallTime, id: OperationID? = nil,
-        hasReadMajority: Bool = true
+        hasReadMajority: Bool = true, maxObjectBytes: Int = .max
     ) {
         self.minter = minter
         self.observed = observed
         self.now = now
         self.id = id
         self.hasReadMajority = hasReadMajority
+        self.maxObjectBytes = maxObjectBytes
     }
 
     /// Whether the operation acts on this live dot of the minter's object.

@@ -19,7 +19,8 @@ public final class AnyReplicatedType: Sendable {
     package let projecting: (any Projecting.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
     private let applying: @Sendable (ByteBuffer, CausalObject, Occasion) throws(TypeFault) -> TypeChange
-    private let reading: @Sendable (CausalObject) throws(TypeFault) -> ByteBuffer
+    private let combining: @Sendable ([ByteBuffer]) throws(TypeFault) -> ByteBuffer?
+    private let reading: @Sendable (CausalObject, inout ByteBuffer) throws(TypeFault) -> Void
     private let settling: @Sendable (inout CausalObject) -> Int
     private let doubting: @Sendable (Sibling, CausalObject) -> Bool
     private let folding: @Sendable (CausalObject, FoldOccasion) throws(TypeFault) -> TypeChange?
@@ -42,7 +43,11 @@ public final class AnyReplicatedType: Sendable {
         applying = { (bytes, object, occasion) throws(TypeFault) in
             try T.apply(T.Operation(decoding: bytes, as: what), to: object, occasion)
         }
-        reading = { (object) throws(TypeFault) in try T.value(of: object).canonicalBytes() }
+        combining = { (all) throws(TypeFault) in
+            let operations = try all.map { (bytes) throws(TypeFault) in try T.Operation(decoding: bytes, as: what) }
+            return T.combined(operations)?.canonicalBytes()
+        }
+        reading = { (object, out) throws(TypeFault) in try T.value(of: object).append(to: &out) }
         settling = { T.settle(&$0) }
         doubting = { T.maySettle($0, in: $1) }
         folding = { (object, occasion) throws(TypeFault) in try T.fold(object, occasion) }
@@ -70,8 +75,22 @@ public final class AnyReplicatedType: Sendable {
         try apply(operation, to: object, occasion).event(on: object, first: first, observed: occasion.observed)
     }
 
+    /// See `ReplicatedType.combined`.
+    func combined(_ operations: [ByteBuffer]) throws(TypeFault) -> ByteBuffer? { try combining(operations) }
+
     /// The encoded value.
-    public func value(of object: CausalObject) throws(TypeFault) -> ByteBuffer { try reading(object) }
+    public func value(of object: CausalObject) throws(TypeFault) -> ByteBuffer {
+        var out = ByteBuffer(capacity: 64)
+        try reading(object, &out)
+        return out
+    }
+
+    /// Tells whether there was one.
+    func appendValue(ifThere object: CausalObject, to out: inout ByteBuffer) throws(TypeFault) -> Bool {
+        guard isThere(object) else { return false }
+        try reading(object, &out)
+        return true
+    }
 
     /// See `ReplicatedType.settle`.
     @discardableResult

@@ -20,12 +20,20 @@ public struct Field: Canonical, Hashable, Comparable, Sendable, CustomStringConv
     }
 
     public static func < (a: Self, b: Self) -> Bool {
-        a.name != b.name ? a.name.isOrderedBefore(b.name) : a.type < b.type
+        let order = a.name.withUnsafeReadableBytes { a in b.name.withUnsafeReadableBytes { compareBytes(a, $0) } }
+        return order == 0 ? a.type < b.type : order < 0
     }
 
-    public func append(to out: inout ByteBuffer) {
-        out.writeLengthPrefixed(name)
-        out.writeLengthPrefixed(ByteBuffer(string: type))
+    public func append(to out: inout ByteBuffer) { out.write(atMost: mostBytes, write) }
+
+    /// The room that `write` needs.
+    var mostBytes: Int { name.readableBytes + type.utf8.count + 10 }
+
+    func write(to out: inout ByteWriter) {
+        out.varint(UInt64(name.readableBytes))
+        out.raw(name)
+        out.varint(UInt64(type.utf8.count))
+        for byte in type.utf8 { out.byte(byte) }
     }
 
     public init(from reader: inout TypeReader) throws(TypeFault) {
@@ -62,14 +70,13 @@ public struct MapOperation: Canonical, Hashable, Sendable {
 
     /// Ascending, each once.
     public let removes: [Field]
-    /// Ascending by field, one for each.
+    /// Ascending by field; those of one field in the order in which they were given.
     public let updates: [Update]
 
-    /// Of several updates of one field the last one is taken.
+    /// Several updates of one field all count, or the operation is refused: see `ReplicatedType.combined`.
     public init(removes: [Field] = [], updates: [Update] = []) {
-        self.removes = Set(removes).sorted()
-        let last = Dictionary(updates.map { ($0.field, $0) }) { $1 }
-        self.updates = last.values.sorted { $0.field < $1.field }
+        self.removes = removes.count < 2 ? removes : Set(removes).sorted()
+        self.updates = updates.ascending { $0.field < $1.field }
     }
 
     /// An update of one field.
@@ -91,7 +98,7 @@ public struct MapOperation: Canonical, Hashable, Sendable {
         removes = try [Field](from: &reader)
         updates = try [Update](from: &reader)
         try reader.expectAscending(removes, "removed fields", by: <)
-        try reader.expectAscending(updates, "updated fields") { $0.field < $1.field }
+        try reader.expectAscending(updates, "updated fields") { $0.field <= $1.field }
     }
 }
 
@@ -120,7 +127,7 @@ public struct MapValue: Canonical, Hashable, Sendable {
     /// Ascending by field.
     public let entries: [Entry]
 
-    public init(_ entries: [Entry]) { self.entries = entries.sorted { $0.field < $1.field } }
+    public init(_ entries: [Entry]) { self.entries = entries.ascending { $0.field < $1.field } }
 
     /// The value of one field; nil where the map has no such field. O(log fields + the value).
     public func value<T: ReplicatedType>(_ name: String, _ type: T.Type) throws(TypeFault) -> T.Value? {
@@ -135,5 +142,15 @@ public struct MapValue: Canonical, Hashable, Sendable {
     public init(from reader: inout TypeReader) throws(TypeFault) {
         entries = try [Entry](from: &reader)
         try reader.expectAscending(entries, "fields") { $0.field < $1.field }
+    }
+}
+
+extension Array {
+    /// Sorted stably; not copied where it is so already.
+    @inline(__always)
+    fileprivate func ascending(by precedes: (Element, Element) -> Bool) -> Self {
+        guard indices.dropFirst().contains(where: { precedes(self[$0], self[$0 - 1]) }) else { return self }
+        // To move the elements themselves about would count their references.
+        return indices.sorted { precedes(self[$0], self[$1]) }.map { self[$0] }
     }
 }

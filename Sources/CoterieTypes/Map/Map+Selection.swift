@@ -1,0 +1,98 @@
+// Which of a map's fields have to be decoded. What must hold: what is done by them is what would be done by all.
+
+import CoterieCausality
+import CoteriePrimitives
+import NIOCore
+
+/// The kinds of a map's labels.
+private enum MapKind {
+    static let malformed: UInt8 = 1
+    static let maySettle: UInt8 = 2
+    static let folds: UInt8 = 4
+}
+
+extension MapOf {
+    /// An entry's name is its path.
+    public static func label(of payload: UnsafeRawBufferPointer) -> Label {
+        guard let head = MapHead(payload) else { return Label(kinds: MapKind.malformed) }
+        var kinds: UInt8 = 0
+        let types = Fields.types
+        if let type = types.place(named: head.type).map({ types[$0] }) {
+            let own = UnsafeRawBufferPointer(rebasing: payload[head.size...])
+            if type.settles, type.labelling.label(of: own).kinds != 0 { kinds |= MapKind.maySettle }
+            if type.folds { kinds |= MapKind.folds }
+        }
+        return Label(kinds: kinds, name: Label.Name(head.path))
+    }
+
+    /// Those at these paths, none of which ends in a map.
+    private static func leaves(of object: CausalObject, at paths: NameTable) throws(TypeFault) -> MapLeaves {
+        let candidates = object.siblings.candidates(kinds: MapKind.malformed, names: paths.labelNames, by: Self.self)
+        return try MapLeaves(Fields.self, of: object, among: candidates, expecting: paths.count) {
+            paths.number(of: $0.path) != nil
+        }
+    }
+
+    /// The field of the least dot, where there is one.
+    static func firstLeaf(of object: CausalObject) throws(TypeFault) -> MapLeaves {
+        var paths = NameTable()
+        object.siblings.first?.payload.withUnsafeReadableBytes {
+            if let head = MapHead($0) { _ = paths.insert(head.path) }
+        }
+        return try leaves(of: object, at: paths)
+    }
+
+    /// The fields that an operation names, and all within the maps that it removes.
+    static func leaves(
+        of object: CausalObject, for operation: MapOperation, maxBytes: Int = .max
+    ) throws(TypeFault) -> MapLeaves {
+        var paths = NameTable(expecting: operation.removes.count + operation.updates.count)
+        var budget = PathBudget(bytes: maxBytes)
+        let removesMaps = try collect(operation, behind: MapPath(), into: &paths, &budget)
+        guard removesMaps else { return try leaves(of: object, at: paths) }
+        return try MapLeaves(Fields.self, of: object, among: object.siblings) { $0.isWithin(paths) }
+    }
+
+    /// Tells whether it removes a map. What is no operation, or too deep, is refused when it is performed.
+    private static func collect(
+        _ operation: MapOperation, behind start: MapPath, into paths: inout NameTable, _ budget: inout PathBudget
+    ) throws(TypeFault) -> Bool {
+        func path(to field: Field) throws(TypeFault) -> MapPath {
+            try budget.spend(on: start)
+            return start.appending(field)
+        }
+        for field in operation.removes { paths.insert(try path(to: field).bytes) }
+        var removesMaps = operation.removes.contains { $0.type == name }
+        for update in operation.updates {
+            let path = try path(to: update.field)
+            if update.field.type != name {
+                paths.insert(path.bytes)
+            } else if path.depth < maximumDepth, let inner = try? MapOperation(decoding: update.operation, as: "") {
+                if try collect(inner, behind: path, into: &paths, &budget) { removesMaps = true }
+            }
+        }
+        return removesMaps
+    }
+
+    /// The fields of which `settle` may drop something; nil where there are none.
+    static func unsettledLeaves(of object: CausalObject) throws(TypeFault) -> MapLeaves? {
+        let types = Fields.types
+        var paths = NameTable()
+        object.siblings.candidates(kinds: MapKind.maySettle, by: Self.self).visit { sibling in
+            sibling.payload.withUnsafeReadableBytes { payload in
+                guard let head = MapHead(payload), let place = types.place(named: head.type), types[place].settles,
+                    types[place].maySettle(sibling.behind(head: head.size), in: object)
+                else { return }
+                _ = paths.insert(head.path)
+            }
+        }
+        return paths.isEmpty ? nil : try leaves(of: object, at: paths)
+    }
+
+    /// The fields whose types fold.
+    static func foldingLeaves(of object: CausalObject) throws(TypeFault) -> MapLeaves {
+        let types = Fields.types.filter(\.folds)
+        let candidates = object.siblings.candidates(kinds: MapKind.malformed | MapKind.folds, by: Self.self)
+        return try MapLeaves(Fields.self, of: object, among: candidates) { types.place(named: $0.type) != nil }
+    }
+}
