@@ -122,7 +122,7 @@ private func bytes(_ texts: String...) -> [ByteBuffer] { texts.map { ByteBuffer(
     @Test(
         "what is wrong is named with its place and what is allowed",
         arguments: [
-            ("counter", "{", "the update: is not JSON; a counter takes a whole number"),
+            ("counter", "{", "the update: is not JSON at byte 1; a counter takes a whole number"),
             ("counter", #"{"increment":true}"#, "increment: is a whole number of 64 bits, not true"),
             ("counter", #"{"increment":5,"decrement":10}"#, "the update: a counter takes a whole number"),
             ("counter", "{}", "not an object"), ("counter", "[]", "not []"), ("counter", "1.5", "not 1.5"),

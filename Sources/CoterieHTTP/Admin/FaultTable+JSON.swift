@@ -14,12 +14,6 @@ import CoterieTransport
 import HTTPTypes
 import NIOCore
 
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
 /// What is wrong with a table of faults, where, and what is allowed.
 public struct FaultTableError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
@@ -30,8 +24,11 @@ public struct FaultTableError: Error, Hashable, Sendable, CustomStringConvertibl
 extension FaultTable {
     /// Reads the JSON of `/admin/faults`. Throws what is wrong, where, and what is allowed.
     public init(json: ByteBuffer) throws(FaultTableError) {
-        guard let value = try? JSONDecoder().decode(JSONValue.self, from: Data(json.readableBytesView)) else {
-            throw FaultTableError("", "the body is not JSON; it has the form \(Self.form)")
+        let value: JSONValue
+        do {
+            value = try JSONValue(parsing: json)
+        } catch {
+            throw FaultTableError("", "the body \(error); it has the form \(Self.form)")
         }
         let fields = try FaultFields(value, at: "", allowed: ["seed", "rules"])
         self.init()

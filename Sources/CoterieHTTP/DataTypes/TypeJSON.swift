@@ -63,13 +63,8 @@ struct JSONPlace: Hashable, Sendable, CustomStringConvertible {
 public enum TypeJSON {
     /// Reads the body of an update of a key of the type with this name.
     public static func update(_ json: ByteBuffer, of type: String) throws(TypeJSONError) -> TypeUpdate {
-        let json = Data(json.readableBytesView)
-        guard let value = try? JSONDecoder().decode(JSONValue.self, from: json) else {
-            throw TypeJSONError(.body, "is not JSON; \(forms(of: type))")
-        }
-        if let name = JSONValue.repeatedMember(in: json) {
-            throw TypeJSONError(.body, "has \"\(printable(name))\" twice in one object; \(forms(of: type))")
-        }
+        let value: JSONValue
+        do { value = try JSONValue(parsing: json) } catch { throw TypeJSONError(.body, "\(error); \(forms(of: type))") }
         guard case .object(var members) = value, let context = members.removeValue(forKey: "context") else {
             return TypeUpdate(operation: try operation(value, of: type, at: .body))
         }
@@ -100,7 +95,7 @@ public enum TypeJSON {
     }
 
     /// The types that fields of a map have, ascending.
-    static let fieldTypes = (ReplicatedFields.types.map(\.name) + [ReplicatedMap.name]).sorted()
+    static let fieldTypes = ReplicatedFields.names
 }
 
 extension TypeJSON {

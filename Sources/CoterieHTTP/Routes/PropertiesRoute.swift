@@ -5,12 +5,6 @@ import CoterieWire
 import HTTPTypes
 import NIOCore
 
-#if canImport(FoundationEssentials)
-    import FoundationEssentials
-#else
-    import Foundation
-#endif
-
 extension Routes {
     private static let bodyLimit = Call.BodyLimit(bytes: 64 << 10, what: "the properties", name: "of a properties body")
 
@@ -58,11 +52,10 @@ extension Routes {
 
     /// The members of `{"props":{…}}`.
     private static func members(_ body: ByteBuffer) throws(Problem) -> [String: JSONValue] {
-        guard let value = try? JSONDecoder().decode(JSONValue.self, from: Data(body.readableBytesView)),
-            case .object(let outer) = value, case .object(let members) = outer["props"]
-        else {
-            throw .bad("bucket PUT must be a JSON object of the form:\n{\"props\":{...bucket properties...}}")
-        }
+        let form = "bucket PUT must be a JSON object of the form:\n{\"props\":{...bucket properties...}}"
+        let value: JSONValue
+        do { value = try JSONValue(parsing: body) } catch { throw .bad("\(form)\nthis one \(error)") }
+        guard case .object(let outer) = value, case .object(let members) = outer["props"] else { throw .bad(form) }
         return members
     }
 }

@@ -26,9 +26,10 @@ extension FieldTypes {
         return types[place]
     }
 
-    static func unknown(_ name: String) -> TypeFault {
-        .unknownType(name, known: (types.map(\.name) + [mapName]).sorted())
-    }
+    /// Of all types that a field may have, ascending.
+    package static var names: [String] { (types.map(\.name) + [mapName]).sorted() }
+
+    static func unknown(_ name: String) -> TypeFault { .unknownType(name, known: names) }
 }
 
 /// The built-in types that are of use within a map.
