@@ -2,9 +2,10 @@
 
 import CoterieCausality
 import CoteriePrimitives
-import CoterieTypes
 import NIOCore
 import Testing
+
+@testable import CoterieTypes
 
 @Suite struct HostileBytesTests {
     private static let minter = Keeper(1, ReplicatedSet.self).identity
@@ -69,11 +70,11 @@ import Testing
             let payload = random.damaged([good.payload])
             let object = keeper.object.part([Sibling(dot: good.dot, payload: payload)])
             let isString = RedisUnion.plainString(of: object, at: WallTime(milliseconds: 0)) != nil
-            let isTable =
-                (try? RedisState(object, .outline)) != nil
-                && RedisFamily.allCases.allSatisfy { (try? RedisTable(of: $0, in: object)) != nil }
             let isDecoded = (try? RedisState(object, .all)) != nil
-            try #require(isDecoded == (isString || isTable), "\(Array(buffer: payload))")
+            try #require(isDecoded || !isString, "\(Array(buffer: payload))")
+            // What has no name is always decoded.
+            guard let family = payload.withUnsafeReadableBytes({ RedisEntry.name(in: $0)?.0 }) else { continue }
+            try #require(isDecoded == ((try? RedisTable(of: family, in: object)) != nil), "\(Array(buffer: payload))")
         }
     }
 
@@ -102,6 +103,20 @@ import Testing
         let occasion = Occasion(minter: Self.minter, now: WallTime(milliseconds: 1))
         let change = try ReplicatedMap.apply(.remove("m", ReplicatedMap.self), to: object, occasion)
         #expect(change.drops == object.liveDots)
+    }
+
+    /// Out of order, twice, beyond the last, of rank 0, of too high a rank, cut off; then dense ones.
+    @Test(
+        arguments: [
+            (2, [0, 2, 1, 0, 1, 1]), (2, [0, 1, 1, 0, 1, 1]), (1, [16, 0, 1]), (1, [0, 1, 0]), (1, [0, 1, 54]),
+            (1, [0, 1]),
+            (4_095, Array(repeating: 1, count: 4_096)), (4_096, Array(repeating: 54, count: 4_096)),
+        ] as [(UInt64, [UInt8])])
+    func aSketchHasOneForm(taken: UInt64, registers: [UInt8]) {
+        var bytes = ByteBuffer(integer: 1 as UInt8)
+        bytes.writeVarint(taken)
+        bytes.writeBytes(registers)
+        #expect(throws: TypeFault.self) { try DistinctSketch(decoding: bytes, as: "sketch") }
     }
 
     @Test func aSketchBeyondAllHashesHasAValue() throws {

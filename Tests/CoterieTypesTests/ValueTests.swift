@@ -77,7 +77,7 @@ import Testing
         #expect(try Keeper(1, ReplicatedMinimum.self).value == nil)
     }
 
-    @Test(arguments: [0, 1, 10, 100, 1_000, 20_000]) func aSketchCountsWithinFivePercent(count: Int) throws {
+    @Test(arguments: [0, 1, 10, 100, 1_000, 2_000, 20_000]) func aSketchCountsWithinFivePercent(count: Int) throws {
         var (whole, left, right) = (DistinctSketch(), DistinctSketch(), DistinctSketch())
         for number in 0 ..< count {
             let element = ByteBuffer(string: "element \(number)")
@@ -87,6 +87,8 @@ import Testing
         }
         left.merge(right)
         #expect(left == whole)
+        right.merge(whole)
+        #expect(right == whole)
         // Three standard errors of 1.6 %.
         #expect(abs(Int(whole.estimate) - count) <= count / 20, "\(whole.estimate) of \(count)")
         let bytes = whole.canonicalBytes()

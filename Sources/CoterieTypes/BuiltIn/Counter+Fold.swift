@@ -21,8 +21,8 @@ extension ReplicatedCounter {
     public static var folds: Bool { true }
 
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
-        let entries = try CounterEntries(object)
-        let lives = Set(entries.all.map(\.dot.replica)).sorted().filter(occasion.mayFold)
+        let entries = try LiveCounterEntry.all(in: object)
+        let lives = Set(entries.map(\.dot.replica)).sorted().filter(occasion.mayFold)
         guard let first = lives.first else { return nil }
         var fold = CounterFold(entries, taken: try taken(in: object), of: first, occasion)
         for life in lives {
@@ -52,23 +52,23 @@ private struct CounterFold {
         var copies: [Dot] = []
     }
 
-    private let entries: CounterEntries
+    private let entries: [LiveCounterEntry]
     var life: ReplicaID
     private let occasion: FoldOccasion
     private let taken: Set<OperationID>
     private var copies: [OperationID: [Dot]] = [:]
 
-    init(_ entries: CounterEntries, taken: Set<OperationID>, of life: ReplicaID, _ occasion: FoldOccasion) {
+    init(_ entries: [LiveCounterEntry], taken: Set<OperationID>, of life: ReplicaID, _ occasion: FoldOccasion) {
         (self.entries, self.taken, self.life, self.occasion) = (entries, taken, life, occasion)
-        copies.reserveCapacity(entries.all.count)
-        for entry in entries.all {
+        copies.reserveCapacity(entries.count)
+        for entry in entries {
             if case .addition(_, let id?) = entry.entry { copies[id, default: []].append(entry.dot) }
         }
     }
 
     var change: TypeChange? {
         var closings: [(dot: Dot, last: Dot, before: UInt64)] = []
-        for entry in entries.all {
+        for entry in entries {
             guard case .closing(let last, let before) = entry.entry, last.replica == life else { continue }
             closings.append((entry.dot, last, before))
         }
@@ -116,7 +116,7 @@ private struct CounterFold {
     }
 
     private var folds: [(dot: Dot, sum: Int64)] {
-        entries.all.compactMap { entry in
+        entries.compactMap { entry in
             guard case .fold(let sum, let anchor) = entry.entry, anchor.replica == life else { return nil }
             return (entry.dot, sum)
         }
@@ -124,7 +124,7 @@ private struct CounterFold {
 
     /// Additions of this life that no retry can follow any more, ascending.
     private func additions(before round: UInt64) -> [Addition] {
-        entries.all.compactMap { entry in
+        entries.compactMap { entry in
             guard entry.dot.replica == life, case .addition(let amount, let id) = entry.entry else { return nil }
             guard let id else { return Addition(dot: entry.dot, amount: amount) }
             let copies = copies[id] ?? []
@@ -134,8 +134,8 @@ private struct CounterFold {
     }
 
     /// Names of this life's resets that nobody has to remember any more.
-    private func expired(before round: UInt64) -> [CounterEntries.Entry] {
-        entries.all.filter { entry in
+    private func expired(before round: UInt64) -> [LiveCounterEntry] {
+        entries.filter { entry in
             guard entry.dot.replica == life, case .taken(let names) = entry.entry else { return false }
             return names.allSatisfy { $0.round > 0 && $0.round < round }
         }

@@ -42,7 +42,7 @@ public enum ReplicatedCounter: ReplicatedType {
         switch operation {
         case .reset:
             try checkFolds(occasion, of: object)
-            let dropped = try CounterEntries(object).all.filter { occasion.acts(on: $0.dot) }
+            let dropped = try LiveCounterEntry.all(in: object).filter { occasion.acts(on: $0.dot) }
             let names = Set(dropped.flatMap(\.entry.names)).sorted()
             return TypeChange(
                 drops: dropped.map(\.dot),
@@ -137,21 +137,19 @@ public enum ReplicatedCounter: ReplicatedType {
     }
 }
 
-/// The live dots of a counter, decoded.
-struct CounterEntries {
-    struct Entry {
-        let dot: Dot
-        let entry: CounterEntry
-    }
+/// A live dot of a counter, decoded.
+struct LiveCounterEntry {
+    let dot: Dot
+    let entry: CounterEntry
 
     /// Ascending by dot.
-    private(set) var all: [Entry] = []
-
-    init(_ object: CausalObject) throws(TypeFault) {
+    static func all(in object: CausalObject) throws(TypeFault) -> [Self] {
+        var all: [Self] = []
         all.reserveCapacity(object.siblings.count)
         try object.siblings.visit { (sibling) throws(TypeFault) in
-            all.append(Entry(dot: sibling.dot, entry: try CounterEntry(sibling)))
+            all.append(Self(dot: sibling.dot, entry: try CounterEntry(sibling)))
         }
+        return all
     }
 }
 
