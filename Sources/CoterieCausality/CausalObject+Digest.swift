@@ -18,6 +18,19 @@ extension CausalObject {
         return sum
     }
 
+    /// The same, by way of another state whose digest is known: only dots that differ are hashed. As long as `SiblingList.lacking` takes.
+    package func digest(near other: CausalObject, whoseDigestIs known: UInt64) -> UInt64 {
+        guard min(siblings.count, other.siblings.count) > Self.fewToHash else {
+            return isInTheState(of: other) ? known : digest
+        }
+        let different = siblings.differing(from: other.siblings)
+        return different.reduce(known ^ CausalDigest.hash(other.context) ^ CausalDigest.hash(context)) {
+            $0 ^ CausalDigest.hash(liveDot: $1.dot)
+        }
+    }
+
+    private static let fewToHash = 8
+
     /// Whether both are the same state, as equal digests say: equal contexts and equal live dots. Payloads are not looked
     /// at, since a dot names its payload. O(siblings + entries).
     public func isInTheState(of other: CausalObject) -> Bool {

@@ -50,7 +50,7 @@ extension CausalObject {
         }
     }
 
-    private func siblings(unseenBy seen: VersionVector) -> [Sibling] {
+    func siblings(unseenBy seen: VersionVector) -> [Sibling] {
         guard siblings.anySatisfy({ seen.covers($0.dot) }) else { return siblings.array }
         var unseen: [Sibling] = []
         siblings.visit { if !seen.covers($0.dot) { unseen.append($0) } }

@@ -5,6 +5,7 @@ public enum EncodingFault: Error, Hashable, Sendable {
     /// A part of an encoding, by the name under which the format's comment knows it.
     public enum Field: String, Hashable, Sendable {
         case version
+        case digest
         case entryCount = "entry count"
         case member = "member number"
         case nonce = "incarnation's nonce"

@@ -209,6 +209,12 @@ extension SiblingList {
         return found
     }
 
+    /// Those that only one of the two has.
+    package func differing(from other: SiblingList) -> [Sibling] {
+        let own = lacking(in: other)
+        return count - own.count == other.count ? own : own + other.lacking(in: self)
+    }
+
     /// Takes in one that is not there. As `replace`; a second one needs no array of its own.
     mutating func insert(_ new: Sibling) {
         switch storage {
@@ -242,18 +248,14 @@ extension SiblingList {
 extension SiblingList {
     package var isPaged: Bool { if case .paged = storage { true } else { false } }
 
-    /// From about so many names on it is quicker to look at all payloads: an estimate.
-    private static let mostNames = 32
-
     /// At least those whose labels have one of the kinds or of the names, and perhaps all: each must still be looked at.
     ///
-    /// Of a large object that a node keeps in memory it takes O(√count), and a look at four bytes of each sibling for each name; else O(1).
+    /// Of a large object that a node keeps in memory it takes O(√count), and a look at four bytes of each sibling where there are names; else O(1).
     public func candidates(
         kinds: UInt8 = 0, names: @autoclosure () -> [Label.Name] = [], by labelling: any Labelling.Type
     ) -> SiblingList {
         guard case .paged(let pages) = storage, pages.labelling == labelling else { return self }
-        let names = names()
-        return names.count > Self.mostNames ? self : SiblingList(pages.labelled(kinds: kinds, names: names))
+        return SiblingList(pages.labelled(kinds: kinds, names: names()))
     }
 
     /// The positions of siblings of these kinds whose labels tell that no other has their name, and at least the rest of these kinds.

@@ -24,11 +24,6 @@ import NIOCore
         kinds = labels.reduce(0) { $0 | $1.kinds }
         payloadBytes = siblings.payloadBytes
     }
-
-    /// Without a branch, so that the compiler may compare many at once.
-    func mayHave(_ name: Label.Name) -> Bool {
-        labels.withUnsafeBufferPointer { $0.reduce(0 as UInt32) { $0 | ($1.has(name) ? 1 : 0) } } != 0
-    }
 }
 
 /// All pages of one state. Never changed.
@@ -102,13 +97,27 @@ import NIOCore
         return SiblingPages(pages: own, labelling)
     }
 
-    /// Those whose labels have one of the kinds, or one of the names.
+    /// At least those whose labels have one of the kinds, or one of the names.
     func labelled(kinds: UInt8, names: [Label.Name]) -> [Sibling] {
         if names.isEmpty, self.kinds & kinds == 0 { return [] }
+        if names.count > Self.fewNames { return labelled(kinds: kinds, in: LabelFilter(names)) }
         var found: [Sibling] = []
-        for page in pages where page.kinds & kinds != 0 || names.contains(where: { page.mayHave($0) }) {
+        for page in pages where page.kinds & kinds != 0 || names.contains(where: { page.labels.has($0) }) {
             for (slot, label) in page.labels.enumerated()
             where label.kinds & kinds != 0 || names.contains(where: { label.has($0) }) {
+                found.append(page.siblings[slot])
+            }
+        }
+        return found
+    }
+
+    /// For so many it is quicker to go through all labels once for each: an estimate.
+    private static let fewNames = 4
+
+    private func labelled(kinds: UInt8, in filter: LabelFilter) -> [Sibling] {
+        var found: [Sibling] = []
+        for page in pages {
+            for (slot, label) in page.labels.enumerated() where label.kinds & kinds != 0 || filter.mayHave(label) {
                 found.append(page.siblings[slot])
             }
         }

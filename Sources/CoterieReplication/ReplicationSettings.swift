@@ -71,6 +71,8 @@ public struct ReplicationSettings: Hashable, Sendable {
     /// About how many bytes of large objects are kept in memory, so that what has changed in them is known. An object that
     /// is not there is written whole.
     public var knownObjectBytes = 64 << 20
+    /// About how many bytes of large objects a node keeps that it has read lately and does not own.
+    public var lastReadBytes = 32 << 20
     /// Counters, and maps with counters in them, are made smaller once they have so many live entries.
     public var foldedEntries = 32
     /// For tests of the tests only.
@@ -116,6 +118,7 @@ public struct ReplicationSettings: Hashable, Sendable {
         if mergesRemembered < 0 { return "mergesRemembered must be 0 or more, not \(mergesRemembered)" }
         if largeObjectBytes < 1 { return "largeObjectBytes must be 1 or more, not \(largeObjectBytes)" }
         if knownObjectBytes < 0 { return "knownObjectBytes must be 0 or more, not \(knownObjectBytes)" }
+        if lastReadBytes < 0 { return "lastReadBytes must be 0 or more, not \(lastReadBytes)" }
         if foldedEntries < 1 { return "foldedEntries must be 1 or more, not \(foldedEntries)" }
         if markersRemembered < 1 { return "markersRemembered must be 1 or more, not \(markersRemembered)" }
         if endingsRemembered < 1 { return "endingsRemembered must be 1 or more, not \(endingsRemembered)" }

@@ -16,7 +16,7 @@ extension Confirm {
                     $0.field(1, varint: UInt64(key.partition.rawValue))
                     $0.present(2, bytes: key.key.bytes)
                     $0.present(3, fixed64: key.digest)
-                    if let projection = key.projection { $0.present(4) { projection.encode(into: &$0) } }
+                    key.abridgement?.encode(into: &$0, fields: (projection: 4, seen: 5))
                 }
             }
         }
@@ -41,19 +41,20 @@ extension Confirm.Key {
         var partition = PartitionIndex(0)
         var key: ObjectKey?
         var digest: UInt64?
-        var projection: Projection?
+        var abridgement: Abridgement?
         while try reader.next() {
             switch reader.field {
             case 1: partition = try reader.partition()
             case 2: key = try reader.key()
             case 3: digest = try reader.fixed64()
-            case 4: projection = try reader.message(Projection.init(decoding:))
+            case 4: abridgement = .projection(try reader.message(Projection.init(decoding:)))
+            case 5: abridgement = .delta(beyond: try reader.vector())
             default: try reader.skip()
             }
         }
         guard let key else { throw .missingField(2) }
         guard let digest else { throw .missingField(3) }
-        self.init(partition: partition, key: key, digest: digest, projection: projection)
+        self.init(partition: partition, key: key, digest: digest, abridgement: abridgement)
     }
 }
 

@@ -156,8 +156,10 @@ extension Fetch {
         if !floor.isEmpty { out.writeOptional(7, floor) }
         if hints { out.write(atMost: 20) { $0.field(8, varint: 1) } }
         if let timeLeft { out.writePresent(9, zigzag: timeLeft.nanoseconds) }
-        if let projection {
-            out.write(atMost: projection.mostBytes) { $0.present(10) { projection.encode(into: &$0) } }
+        if let abridgement {
+            out.write(atMost: abridgement.mostBytes) {
+                abridgement.encode(into: &$0, fields: (projection: 10, seen: 11))
+            }
         }
     }
 
@@ -171,7 +173,7 @@ extension Fetch {
         var floor = VersionVector()
         var hints = false
         var timeLeft: TimeSpan?
-        var projection: Projection?
+        var abridgement: Abridgement?
         while try reader.next() {
             switch reader.field {
             case 1: exchange = try reader.varint()
@@ -183,7 +185,8 @@ extension Fetch {
             case 7: floor = try reader.vector()
             case 8: hints = try reader.bool()
             case 9: timeLeft = try reader.span()
-            case 10: projection = try reader.message(Projection.init(decoding:))
+            case 10: abridgement = .projection(try reader.message(Projection.init(decoding:)))
+            case 11: abridgement = .delta(beyond: try reader.vector())
             default: try reader.skip()
             }
         }
@@ -191,7 +194,7 @@ extension Fetch {
         guard let key else { throw .missingField(5) }
         self.init(
             exchange: exchange, epoch: epoch, group: Group(partition: partition, n: n), key: key, digest: digest,
-            floor: floor, hints: hints, timeLeft: timeLeft, projection: projection)
+            floor: floor, hints: hints, timeLeft: timeLeft, abridgement: abridgement)
     }
 }
 
@@ -227,12 +230,13 @@ extension FetchReply {
 }
 
 extension FetchReply.Status {
-    /// One of the fields 4 to 7, or 9.
+    /// One of the fields 4 to 7, 9 or 10.
     func encode(into out: inout ByteBuffer) {
         switch self {
         case .same: out.writePresent(4, varint: 1)
         case .object(let object): out.writeField(5, bytes: object)
         case .projection(let object): out.writeField(9, bytes: object)
+        case .delta(let delta): out.writeField(10, bytes: delta)
         case .absent: out.writePresent(6, varint: 1)
         case .refused(let code): out.writePresent(7, varint: UInt64(code.rawValue))
         }
@@ -246,6 +250,7 @@ extension FetchReply.Status {
         case 6 where try reader.bool(): self = .absent
         case 7: self = .refused(try reader.errorCode())
         case 9: self = .projection(try reader.slice())
+        case 10: self = .delta(try reader.slice())
         default:
             try reader.skip()
             return nil

@@ -12,17 +12,17 @@ public struct Confirm: Hashable, Sendable {
         /// The `CausalObject.digest` of what the asker holds.
         public var digest: UInt64
         /// Where a large object differs, only this is needed.
-        public var projection: Projection?
+        public var abridgement: Abridgement?
 
-        public init(partition: PartitionIndex, key: ObjectKey, digest: UInt64, projection: Projection? = nil) {
+        public init(partition: PartitionIndex, key: ObjectKey, digest: UInt64, abridgement: Abridgement? = nil) {
             self.partition = partition
             self.key = key
             self.digest = digest
-            self.projection = projection
+            self.abridgement = abridgement
         }
 
-        /// Of its key and its names, at most.
-        package var bytes: Int { key.bytes.readableBytes + (projection?.mostBytes ?? 0) }
+        /// Of its key and its abridgement, at most.
+        package var bytes: Int { key.bytes.readableBytes + (abridgement?.mostBytes ?? 0) }
     }
     public var exchange: UInt64
     public var epoch: Epoch

@@ -271,12 +271,12 @@ public struct Fetch: Hashable, Sendable {
     public var timeLeft: TimeSpan?
 
     /// Of a large object only this is needed.
-    public var projection: Projection?
+    public var abridgement: Abridgement?
 
     public init(
         exchange: UInt64, epoch: Epoch, group: Group, key: ObjectKey, digest: UInt64?,
         floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan? = nil,
-        projection: Projection? = nil
+        abridgement: Abridgement? = nil
     ) {
         self.exchange = exchange
         self.epoch = epoch
@@ -285,7 +285,7 @@ public struct Fetch: Hashable, Sendable {
         self.digest = digest
         self.floor = floor
         self.hints = hints
-        self.projection = projection
+        self.abridgement = abridgement
         self.timeLeft = timeLeft
     }
 }
@@ -297,13 +297,15 @@ public struct FetchReply: Hashable, Sendable {
         case object(ByteBuffer)
         /// The same with only those siblings that the fetch's projection asks for. Never to be stored.
         case projection(ByteBuffer)
+        /// The object without the payloads that the asker has seen.
+        case delta(ByteBuffer)
         case absent
         case refused(ErrorCode)
 
-        /// The encoded object or projection, where it brings one.
+        /// The encoded object, projection or delta, where it brings one.
         package var content: ByteBuffer? {
             switch self {
-            case .object(let bytes), .projection(let bytes): bytes
+            case .object(let bytes), .projection(let bytes), .delta(let bytes): bytes
             case .same, .absent, .refused: nil
             }
         }

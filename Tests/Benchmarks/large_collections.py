@@ -3,6 +3,7 @@
     large_collections.py COTERIE SIZE...
 """
 
+import subprocess
 import sys
 import tempfile
 import time
@@ -25,7 +26,7 @@ def by_node(target, size=10_000, count=3_000):
     fill_hash(target, "hash", size)
     return [
         redis_row(Target(target.name, target.pids, [port]), f"{words.split()[0]} at n{number}", count, f"-r {size} {words}")
-        for words in OF_A_FIELD
+        for words in (*OF_A_FIELD, "HLEN hash")
         for number, port in enumerate(target.ports, 1)
     ]
 
@@ -59,7 +60,19 @@ def of_redis(target, size, count=1_000):
         [row(words) for words in ("HSET hash{} # w", "HGET hash{} #", "HLEN hash{}", "ZRANK scores{} #", best, "PFADD sketch{} #")]
         + [row(words, count // 4) for words in ("HGETALL hash{}", "SMEMBERS set{}", "SINTER set{} set{}")]
         + [row("ZINCRBY scores{} 1.5 #", max(count, size)), row(best, note=" of sums")]
+        + [row("HSET hash{}" + " # w" * 100, count // 4, " of 100"), row("PFCOUNT" + " sketch{}" * 7, note=" of 7")]
+        + [of_a_leaderboard(target, size, count)]
     )
+
+
+def of_a_leaderboard(target, size, count):
+    """The best ten, while twenty clients add to scores through another owner. The processor time is that of both."""
+    writing = f"redis-benchmark -p {target.ports[1]} -c 20 -l -r {size} ZINCRBY scores{size} 1 __rand_int__"
+    with subprocess.Popen(writing.split(), stdout=subprocess.DEVNULL) as writers:
+        try:
+            return redis_row(target, f"a leaderboard, {size:,}", count, f"-c 20 ZREVRANGE scores{size} 0 9")
+        finally:
+            writers.kill()
 
 
 def of_riak(target, size, count=200):

@@ -6,13 +6,6 @@ import Testing
 
 @testable import CoterieCausality
 
-/// Counters that end in 7 have a kind.
-private enum ByPayload: Labelling {
-    static func label(of payload: UnsafeRawBufferPointer) -> Label {
-        Label(kinds: payload.last == UInt8(ascii: "7") ? 2 : 0, name: Label.Name(payload))
-    }
-}
-
 private enum ByNothing: Labelling {
     static func label(of payload: UnsafeRawBufferPointer) -> Label { Label(kinds: 0) }
 }
@@ -20,12 +13,6 @@ private enum ByNothing: Labelling {
 @Suite struct SiblingListTests {
     private func siblings(_ dots: some Sequence<Dot>) -> [Sibling] {
         dots.sorted().map { Sibling(dot: $0, payload: payload(of: $0)) }
-    }
-
-    private func paged(_ object: CausalObject) -> CausalObject {
-        var object = object
-        object.page(by: ByPayload.self)
-        return object
     }
 
     /// They grow and shrink in turn, by few and by many.
@@ -53,6 +40,17 @@ private enum ByNothing: Labelling {
             try #require(list.position(of: asked) == model.count { $0 < asked })
             let found = list.candidates(kinds: 2, names: [Label.Name(payload(of: asked))], by: ByPayload.self)
             try #require(Array(found) == expected.filter { !isPaged || $0.dot == asked || $0.dot.counter % 10 == 7 })
+        }
+    }
+
+    @Test(arguments: [1, 4, 5, 100]) func anyNumberOfNamesIsFoundAmongFewOthers(count: Int) throws {
+        let all = siblings((1 ... 300).map { a($0) })
+        let list = SiblingList(SiblingPages(all, ByPayload.self))
+        for first in stride(from: 0, to: all.count, by: count) {
+            let named = all[first ..< first + count]
+            let wanted = Set(named + all.filter { $0.dot.counter % 10 == 7 })
+            let found = list.candidates(kinds: 2, names: named.map { Label.Name($0.payload) }, by: ByPayload.self)
+            try #require(wanted.isSubset(of: found) && found.count < wanted.count + 10)
         }
     }
 

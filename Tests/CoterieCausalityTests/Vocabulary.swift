@@ -68,3 +68,16 @@ func bytes(_ hex: String) -> ByteBuffer {
             return UInt8(digits[start ..< digits.index(start, offsetBy: 2)], radix: 16)!
         })
 }
+
+/// Counters that end in 7 have a kind.
+enum ByPayload: Labelling {
+    static func label(of payload: UnsafeRawBufferPointer) -> Label {
+        Label(kinds: payload.last == UInt8(ascii: "7") ? 2 : 0, name: Label.Name(payload))
+    }
+}
+
+func paged(_ object: CausalObject) -> CausalObject {
+    var object = object
+    object.page(by: ByPayload.self)
+    return object
+}

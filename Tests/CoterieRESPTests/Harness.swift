@@ -104,7 +104,10 @@ final class Conversation {
         var settings = RESPDoor.Settings()
         change(&settings)
         // What is drawn is always the first.
-        client = RESPClient(node: node, door: DoorFigures { 0 }, id: 7, address: "127.0.0.1:1") { _ in 0 }
+        client = RESPClient(
+            node: node, door: DoorFigures { 0 }, rankings: Rankings(limit: settings.rankingBytes), id: 7,
+            address: "127.0.0.1:1"
+        ) { _ in 0 }
         channel = EmbeddedChannel(
             handler: RESPSession(
                 client, roster: roster, settings: settings, held: ByteBudget(limit: node.limits.maxHeldBytes),

@@ -153,7 +153,7 @@ import Testing
         let token = cluster.ask(node, get("k", type: "redis"))
         cluster.settle()
         var (fetch, from, to) = try #require(asked)
-        fetch.projection = Projection(onto: [])
+        fetch.abridgement = Projection(onto: []).map { .projection($0) }
         cluster.feed(.peer(.fetch(fetch), from: from), to: to)
         cluster.settle()
         #expect(cluster.reply(token)?.object?.siblings.count == 300)

@@ -115,7 +115,7 @@ import Testing
             try #require(table.ascending().map { table.names[$0] } == members)
         case .sortedSet(let scores):
             try #require(names(.sortedSet).count == scores.count)
-            let ranking = RedisRanking(try RedisTable(of: .sortedSet, in: object))
+            let ranking = try RedisRanking(object)
             for (isReversed, all) in [(false, scores), (true, scores.reversed())] {
                 for name in self.names {
                     try #require(ranking.rank(of: name, isReversed: isReversed) == all.firstIndex { $0.member == name })

@@ -127,6 +127,10 @@ struct RandomMessages {
         return options
     }
 
+    private mutating func abridgement() -> Abridgement? {
+        projection().map { .projection($0) } ?? maybe { .delta(beyond: $0.vector()) }
+    }
+
     private mutating func projection() -> Projection? { flag() ? Projection(onto: list { $0.bytes() }) : nil }
 
     mutating func operation() -> Operation {
@@ -229,7 +233,8 @@ struct RandomMessages {
     }
 
     private mutating func status() -> FetchReply.Status {
-        generator.pick([.same, .object(bytes()), .projection(bytes()), .absent, .refused(errorCode())]) ?? .same
+        generator.pick([.same, .object(bytes()), .projection(bytes()), .delta(bytes()), .absent, .refused(errorCode())])
+            ?? .same
     }
 
     private mutating func nextOfReplicas(_ kind: MessageKind) -> Message {
@@ -245,7 +250,8 @@ struct RandomMessages {
                 Fetch(
                     exchange: number(), epoch: epoch(), group: group(), key: key(), digest: maybe { $0.number() },
                     floor: vector(), hints: flag(),
-                    timeLeft: maybe { TimeSpan(nanoseconds: Int64(bitPattern: $0.number())) }, projection: projection())
+                    timeLeft: maybe { TimeSpan(nanoseconds: Int64(bitPattern: $0.number())) },
+                    abridgement: abridgement())
             )
         case .fetchReply:
             return .fetchReply(
@@ -253,7 +259,7 @@ struct RandomMessages {
         case .confirm:
             let keys = list {
                 Confirm.Key(
-                    partition: $0.group().partition, key: $0.key(), digest: $0.number(), projection: $0.projection())
+                    partition: $0.group().partition, key: $0.key(), digest: $0.number(), abridgement: $0.abridgement())
             }
             return .confirm(Confirm(exchange: number(), epoch: epoch(), keys: keys, timeLeft: span()))
         case .confirmed:

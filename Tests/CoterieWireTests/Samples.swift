@@ -166,7 +166,7 @@ enum Samples {
         let e = Epoch(4)
         let write = Store.Event(dot: Dot(minter, 7), previous: 3)
         var projecting = Fetch(exchange: 300, epoch: e, group: group, key: key, digest: nil)
-        projecting.projection = Projection(onto: [ByteBuffer(string: "a"), ByteBuffer()])
+        projecting.abridgement = Projection(onto: [ByteBuffer(string: "a"), ByteBuffer()]).map { .projection($0) }
         return [
             (
                 "store",
@@ -235,6 +235,19 @@ enum Samples {
             ),
             ("fetch-same", .fetchReply(FetchReply(exchange: 300, epoch: e, round: 1, status: .same))),
             ("fetch-object", .fetchReply(FetchReply(exchange: 300, epoch: e, status: .object(object.encoded())))),
+            (
+                "fetch-having-seen",
+                .fetch(
+                    Fetch(
+                        exchange: 300, epoch: e, group: group, key: key, digest: 7,
+                        abridgement: .delta(beyond: object.context)))
+            ),
+            (
+                "fetch-delta",
+                .fetchReply(
+                    FetchReply(exchange: 300, epoch: e, status: .delta(object.delta(beyond: object.context, digest: 7)))
+                )
+            ),
             ("fetch-projecting", .fetch(projecting)),
             (
                 "fetch-projection",

@@ -31,6 +31,10 @@ extension Part {
         collection("hash of 1,000: all", RedisUnion.self, of: pair) {
             use(try RedisTable(of: .hash, in: $0).ascending())
         },
+        collection("hash of 1,000: delta", RedisUnion.self, of: pair) {
+            var own = $0
+            use(try own.merge(delta: $0.delta(beyond: $0.context, digest: 1)))
+        },
     ]
 
     private static func field(_ number: Int) -> MapOperation {
@@ -54,7 +58,7 @@ extension Part {
     }
 
     private static func bestTen(of object: CausalObject) throws -> [RedisScore] {
-        RedisRanking(try RedisTable(of: .sortedSet, in: object)).page(offset: 0, limit: 10, isReversed: true)
+        try RedisRanking(object).page(offset: 0, limit: 10, isReversed: true)
     }
 
     private static func collection<T: ReplicatedType>(

@@ -10,27 +10,39 @@ extension RESPClient {
     func hscan(_ arguments: Arguments) throws(RESPError) -> Step { try scan(arguments, .hash, as: .pairs) }
 
     func zscan(_ arguments: Arguments) throws(RESPError) -> Step {
-        try scan(arguments, .sortedSet) { table, pattern in
-            let all = RedisRanking(table).page(offset: 0, limit: .max, isReversed: false)
-            let fitting = all.filter { pattern?.matches($0.member) ?? true }
-            return .array(fitting.flatMap { [.bulk($0.member), .string($0.score.redisText)] })
+        let scan = try Scan(arguments)
+        return readRanking(arguments[1]) { ranking in
+            scan.answer {
+                let all = ranking.page(offset: 0, limit: .max, isReversed: false)
+                let fitting = all.filter { scan.pattern?.matches($0.member) ?? true }
+                return .array(fitting.flatMap { [.bulk($0.member), .string($0.score.redisText)] })
+            }
         }
     }
 
     private func scan(
         _ arguments: Arguments, _ family: RedisFamily, as form: TableAnswer.Form
     ) throws(RESPError) -> Step {
-        try scan(arguments, family) { table, pattern in
-            let fitting = table.numbers { pattern?.matches($0) ?? true }
-            return .table(TableAnswer(table: table, form: form, numbers: table.ascending(fitting)))
+        let scan = try Scan(arguments)
+        return read(arguments[1], .undecoded) { (found) throws(RESPError) in
+            let table = try found.table(of: family)
+            let answer = scan.answer {
+                let fitting = table.numbers { scan.pattern?.matches($0) ?? true }
+                return .table(TableAnswer(table: table, form: form, numbers: table.ascending(fitting)))
+            }
+            return .answer(answer)
         }
     }
+}
 
-    private func scan(
-        _ arguments: Arguments, _ family: RedisFamily, _ parts: @escaping @Sendable (RedisTable, Pattern?) -> RESPValue
-    ) throws(RESPError) -> Step {
+/// The cursor and the options.
+private struct Scan {
+    private let isFirst: Bool
+    private(set) var pattern: Pattern?
+
+    init(_ arguments: Arguments) throws(RESPError) {
         guard let cursor = arguments[2].wholeNumber, cursor >= 0 else { throw .bad("invalid cursor") }
-        var pattern: Pattern?
+        isFirst = cursor == 0
         var reader = OptionReader(arguments, from: 3)
         while let option = reader.next() {
             switch option {
@@ -39,9 +51,7 @@ extension RESPClient {
             default: throw .syntax
             }
         }
-        return read(arguments[1], .undecoded) { [pattern] (found) throws(RESPError) in
-            let table = try found.table(of: family)
-            return .answer(.array([.string("0"), cursor == 0 ? parts(table, pattern) : .array([])]))
-        }
     }
+
+    func answer(_ parts: () -> RESPValue) -> RESPValue { .array([.string("0"), isFirst ? parts() : .array([])]) }
 }

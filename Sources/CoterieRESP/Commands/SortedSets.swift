@@ -16,11 +16,16 @@ extension RESPClient {
         }
     }
 
-    private func readRanking(
+    func readRanking(
         _ name: ByteBuffer, _ answer: @escaping @Sendable (RedisRanking) throws(RESPError) -> RESPValue
     ) -> Step {
         read(name, .undecoded) { (found) throws(RESPError) in
-            .answer(try answer(RedisRanking(try found.table(of: .sortedSet))))
+            let object = try found.whole(of: .sortedSet)
+            let ranking: RedisRanking
+            do throws(TypeFault) { ranking = try self.rankings.ranking(of: object, key: name) } catch {
+                throw .bad("\(error)")
+            }
+            return .answer(try answer(ranking))
         }
     }
 
@@ -110,7 +115,9 @@ extension RESPClient {
 
     // MARK: Reading
 
-    func zcard(_ arguments: Arguments) throws(RESPError) -> Step { count(arguments[1], .sortedSet) }
+    func zcard(_ arguments: Arguments) throws(RESPError) -> Step {
+        rankings.has(arguments[1]) ? readRanking(arguments[1]) { .count($0.count) } : count(arguments[1], .sortedSet)
+    }
 
     func zscore(_ arguments: Arguments) throws(RESPError) -> Step {
         read(arguments[1], .named([arguments[2]])) { (found) throws(RESPError) in
@@ -128,7 +135,7 @@ extension RESPClient {
 
     func zcount(_ arguments: Arguments) throws(RESPError) -> Step {
         let range = try ScoreRange(arguments[2], arguments[3])
-        return readRanking(arguments[1]) { .count($0.scores.count(where: range.contains)) }
+        return readRanking(arguments[1]) { .count($0.count(where: range.contains)) }
     }
 
     func zrank(_ arguments: Arguments) throws(RESPError) -> Step { rank(arguments, isReversed: false) }
@@ -170,7 +177,7 @@ extension RESPClient {
                 found = ranking.page(
                     offset: options.offset, limit: options.limit, isReversed: options.isReversed, where: range.contains)
             } else {
-                let range = Self.range(try arguments.whole(2), try arguments.whole(3), of: ranking.scores.count)
+                let range = Self.range(try arguments.whole(2), try arguments.whole(3), of: ranking.count)
                 found = ranking.page(offset: range.lowerBound, limit: range.count, isReversed: options.isReversed)
             }
             guard options.showsScores else { return .array(found.map { .bulk($0.member) }) }

@@ -12,6 +12,7 @@ import NIOCore
 final class RESPClient: @unchecked Sendable {
     let node: any RESPNode
     let door: DoorFigures
+    let rankings: Rankings
     /// Counts connections.
     let id: Int
     let address: String
@@ -29,11 +30,12 @@ final class RESPClient: @unchecked Sendable {
     let answerString: @Sendable (ClientReply) throws(RESPError) -> Step
 
     init(
-        node: any RESPNode, door: DoorFigures, id: Int, address: String = "",
+        node: any RESPNode, door: DoorFigures, rankings: Rankings, id: Int, address: String = "",
         draw: @escaping @Sendable (Int) -> Int = { Int.random(in: 0 ..< $0) }
     ) {
         self.node = node
         self.door = door
+        self.rankings = rankings
         self.id = id
         self.address = address
         self.draw = draw
@@ -93,19 +95,20 @@ final class RESPClient: @unchecked Sendable {
             return state
         }
 
-        private var whole: CausalObject {
+        /// Empty where nothing is there.
+        func whole(of family: RedisFamily) throws(RESPError) -> CausalObject {
             precondition(isWhole, "only a part of the key was asked for")
-            return object
+            return try state(of: family) == nil ? CausalObject() : object
         }
 
         /// All its fields or members; `undecoded` is enough.
         func names(of family: RedisFamily) throws(RESPError) -> RedisNames {
-            RedisNames(of: family, in: try state(of: family) == nil ? CausalObject() : whole)
+            RedisNames(of: family, in: try whole(of: family))
         }
 
         /// The same with what they hold.
         func table(of family: RedisFamily) throws(RESPError) -> RedisTable {
-            let shown = try state(of: family) == nil ? CausalObject() : whole
+            let shown = try whole(of: family)
             do throws(TypeFault) { return try RedisTable(of: family, in: shown) } catch { throw .bad("\(error)") }
         }
     }

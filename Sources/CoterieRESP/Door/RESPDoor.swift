@@ -21,6 +21,8 @@ public struct RESPDoor: Sendable {
         public var maxCommandBytes = 64 << 20
         /// Words of one command.
         public var maxArguments = 1 << 20
+        /// Bytes that each event loop keeps of large sorted sets that were ranked lately, about; 0: none.
+        public var rankingBytes = 32 << 20
         /// A command that has begun to come must go on coming, and be whole after twice so long at the latest.
         public var commandTimeout = TimeSpan.seconds(120)
         /// After so long without a command a connection is closed; zero: never.
@@ -52,10 +54,11 @@ public struct RESPDoor: Sendable {
         let figures = DoorFigures { [listener] in listener.count }
         try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
             let roster = Roster(before: node(loop), on: loop)
+            let rankings = Rankings(limit: settings.rankingBytes)
             return { channel in
                 let id = figures.accepted.add(1, ordering: .relaxed).newValue
                 let address = channel.remoteAddress.map { "\($0.endpoint)" } ?? ""
-                let client = RESPClient(node: roster.node, door: figures, id: id, address: address)
+                let client = RESPClient(node: roster.node, door: figures, rankings: rankings, id: id, address: address)
                 return RESPSession(client, roster: roster, settings: settings, held: held, logger: logger)
             }
         }

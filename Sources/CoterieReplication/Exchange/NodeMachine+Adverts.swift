@@ -23,6 +23,7 @@ extension NodeMachine {
         tendLayout(now)
         forgetOldQuestions(now)
         repairedWhole = []
+        lastReads.tick()
         tendRounds(now, &effects)
         tendListings(now, &effects)
         // What is copied while slots move may be given away soon.

@@ -50,6 +50,10 @@ public struct Counters: Equatable, Sendable {
     /// Reads that were answered with a part of a large object; those that were made anew with the whole, since replicas differed in it.
     public var projectedReads = 0
     public var projectionMismatches = 0
+    /// Reads whose answer rests on a delta.
+    public var deltaReads = 0
+    /// Reads at a node that is no owner which built on its last one.
+    public var repeatedReads = 0
     /// Requests, and parts of them, whose time was up before anything was done: dropped.
     public var expired = 0
     /// How often background work had to wait for its budget; how often that was cut because requests were slow.
@@ -122,6 +126,7 @@ public struct Counters: Equatable, Sendable {
             ("read_repairs_skipped", readRepairsSkipped),
             ("stores", stores), ("fetches", fetches), ("digest_hits", digestHits), ("confirmed_reads", confirmedReads),
             ("projected_reads", projectedReads), ("projection_mismatches", projectionMismatches),
+            ("delta_reads", deltaReads), ("repeated_reads", repeatedReads),
             ("stale_epochs", staleEpochs),
             ("discarded_siblings", discardedSiblings), ("sibling_warnings", siblingWarnings),
             ("identity_renewals", renewals), ("corrupt_records", faults), ("causality_faults", causalityFaults),

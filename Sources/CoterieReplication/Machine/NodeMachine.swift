@@ -108,8 +108,9 @@ public final class NodeMachine {
     var parked: [UInt64] = []
     /// Requests that are answered and kept for late answers.
     var lingering = Lingering()
-    /// Keys that were read whole since the last tick of anti-entropy, because their projections differed.
+    /// Keys that reads have set out to repair since the last tick of anti-entropy, because projections or deltas showed a difference.
     var repairedWhole: Set<ObjectKey> = []
+    var lastReads = LastReads()
     var arrears = Arrears()
     /// Until all members were connected.
     var comeback: Comeback?

@@ -25,14 +25,16 @@ extension NodeMachine {
         if let code = objection(toReading: fetch.group, fetch.key, epoch: fetch.epoch, from: member, &effects) {
             return answer(fetch, .refused(code), member, &effects)
         }
-        switch engine.find(fetch.group, fetch.key.bytes, pagedBy: { labelling(fetch.key, fetch.projection) }) {
+        switch engine.find(
+            fetch.group, fetch.key.bytes, pagedBy: { labelling(fetch.key, fetch.abridgement?.projection) })
+        {
         case .read(let result): answerFetch(fetch, from: member, result, &effects)
         case .known(_, let digest) where digest == fetch.digest:
             counters.digestHits += 1
             answer(fetch, .same, member, &effects)
-        case .known(let object, _):
-            let part = project(object, of: fetch.key, fetch.projection)
-            answer(fetch, part.map { .projection($0.encoded()) } ?? .object(object.encoded()), member, &effects)
+        case .known(let object, let digest):
+            let less = abridged(object, digest, of: fetch.key, fetch.abridgement)
+            answer(fetch, less ?? .object(object.encoded()), member, &effects)
         }
     }
 
@@ -43,7 +45,7 @@ extension NodeMachine {
         let isOver = isOver(confirm.timeLeft, now)
         if isOver { counters.expired += confirm.keys.count }
         var confirmed = Confirmed(exchange: confirm.exchange, epoch: layout.epoch, round: rounds.current)
-        var bytes = 0
+        var room = Self.mostReturned
         for (place, key) in confirm.keys.enumerated() {
             // A key that many ask for at once is read once: of a large object that is all its bytes.
             if place > 0, key.digest == confirm.keys[place - 1].digest, key.key == confirm.keys[place - 1].key,
@@ -53,14 +55,11 @@ extension NodeMachine {
                 if key.digest != 0 { counters.digestHits += 1 }
                 continue
             }
-            var status = isOver ? .refused(.overloaded) : compare(key, epoch: confirm.epoch, from: member, &effects)
+            var status =
+                isOver ? .refused(.overloaded) : compare(key, room: room, epoch: confirm.epoch, from: member, &effects)
             if case .same = status { continue }
             if let object = status?.content {
-                if bytes + object.readableBytes <= Self.mostReturned {
-                    bytes += object.readableBytes
-                } else {
-                    status = nil
-                }
+                if object.readableBytes <= room { room -= object.readableBytes } else { status = nil }
             }
             confirmed.exceptions.append(Confirmed.Exception(place: UInt32(place), status: status))
         }
@@ -70,26 +69,38 @@ extension NodeMachine {
     /// Of objects that differ so many bytes are returned with the answer; others are asked for by themselves.
     private static let mostReturned = 64 << 10
 
-    /// Nil where the record lies on disk, or what differs is too much to be returned.
+    /// Nil where the record lies on disk, or what differs has plainly more bytes than there is `room` for.
     private func compare(
-        _ key: Confirm.Key, epoch: Epoch, from member: MemberNumber, _ effects: inout Effects
+        _ key: Confirm.Key, room: Int, epoch: Epoch, from member: MemberNumber, _ effects: inout Effects
     ) -> FetchReply.Status? {
         let n = layout.typeIndex(of: key.key).map { layout.bucketTypes[$0].n } ?? 1
         let group = Group(partition: key.partition, n: UInt8(n))
         if let code = objection(toReading: group, key.key, epoch: epoch, from: member, &effects) {
             return .refused(code)
         }
-        switch engine.find(group, key.key.bytes, pagedBy: { labelling(key.key, key.projection) }) {
+        switch engine.find(group, key.key.bytes, pagedBy: { labelling(key.key, key.abridgement?.projection) }) {
         case .read(let result):
             let status = status(of: result, key.key, comparedWith: key.digest, &effects)
             return key.digest == 0 && status == .absent
-                ? .same : status.map { projected($0, of: key.key, key.projection) }
+                ? .same : status.map { projected($0, of: key.key, key.abridgement?.projection) }
         case .known(_, key.digest):
             counters.digestHits += 1
             return .same
-        case .known(let object, _):
-            if let part = project(object, of: key.key, key.projection) { return .projection(part.encoded()) }
-            return object.payloadBytes > Self.mostReturned ? nil : .object(object.encoded())
+        case .known(let object, let digest):
+            guard key.abridgement?.projection != nil || object.siblings.count <= room else { return nil }
+            return abridged(object, digest, of: key.key, key.abridgement)
+                ?? (object.payloadBytes > room ? nil : .object(object.encoded()))
+        }
+    }
+
+    /// What does instead of a large object; nil where the asker needs the whole.
+    private func abridged(
+        _ object: CausalObject, _ digest: UInt64, of key: ObjectKey, _ wanted: Abridgement?
+    ) -> FetchReply.Status? {
+        switch wanted {
+        case .projection(let projection): project(object, of: key, projection).map { .projection($0.encoded()) }
+        case .delta(let seen): .delta(object.delta(beyond: seen, digest: digest))
+        case nil: nil
         }
     }
 
@@ -155,7 +166,7 @@ extension NodeMachine {
     ) {
         let reply = FetchReply(
             exchange: fetch.exchange, epoch: layout.epoch, round: rounds.current,
-            status: projected(status, of: fetch.key, fetch.projection),
+            status: projected(status, of: fetch.key, fetch.abridgement?.projection),
             handled: knowledge.handled(of: fetch.floor, in: fetch.group))
         effects.append(.send(.fetchReply(reply), to: member))
     }

@@ -90,7 +90,8 @@ extension NodeMachine {
         let key = Confirm.Key(
             partition: read.plan.group.partition, key: read.request.key,
             digest: engine.digest(of: read.object, read.plan.group, read.request.key.bytes),
-            projection: engine.isLarge(read.object) ? read.request.options.projection : nil)
+            abridgement: engine.isLarge(read.object)
+                ? read.request.options.projection.map { .projection($0) } ?? .delta(beyond: read.object.context) : nil)
         if let place = confirmations.open.lastIndex(where: { $0.owner == owner && !$0.isFull }) {
             confirmations.open[place].add(read, as: key)
         } else {
@@ -115,7 +116,7 @@ extension NodeMachine {
         }
     }
 
-    /// Before a write of a large object leaves. Behind it the other owner would have something else than was read here, and send the whole.
+    /// Before a write of a large object leaves. Behind it the other owner would have something else than was read here.
     func sendQuestions(about key: ObjectKey, _ now: Now, _ effects: inout Effects) {
         if confirmations.open.contains(where: { $0.keys.contains { $0.key == key } }) { sendQuestions(now, &effects) }
     }

@@ -27,13 +27,13 @@ extension NodeMachine {
     /// Once in a tick of anti-entropy: in an entry that is written all the time, owners always differ by what is on its way.
     func mayRepairWhole(_ key: ObjectKey) -> Bool { repairedWhole.insert(key.detached).inserted }
 
-    /// A read begins anew under another number, so that late projections count for nothing; one that is answered, for its repair alone.
+    /// A read begins anew under another number, so that late answers count for nothing; one that is answered, for its repair alone.
     func readWhole(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) {
-        counters.projectionMismatches += 1
-        coordination.request.options.projection = nil
+        if coordination.request.options.projection.take() != nil { counters.projectionMismatches += 1 }
         if let bytes = coordination.lingeringBytes.take() { lingering.remove(bytes: bytes) }
         let next = renumber(coordination, slot, from: now.monotonic)
         startRead(
-            coordination, next, coordination.plan.options, coordination.isAnswered ? .nothing : .answer, now, &effects)
+            coordination, next, coordination.plan.options, coordination.isAnswered ? .nothing : .answer, afresh: true,
+            now, &effects)
     }
 }

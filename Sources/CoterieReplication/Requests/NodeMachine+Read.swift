@@ -9,10 +9,10 @@ import CoterieWire
 import NIOCore
 
 extension NodeMachine {
-    /// Asks owners for the key: as many as are needed, or all.
+    /// Asks owners for the key: as many as are needed, or all. `afresh`: without what was read last.
     func startRead(
         _ coordination: Coordination, _ slot: UInt64, _ options: ResolvedOptions,
-        _ then: Coordination.ThenWhat, _ now: Now, _ effects: inout Effects
+        _ then: Coordination.ThenWhat, afresh: Bool = false, _ now: Now, _ effects: inout Effects
     ) {
         let (group, owners, key) = (coordination.plan.group, coordination.plan.owners, coordination.key)
         coordination.asked = now.monotonic
@@ -24,6 +24,10 @@ extension NodeMachine {
             case .now(let answer): verdict = ownAnswered(answer, machine, coordination)
             case .later(let ticket): loads.insert(.read(slot), group, key, ticket)
             }
+        } else if then == .answer, !afresh, machine.projection == nil,
+            let last = lastReads.state(of: key, pagedBy: coordination.rule.labelling)
+        {
+            machine.build(on: last)
         }
         machine.lossesBefore = losses
         if then == .answer { leaveOut(machine, coordination, slot, now) }
@@ -64,7 +68,9 @@ extension NodeMachine {
         let fetch = Fetch(
             exchange: slot, epoch: layout.epoch, group: coordination.plan.group, key: coordination.key,
             digest: machine.ownDigest, floor: coordination.request.options.floor ?? VersionVector(),
-            timeLeft: coordination.deadline - now.monotonic, projection: machine.projection)
+            timeLeft: coordination.deadline - now.monotonic,
+            abridgement: machine.projection.map { .projection($0) }
+                ?? (engine.isLarge(machine.merged) ? .delta(beyond: machine.merged.context) : nil))
         effects.append(.send(.fetch(fetch), to: owner))
     }
 
@@ -72,13 +78,18 @@ extension NodeMachine {
     func ownAnswered(
         _ answer: ReplicaAnswer, round: UInt64? = nil, _ machine: ReadMachine, _ coordination: Coordination
     ) -> Verdict {
-        var answer = answer
-        if case .object(let object) = answer, let part = project(object, of: coordination.key, machine.projection) {
-            answer = .projection(part)
+        var (answer, digest) = (answer, nil as UInt64?)
+        if case .object(let object) = answer {
+            if let part = project(object, of: coordination.key, machine.projection) {
+                answer = .projection(part)
+            } else {
+                digest = engine.digest(ofAnyState: object, coordination.plan.group, coordination.key.bytes)
+            }
         }
         let floor = coordination.request.options.floor ?? VersionVector()
         let handled = knowledge.handled(of: floor, in: coordination.plan.group)
-        return machine.own(answer, round: round ?? rounds.current, handled: handled, of: me, rule: coordination.rule)
+        return machine.own(
+            answer, digest: digest, round: round ?? rounds.current, handled: handled, of: me, rule: coordination.rule)
     }
 
     /// One owner's answer to a fetch.
@@ -166,7 +177,9 @@ extension NodeMachine {
         if machine.wantsWholeToRepair, mayRepairWhole(coordination.key) {
             return readWhole(coordination, slot, now, &effects)
         }
-        if machine.needsLeftOut { askLeftOut(machine, coordination, slot, now, &effects) }
+        if machine.needsLeftOut, !putsOffRepair(machine, coordination, then) {
+            askLeftOut(machine, coordination, slot, now, &effects)
+        }
         if machine.waiting == 0 || !linger(coordination, machine) {
             endRead(machine, coordination, then, slot, now, &effects)
         } else {
@@ -196,6 +209,9 @@ extension NodeMachine {
         _ coordination: Coordination, _ machine: ReadMachine, _ now: Now, _ effects: inout Effects
     ) {
         if machine.quorum.fallbacks > 0 { counters.fallbackReads += 1 }
+        keepAsLastRead(machine, coordination)
+        if machine.buildsOnLastRead { counters.repeatedReads += 1 }
+        if machine.hasDelta { counters.deltaReads += 1 }
         if machine.isProjected { counters.projectedReads += 1 }
         answer(
             coordination, .object(coordination.rule.shown(machine.merged)), receipt(coordination, machine, now),
@@ -262,6 +278,7 @@ extension NodeMachine {
         }
         let stale = machine.stale
         guard !stale.isEmpty else { return }
+        if machine.hasDelta { repairedWhole.insert(coordination.key.detached) }
         let encoded = machine.merged.encoded()
         for member in stale {
             guard background.admits(.repairs, at: now.monotonic) else {
@@ -312,7 +329,7 @@ extension NodeMachine {
     ) {
         if then == .writeOff {
             endWriteOff(machine, coordination, now, &effects)
-        } else {
+        } else if !putsOffRepair(machine, coordination, then) {
             repair(machine, coordination, now, &effects)
         }
         end(slot, coordination)

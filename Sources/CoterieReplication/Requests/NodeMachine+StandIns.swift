@@ -187,7 +187,8 @@ extension NodeMachine {
         guard let member = machine.nextFallback(where: { $0 != me && isWell($0) }) else { return false }
         let fetch = Fetch(
             exchange: slot, epoch: layout.epoch, group: plan.group, key: coordination.key, digest: nil,
-            hints: true, timeLeft: coordination.deadline - now.monotonic, projection: machine.projection)
+            hints: true, timeLeft: coordination.deadline - now.monotonic,
+            abridgement: machine.projection.map { .projection($0) })
         effects.append(.send(.fetch(fetch), to: member))
         return true
     }

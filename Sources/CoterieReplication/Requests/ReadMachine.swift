@@ -6,12 +6,15 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieWire
+import NIOCore
 
 /// What one replica answered to a read.
 enum ReplicaAnswer: Equatable {
     case object(CausalObject)
     /// The part of its object that was asked for.
     case projection(CausalObject)
+    /// See `CausalObject.merge(delta:)`.
+    case delta(ByteBuffer)
     /// It holds what the coordinator's own replica holds.
     case same
     case absent
@@ -26,6 +29,7 @@ extension ReplicaAnswer {
         switch status {
         case .same: self = .same
         case .absent: self = .absent
+        case .delta(let bytes): self = .delta(bytes)
         case .refused(let code): self = .failed(code)
         case .object(let bytes): self = (try? .object(CausalObject(decoding: bytes))) ?? .failed(.corrupt)
         case .projection(let bytes): self = (try? .projection(CausalObject(decoding: bytes))) ?? .failed(.corrupt)
@@ -55,7 +59,7 @@ final class ReadMachine {
     private(set) var standings: [Standing]
     private(set) var quorum: ReadQuorum
     private(set) var merged = CausalObject()
-    private var mergedDigest: UInt64 = 0
+    private(set) var mergedDigest: UInt64 = 0
     private(set) var responders: [Responder] = []
     /// The digest that replicas answer `same` to.
     var ownDigest: UInt64? { if case .holds(let digest) = ownStanding { digest } else { nil } }
@@ -65,6 +69,12 @@ final class ReadMachine {
     let projection: Projection?
     /// Whether one has: then `merged` is a projection too.
     private(set) var isProjected = false
+    /// Whether a replica has answered with a delta.
+    private(set) var hasDelta = false
+    /// Whether `merged` began as what was read last (NodeMachine+Deltas.swift).
+    private(set) var buildsOnLastRead = false
+    /// The entries of that state's context which no answer has covered yet.
+    private var unconfirmed: [Dot] = []
     /// Whether two answers were unlike, in all that was known of both.
     private var answersDiffer = false
     /// Whether only the whole objects can tell what their merge comes to.
@@ -103,6 +113,12 @@ final class ReadMachine {
         responders.reserveCapacity(owners.count)
     }
 
+    /// Before anybody is asked, by a coordinator that is no owner.
+    func build(on last: LastReads.State) {
+        (merged, mergedDigest, ownStanding) = (last.object, last.digest, .holds(last.digest))
+        (buildsOnLastRead, unconfirmed) = (true, Array(last.object.context.lastDots))
+    }
+
     /// Whether the coordinator's own replica has the object, or may have it, if it has one at all: else all others are needed.
     var canLeaveOut: Bool {
         standings.allSatisfy {
@@ -138,10 +154,16 @@ final class ReadMachine {
         return !isDecided || merged.isEmpty || standings.contains { !isSettled($0) }
     }
 
-    /// Whether projections do not do: they tell no answer, or some replica has nothing of the key.
+    /// Whether projections, or what was read last, do not do: they tell no answer, or some replica has nothing of the key.
     var needsWhole: Bool {
-        isProjected && (isInconclusive && !isDecided || standings.contains { $0 == .lacks || $0 == .corrupt })
+        guard isProjected || buildsOnLastRead else { return false }
+        return someHaveNothing || !isDecided && (isInconclusive || quorum.verdict == .enough && !unconfirmed.isEmpty)
     }
+
+    /// Whether a large object was read, in which replicas may differ by no more than what is on its way.
+    var mayPutOffRepair: Bool { hasDelta && isDecided && !someHaveNothing }
+
+    private var someHaveNothing: Bool { standings.contains { $0 == .lacks || $0 == .corrupt } }
 
     /// Whether projections have decided the read, and shown that some replica is behind.
     var wantsWholeToRepair: Bool { isProjected && answersDiffer && isDecided }
@@ -157,9 +179,10 @@ final class ReadMachine {
 
     /// Takes the coordinator's own replica's answer before the others are asked.
     func own(
-        _ answer: ReplicaAnswer, round: UInt64, handled: VersionVector, of member: MemberNumber, rule: TypeRule
+        _ answer: ReplicaAnswer, digest: UInt64? = nil, round: UInt64, handled: VersionVector, of member: MemberNumber,
+        rule: TypeRule
     ) -> Verdict {
-        let verdict = add(answer, round: round, handled: handled, from: member, rule: rule)
+        let verdict = add(answer, digest: digest, round: round, handled: handled, from: member, rule: rule)
         switch owners.firstIndex(of: member).map({ standings[$0] }) {
         case .holds(let digest): ownStanding = .holds(digest)
         case .projects: ownStanding = .projects
@@ -178,10 +201,11 @@ final class ReadMachine {
     /// Takes an answer. A second one of the same replica changes nothing, nor does one that comes too late.
     ///
     /// - Parameters:
+    ///   - digest: of its object, where that is known.
     ///   - round: in which it left its store.
     ///   - handled: what the store's clock has handled of the floor.
     func add(
-        _ answer: ReplicaAnswer, round: UInt64 = .max, handled: VersionVector = VersionVector(),
+        _ answer: ReplicaAnswer, digest: UInt64? = nil, round: UInt64 = .max, handled: VersionVector = VersionVector(),
         from member: MemberNumber, rule: TypeRule
     ) -> Verdict {
         guard isWaiting(for: member) else { return quorum.verdict }
@@ -196,7 +220,8 @@ final class ReadMachine {
         let counted: Responder.Answer
         switch answer {
         case .object(let object):
-            let digest = object.isInTheState(of: merged) ? mergedDigest : object.digest
+            let digest =
+                digest ?? (isProjected ? object.digest : object.digest(near: merged, whoseDigestIs: mergedDigest))
             standings[index] = .holds(digest)
             merge(object, digest, rule: rule)
             counted = object.isEmpty ? .notFound : .value
@@ -204,8 +229,12 @@ final class ReadMachine {
             standings[index] = .projects
             merge(projection: part, rule: rule)
             counted = .value
+        case .delta(let delta):
+            standings[index] = merge(delta: delta, rule: rule).map { .holds($0) } ?? .failed
+            counted = standings[index] == .failed ? .failed : .value
         case .same:
             standings[index] = ownStanding
+            unconfirmed = []
             counted = ownStanding == .failed ? .failed : .value
         case .absent:
             standings[index] = .lacks
@@ -279,9 +308,9 @@ final class ReadMachine {
 
     /// The replicas whose answer lacks something of the merged object. Never one that is ahead: `merged` includes it. Nor
     /// two whose records are lost: each would read all owners to restore its own, fail on the other, and repair that.
-    /// None where `merged` is a projection.
+    /// None where `merged` is a projection, or builds on the last read.
     var stale: [MemberNumber] {
-        guard !merged.isEmpty, !isProjected else { return [] }
+        guard !merged.isEmpty, !isProjected, !buildsOnLastRead else { return [] }
         return owners.indices.compactMap { index in
             switch standings[index] {
             case .holds(let held): held == mergedDigest ? nil : owners[index]
@@ -323,17 +352,37 @@ final class ReadMachine {
     }
 
     private func merge(_ object: CausalObject, _ digest: UInt64, rule: TypeRule) {
+        confirm(by: object.context)
         if isProjected {
             merge(projection: project(object, rule), rule: rule)
         } else if merged.isEmpty {
             // Owners have settled what they hold.
             (merged, mergedDigest) = (object, digest)
         } else if mergedDigest != digest {
-            merged.merge(object)
-            rule.settle(&merged)
-            mergedDigest = merged.digest
-            answersDiffer = true
+            settle(merged.merged(with: object), rule: rule)
         }
+    }
+
+    /// Gives the digest of the replica's object; nil where the peer is at fault.
+    private func merge(delta: ByteBuffer, rule: TypeRule) -> UInt64? {
+        var both = merged
+        guard projection == nil, let (digest, context) = try? both.merge(delta: delta) else { return nil }
+        hasDelta = true
+        confirm(by: context)
+        if digest != mergedDigest { settle(both, rule: rule) }
+        return digest
+    }
+
+    private func confirm(by context: VersionVector) {
+        if !unconfirmed.isEmpty { unconfirmed.removeAll(where: context.covers) }
+    }
+
+    /// Takes the merge with an answer that has differed.
+    private func settle(_ both: consuming CausalObject, rule: TypeRule) {
+        rule.settle(&both)
+        mergedDigest = both.digest(near: merged, whoseDigestIs: mergedDigest)
+        merged = both
+        answersDiffer = true
     }
 
     private func merge(projection part: CausalObject, rule: TypeRule) {

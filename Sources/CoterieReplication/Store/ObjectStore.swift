@@ -68,6 +68,11 @@ final class ObjectStore {
         object.siblings.count > 1 ? known[group, key]?.digest ?? object.digest : object.digest
     }
 
+    /// The same of any state of the key, by way of the known one; nil where none is known.
+    func digest(ofAnyState object: CausalObject, _ group: Group, _ key: ByteBuffer) -> UInt64? {
+        known[group, key].map { object.digest(near: $0.object, whoseDigestIs: $0.digest) }
+    }
+
     /// See `find`.
     enum Found {
         case known(CausalObject, digest: UInt64)

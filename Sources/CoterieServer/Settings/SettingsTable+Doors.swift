@@ -105,6 +105,9 @@ extension SettingsTable {
             "Commands of one connection that are under way at once."),
         .size("resp.maxCommandBytes", \.resp.maxCommandBytes, 1 << 10 ... 1 << 30, "Bytes of one command."),
         .count("resp.maxArguments", \.resp.maxArguments, 16 ... 1 << 20, "Words of one command."),
+        .size(
+            "resp.rankingBytes", \.resp.rankingBytes, 0 ... 1 << 36,
+            "Memory in which each event loop keeps large sorted sets that were ranked lately; 0: none."),
         .span(
             "resp.commandTimeout", \.resp.commandTimeout, .milliseconds(100) ... .seconds(86_400),
             "A command that has begun to come must go on coming, and be whole after twice so long at the latest."),

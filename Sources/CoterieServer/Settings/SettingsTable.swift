@@ -176,6 +176,9 @@ public enum SettingsTable {
         .size(
             "replication.knownObjectBytes", \.replication.knownObjectBytes, 0 ... 64 << 30,
             "About how many bytes of such objects are kept in memory; one that is not there is written whole."),
+        .size(
+            "replication.lastReadBytes", \.replication.lastReadBytes, 0 ... 64 << 30,
+            "The same of those that a node has read and does not own; one that is not there is sent to it whole."),
         .count(
             "replication.foldedEntries", \.replication.foldedEntries, 1 ... 1 << 30,
             "Counters, and maps with counters, are made smaller once they have so many live entries."),

@@ -20,7 +20,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     // Requests.
     case forwarded, replayed, digestHit, confirmedRead, hedgedRead, readRepair, repairSkipped, siblings, manySiblings,
         discardedSibling
-    case markerRead, projectedRead, projectionMismatch
+    case markerRead, projectedRead, projectionMismatch, deltaRead, repeatedRead
     case unknownOutcome, overloaded, timeout, insufficientReplicas, preconditionFailed, tooManySiblings, ownerLost
     case notInSync, shuttingDown, gracefulStop, expired
     case listed, listingRefused
@@ -116,6 +116,8 @@ extension ProbeCounts {
         reach(.confirmedRead, times: counters.confirmedReads - old.confirmedReads)
         reach(.projectedRead, times: counters.projectedReads - old.projectedReads)
         reach(.projectionMismatch, times: counters.projectionMismatches - old.projectionMismatches)
+        reach(.deltaRead, times: counters.deltaReads - old.deltaReads)
+        reach(.repeatedRead, times: counters.repeatedReads - old.repeatedReads)
         reach(.readRepair, times: counters.readRepairs - old.readRepairs)
         reach(.repairSkipped, times: counters.readRepairsSkipped - old.readRepairsSkipped)
         reach(.expired, times: counters.expired - old.expired)

@@ -25,6 +25,7 @@ extension Message {
         case .fetchReply(let reply):
             switch reply.status {
             case .object(let bytes): "#\(reply.exchange) \(Self.object(bytes))"
+            case .delta(let bytes): "#\(reply.exchange) a delta of \(bytes.readableBytes) bytes"
             case .projection(let bytes): "#\(reply.exchange) a projection: \(Self.object(bytes))"
             case .same, .absent, .refused: "#\(reply.exchange) \(reply.status)"
             }

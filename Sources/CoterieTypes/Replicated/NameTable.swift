@@ -33,6 +33,9 @@ struct NameTable: Names, RandomAccessCollection, Sendable {
     var endIndex: Int { ends.count }
     subscript(number: Int) -> ByteBuffer { withName(number) { ByteBuffer(bytes: $0) } }
 
+    /// In bytes, about.
+    var memory: Int { bytes.capacity + 8 * ends.capacity + 4 * slots.count }
+
     func number(of name: ByteBuffer) -> Int? { name.withUnsafeReadableBytes { number(of: $0) } }
     var labelNames: [Label.Name] { ends.indices.map { withName($0) { Label.Name($0) } } }
     func has(_ name: ByteBuffer) -> Bool { number(of: name) != nil }

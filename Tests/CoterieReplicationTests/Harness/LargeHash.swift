@@ -20,10 +20,14 @@ final class LargeHash {
     /// Who is sent no writes.
     var deaf: Int?
 
-    init(knownBytes: Int = 1 << 20, lackingAt place: Int? = nil, tick: TimeSpan = .seconds(3_600)) throws {
+    init(
+        knownBytes: Int = 1 << 20, lastReadBytes: Int = 1 << 20, lackingAt place: Int? = nil,
+        tick: TimeSpan = .seconds(3_600)
+    ) throws {
         var settings = ReplicationSettings()
         settings.exchangeInterval = tick
         settings.knownObjectBytes = knownBytes
+        settings.lastReadBytes = lastReadBytes
         cluster = try TestCluster(nodes: 5, settings: settings, types: [BucketType(name: "redis", n: 3, kind: .redis)])
         owners = cluster.owners("k", type: "redis")
         strangers = Set(1 ... 5).subtracting(owners).sorted()
