@@ -51,6 +51,9 @@ private enum ByNothing: Labelling {
             let wanted = Set(named + all.filter { $0.dot.counter % 10 == 7 })
             let found = list.candidates(kinds: 2, names: named.map { Label.Name($0.payload) }, by: ByPayload.self)
             try #require(wanted.isSubset(of: found) && found.count < wanted.count + 10)
+            // Each page has that kind: only without it do names decide which pages are looked into.
+            let byName = list.candidates(names: named.map { Label.Name($0.payload) }, by: ByPayload.self)
+            try #require(Set(named).isSubset(of: byName) && byName.count < count + 10)
         }
     }
 

@@ -70,9 +70,12 @@ import Testing
             let payload = random.damaged([good.payload])
             let object = keeper.object.part([Sibling(dot: good.dot, payload: payload)])
             let isString = RedisUnion.plainString(of: object, at: WallTime(milliseconds: 0)) != nil
+            let isTable =
+                (try? RedisState(object, .outline)) != nil
+                && RedisFamily.allCases.allSatisfy { (try? RedisTable(of: $0, in: object)) != nil }
             let isDecoded = (try? RedisState(object, .all)) != nil
-            try #require(isDecoded || !isString, "\(Array(buffer: payload))")
-            // What has no name is always decoded.
+            try #require(isDecoded == (isString || isTable), "\(Array(buffer: payload))")
+            // The outline decodes a sole entry, and would hide a table's verdict.
             guard let family = payload.withUnsafeReadableBytes({ RedisEntry.name(in: $0)?.0 }) else { continue }
             try #require(isDecoded == ((try? RedisTable(of: family, in: object)) != nil), "\(Array(buffer: payload))")
         }
