@@ -24,4 +24,6 @@ public enum Canary: String, Hashable, Sendable, CaseIterable {
     case shortListing
     /// One in eight projections has lost its last entry. Nothing of it is stored: only its reader can tell.
     case shortProjection
+    /// One in eight deltas has lost the last entry that its reader has not seen.
+    case shortDelta
 }

@@ -22,6 +22,10 @@ extension World {
             guard case .projection(let part) = reply.status else { return nil }
             reply.status = .projection(without(\.last, of: part))
             return .fetchReply(reply)
+        case (.shortDelta, .fetchReply(var reply)):
+            guard case .delta(let delta) = reply.status, let short = shortened(delta: delta) else { return nil }
+            reply.status = .delta(short)
+            return .fetchReply(reply)
         case (.heedlessVoter, .promised(var promise)):
             promise.outcome = .promised(Pledge())
             statistics.canaries += 1
@@ -41,6 +45,14 @@ extension World {
         object.retain { $0.dot != victim }
         statistics.canaries += 1
         return object.encoded()
+    }
+
+    private func shortened(delta: ByteBuffer) -> ByteBuffer? {
+        var rest = delta
+        guard var short = rest.readSlice(length: 8), let unseen = try? CausalObject(decoding: &rest) else { return nil }
+        short.writeImmutableBuffer(without(\.last, of: unseen.encoded()))
+        short.writeImmutableBuffer(rest)
+        return short
     }
 
     /// A store as the canary opens it.
