@@ -281,7 +281,7 @@ extension SiblingList {
     package func anySatisfy(kinds: UInt8, by labelling: any Labelling.Type, _ fits: (Sibling) -> Bool) -> Bool {
         switch storage {
         case .sole, .flat: anySatisfy(fits)
-        case .paged: candidates(kinds: kinds, by: labelling).anySatisfy(fits)
+        case .paged(let pages): pages.anySatisfy(kinds: pages.labelling == labelling ? kinds : nil, fits)
         }
     }
 }

@@ -111,6 +111,18 @@ import NIOCore
         return found
     }
 
+    /// Looks at those whose labels have one of the kinds, until one fits; nil: at all.
+    @usableFromInline func anySatisfy(kinds: UInt8?, _ fits: (Sibling) -> Bool) -> Bool {
+        guard let kinds else { return SiblingList(self).anySatisfy(fits) }
+        if self.kinds & kinds == 0 { return false }
+        for page in pages where page.kinds & kinds != 0 {
+            for (slot, label) in page.labels.enumerated() where label.kinds & kinds != 0 && fits(page.siblings[slot]) {
+                return true
+            }
+        }
+        return false
+    }
+
     /// For so many it is quicker to go through all labels once for each: an estimate.
     private static let fewNames = 4
 

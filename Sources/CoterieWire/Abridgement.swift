@@ -3,7 +3,7 @@
 import CoterieCausality
 import CoteriePrimitives
 
-/// What a replica may answer with instead of a large object. One word, so that a read without any pays nothing for it.
+/// What a replica may answer with instead of a large object. One word, so that a read without any pays little for it.
 public enum Abridgement: Hashable, Sendable {
     case projection(Projection)
     /// The object without the payloads that this context covers: the asker has seen those.

@@ -6,32 +6,42 @@ import NIOCore
 /// The names of the entries that an answer is wanted for. It may bring more, or the whole.
 public struct Projection: Hashable, Sendable {
     package let names: [ByteBuffer]
+    /// Whether the asker does without notes of removals that are about nothing shown. One of an older version would merge such parts wrongly.
+    package let isSparse: Bool
 
     /// They go to each owner that is asked, also for a small object. Who names more is sent the whole.
     private static let mostNames = 128
     private static let mostNameBytes = 4 << 10
 
     /// Nil where they are too many, or too long together.
-    package init?(onto names: [ByteBuffer]) {
+    package init?(onto names: [ByteBuffer], isSparse: Bool = true) {
         guard names.count <= Self.mostNames, names.reduce(0, { $0 + $1.readableBytes }) <= Self.mostNameBytes else {
             return nil
         }
-        self.names = names
+        (self.names, self.isSparse) = (names, isSparse)
     }
 }
 
 extension Projection {
     /// As a field.
-    package var mostBytes: Int { names.reduce(20) { $0 + 20 + $1.readableBytes } }
+    package var mostBytes: Int { names.reduce(40) { $0 + 20 + $1.readableBytes } }
 
-    func encode(into out: inout ByteWriter) { for name in names { out.present(1, bytes: name) } }
+    func encode(into out: inout ByteWriter) {
+        for name in names { out.present(1, bytes: name) }
+        out.field(2, varint: isSparse ? 1 : 0)
+    }
 
     init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         var names: [ByteBuffer] = []
+        var isSparse = false
         while names.count <= Self.mostNames, try reader.next() {
-            if reader.field == 1 { names.append(try reader.slice()) } else { try reader.skip() }
+            switch reader.field {
+            case 1: names.append(try reader.slice())
+            case 2: isSparse = try reader.bool()
+            default: try reader.skip()
+            }
         }
-        guard let projection = Self(onto: names) else { throw .valueOutOfRange(field: 1) }
+        guard let projection = Self(onto: names, isSparse: isSparse) else { throw .valueOutOfRange(field: 1) }
         self = projection
     }
 }

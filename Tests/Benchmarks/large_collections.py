@@ -45,11 +45,25 @@ def without_each(options, target, size=10_000, count=3_000):
     return rows
 
 
+def without_the_adder(options, target, size=10_000, count=1_000):
+    """Scores were added to through n1, which is killed. Removals through n2 then leave notes that only n1 could discharge."""
+    for at_once in (1, 10):
+        redis_row(target, "", 2 * size, f"-P 16 -r {size} ZINCRBY by{at_once} 1 __rand_int__")
+    inflict(options, target, "kill n1")
+    others = Target(target.name, target.pids[1:], target.ports[1:])
+    return [
+        redis_row(others, f"{command}, removed by {at_once}", times, f"-r {size} {command} by{at_once}{words.replace('#', '__rand_int__')}")
+        for at_once in (1, 10)
+        for command, times, words in (("ZREM", size // at_once, " #" * at_once), ("ZSCORE", count, " #"), ("ZINCRBY", count, " 1 #"))
+    ]
+
+
 def of_redis(target, size, count=1_000):
     fill_hash(target, f"hash{size}", size)
     fill(target, "ZADD", f"scores{size}", size, lambda name: [str(int(name) * 7_919 % size), name])
     fill(target, "PFADD", f"sketch{size}", size, lambda name: [name])
     fill(target, "SADD", f"set{size}", size, lambda name: [name])
+    fill(target, "SADD", "ten", 10, lambda name: [name])
 
     def row(words, count=count, note=""):
         name = f"{words.split()[0]}{note}, {size:,}"
@@ -61,6 +75,7 @@ def of_redis(target, size, count=1_000):
         + [row(words, count // 4) for words in ("HGETALL hash{}", "SMEMBERS set{}", "SINTER set{} set{}")]
         + [row("ZINCRBY scores{} 1.5 #", max(count, size)), row(best, note=" of sums")]
         + [row("HSET hash{}" + " # w" * 100, count // 4, " of 100"), row("PFCOUNT" + " sketch{}" * 7, note=" of 7")]
+        + [row("SINTER set{} ten", note=" with ten"), row(f"ZRANGE scores{size} {size // 2} {size // 2 + 9}", note=" in the middle")]
         + [of_a_leaderboard(target, size, count)]
     )
 
@@ -70,7 +85,10 @@ def of_a_leaderboard(target, size, count):
     writing = f"redis-benchmark -p {target.ports[1]} -c 20 -l -r {size} ZINCRBY scores{size} 1 __rand_int__"
     with subprocess.Popen(writing.split(), stdout=subprocess.DEVNULL) as writers:
         try:
-            return redis_row(target, f"a leaderboard, {size:,}", count, f"-c 20 ZREVRANGE scores{size} 0 9")
+            row = redis_row(target, f"a leaderboard, {size:,}", count, f"-c 20 ZREVRANGE scores{size} 0 9")
+            if writers.poll() is not None:
+                raise RuntimeError("the writers of the leaderboard have given up")
+            return row
         finally:
             writers.kill()
 
@@ -114,11 +132,14 @@ def of_a_counter(target, seconds=8, clients=50):
 if __name__ == "__main__":
     if len(sys.argv) < 3:
         sys.exit(__doc__)
-    sizes = list(map(int, sys.argv[2:]))
+    options, sizes = SimpleNamespace(coterie=sys.argv[1]), list(map(int, sys.argv[2:]))
     with tempfile.TemporaryDirectory() as scratch:
         with cluster(sys.argv[1], f"{scratch}/three", 3) as three:
             rows = by_size(three, sizes)
+        # By itself: a node that is killed leaves no counts for `make profile`.
+        with cluster(sys.argv[1], f"{scratch}/removals", 3) as three:
+            rows += without_the_adder(options, three, max(sizes))
         with cluster(sys.argv[1], f"{scratch}/five", 5) as five:
-            rows += by_node(five, max(sizes)) + without_each(SimpleNamespace(coterie=sys.argv[1]), five, max(sizes))
+            rows += by_node(five, max(sizes)) + without_each(options, five, max(sizes))
     for each in rows:
         print(f"{each['name']:<28}{each['perSecond']:>8,}/s{each['processorMicroseconds']:>10,.0f} µs")

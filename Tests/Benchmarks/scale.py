@@ -53,6 +53,7 @@ def main():
             curves["one counter"] = [redis_row(three, "INCR", 50_000, "INCR counter")]
             curves["everyday commands"] = everyday_commands.curve(three)
             curves["entries of one collection"] = large_collections.by_size(three)
+            curves["removals while an owner is away"] = large_collections.without_the_adder(options, three)
         with cluster(options.coterie, f"{scratch}/five", nodes=5) as five:
             curves["a large hash through each node"] = large_collections.by_node(five)
             curves["a large hash while a node is away"] = large_collections.without_each(options, five)

@@ -23,6 +23,21 @@ import Testing
         #expect(try talk.say("ZRANK z m7\r\nZCARD z\r\n").hasPrefix(answers))
     }
 
+    /// Asked so often that it is sorted on the way.
+    @Test(arguments: [
+        ("(3 (6", 2), ("(3 3", 0), ("6 3", 0), ("(inf inf", 0), ("inf inf", 1), ("-inf (-inf", 0), ("(-inf (inf", 200),
+        ("(0 1", 1),
+    ])
+    func endsOfARange(ends: String, count: Int) throws {
+        let talk = try Conversation()
+        try rank("z", talk)
+        _ = try talk.say("ZADD z inf best -inf worst\r\n")
+        for _ in 0 ..< 10 {
+            #expect(
+                try talk.say("ZCOUNT z \(ends)\r\nZRANGEBYSCORE z \(ends)\r\n").hasPrefix(":\(count)\r\n*\(count)\r\n"))
+        }
+    }
+
     /// One takes some 24 KB.
     @Test(arguments: [(0, ""), (60_000, "cd"), (120_000, "abcd")]) func noMoreAreKeptThanFit(bytes: Int, kept: String)
         throws

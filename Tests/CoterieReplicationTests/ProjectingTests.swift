@@ -84,6 +84,28 @@ import Testing
         #expect(try RedisUnion.isThere(#require(hash.cluster.call(node, request).object)))
     }
 
+    /// The remover's projection has no note of the five that it took.
+    @Test(arguments: 1 ... 5) func aSumThatWentOnIsReadLessWhatWasTaken(node: Int) throws {
+        let hash = try LargeHash()
+        func write(_ operation: RedisOperation, at owner: Int) {
+            var request = update("k", RedisUnion.self, operation, bucketType: "redis")
+            request.options.w = .one
+            _ = hash.cluster.call(hash.owners[owner], request)
+            hash.cluster.settle()
+        }
+        write(.add(RedisNumber(5), to: .field(hash.name(999)), isWhole: true), at: 0)
+        hash.cluster.swallow { message, _, _ in message.kind == .store }
+        write(.take(ElementList(hash.name(999)), from: .hash), at: 1)
+        write(.add(RedisNumber(2), to: .field(hash.name(999)), isWhole: true), at: 0)
+        #expect(try hash.read(999, at: node, r: .all) == "2")
+    }
+
+    @Test func anOlderVersionIsSentTheWhole() throws {
+        let hash = try LargeHash()
+        let request = get("k", type: "redis") { $0.projection = Projection(onto: [], isSparse: false) }
+        #expect(hash.cluster.call(hash.strangers[0], request).object?.siblings.count == 300)
+    }
+
     @Test func norForTheAnswerToAWrite() throws {
         let hash = try LargeHash()
         var request = update("k", RedisUnion.self, hash.renew(7), bucketType: "redis")

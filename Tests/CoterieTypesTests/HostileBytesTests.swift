@@ -132,7 +132,7 @@ import Testing
 
 extension SeededGenerator {
     /// One of these, cut off, prolonged, with bits turned over, or with a varint longer than it has to be.
-    fileprivate mutating func damaged(_ choices: [ByteBuffer]) -> ByteBuffer {
+    mutating func damaged(_ choices: [ByteBuffer]) -> ByteBuffer {
         var bytes = Array((pick(choices) ?? ByteBuffer()).readableBytesView)
         for _ in 0 ..< 1 + below(4) {
             switch below(5) {

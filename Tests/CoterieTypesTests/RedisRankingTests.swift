@@ -28,8 +28,15 @@ import Testing
             try ranking.follow(keepers[place].object)
             let all = ranking.page(offset: 0, limit: .max, isReversed: false)
             try #require(RedisUnion.value(of: keepers[place].object).content == .sortedSet(all))
-            try #require(ranking.count == all.count && ranking.count { _ in true } == all.count)
+            try #require(ranking.count == all.count && ranking.count(in: -.infinity ... .infinity) == all.count)
             try #require(ranking.page(offset: 1, limit: 2, isReversed: true) == all.suffix(3).dropLast().reversed())
+            let middle = all.filter { 2 ... 4 ~= $0.score }
+            try #require(ranking.count(in: 2 ... 4) == middle.count)
+            for (isReversed, some) in [(false, middle), (true, middle.reversed())] {
+                let (offset, limit) = (draws.below(50), draws.below(50))
+                let page = ranking.page(offset: offset, limit: limit, isReversed: isReversed, in: 2 ... 4)
+                try #require(page == Array(some.dropFirst(offset).prefix(limit)))
+            }
             for name in names.prefix(5) {
                 try #require(ranking.rank(of: name, isReversed: false) == all.firstIndex { $0.member == name })
             }

@@ -121,8 +121,9 @@ import Testing
                     try #require(ranking.rank(of: name, isReversed: isReversed) == all.firstIndex { $0.member == name })
                 }
                 for (offset, limit) in [(0, 0), (0, 1), (0, 2), (1, 2), (0, .max), (2, .max), (.max, .max)] {
-                    let page = ranking.page(offset: offset, limit: limit, isReversed: isReversed) { $0 != 1 }
-                    try #require(page == Array(all.filter { $0.score != 1 }.dropFirst(offset).prefix(limit)))
+                    let page = ranking.page(offset: offset, limit: limit, isReversed: isReversed, in: -50_000 ... 1)
+                    try #require(
+                        page == Array(all.filter { -50_000 ... 1 ~= $0.score }.dropFirst(offset).prefix(limit)))
                 }
             }
         case .nothing, .string, .sketch: break

@@ -165,8 +165,12 @@ enum Samples {
     private static var replicas: [(String, Message)] {
         let e = Epoch(4)
         let write = Store.Event(dot: Dot(minter, 7), previous: 3)
-        var projecting = Fetch(exchange: 300, epoch: e, group: group, key: key, digest: nil)
-        projecting.abridgement = Projection(onto: [ByteBuffer(string: "a"), ByteBuffer()]).map { .projection($0) }
+        func projecting(isSparse: Bool) -> Fetch {
+            let projection = Projection(onto: [ByteBuffer(string: "a"), ByteBuffer()], isSparse: isSparse)
+            return Fetch(
+                exchange: 300, epoch: e, group: group, key: key, digest: nil,
+                abridgement: projection.map { .projection($0) })
+        }
         return [
             (
                 "store",
@@ -248,7 +252,8 @@ enum Samples {
                     FetchReply(exchange: 300, epoch: e, status: .delta(object.delta(beyond: object.context, digest: 7)))
                 )
             ),
-            ("fetch-projecting", .fetch(projecting)),
+            ("fetch-projecting", .fetch(projecting(isSparse: false))),
+            ("fetch-sparse", .fetch(projecting(isSparse: true))),
             (
                 "fetch-projection",
                 .fetchReply(FetchReply(exchange: 300, epoch: e, status: .projection(object.encoded())))

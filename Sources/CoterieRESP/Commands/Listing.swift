@@ -27,7 +27,7 @@ extension RESPClient {
         var reader = OptionReader(arguments, from: 2)
         while let option = reader.next() {
             switch option {
-            case "MATCH": walk.pattern = Pattern(try reader.value())
+            case "MATCH": walk.pattern = try Pattern(reader.value(), node.limits)
             case "COUNT":
                 walk.wanted = Int(clamping: try reader.whole())
                 guard walk.wanted > 0 else { throw .syntax }
@@ -47,7 +47,7 @@ extension RESPClient {
 
     func keys(_ arguments: Arguments) throws(RESPError) -> Step {
         let walk = try walk()
-        walk.pattern = Pattern(arguments[1])
+        walk.pattern = try Pattern(arguments[1], node.limits)
         return try walk.go { () throws(RESPError) in .answer(.array(walk.names.map { .bulk($0) })) }
     }
 

@@ -1,64 +1,89 @@
 // Patterns of names, as KEYS and SCAN have them.
 
 import CoteriePrimitives
+import CoterieWire
 import NIOCore
 
 /// `*` any bytes, `?` any one, `[a-c]`, `[^a]`, and a backslash before what is meant as it is.
+///
+/// All ways in which a name may fit are followed at once, a bit for each (Baeza-Yates and Gonnet, "A new approach to text searching", 1992). To try
+/// one after the other could keep the event loop for minutes.
 struct Pattern: Sendable {
-    private let pattern: [UInt8]
+    /// How many parts stand for one byte each. Bit n means that the first n have fitted.
+    private var parts = 0
+    /// The bits that stay, whatever comes.
+    private var stars: [UInt64]
+    /// For each byte as many words: the parts that it fits.
+    private var fitting: [UInt64]
 
-    init(_ pattern: ByteBuffer) { self.pattern = Array(pattern.readableBytesView) }
+    /// Enough for the longest key, with a backslash before each byte.
+    static func checkLength(_ bytes: Int, _ limits: Limits) throws(RESPError) {
+        guard bytes <= 2 * limits.maxKeyBytes else {
+            throw .bad("a pattern has at most \(2 * limits.maxKeyBytes) bytes (twice limits.maxKeyBytes)")
+        }
+    }
 
-    /// O(pattern × name): of several stars only the last one is tried anew.
-    func matches(_ name: ByteBuffer) -> Bool { name.withUnsafeReadableBytes { matches($0) } }
-
-    func matches(_ name: UnsafeRawBufferPointer) -> Bool {
-        var (at, place) = (0, 0)
-        var star: (at: Int, place: Int)?
-        while place < name.count {
-            if at < pattern.count, pattern[at] == UInt8(ascii: "*") {
-                star = (at + 1, place)
+    init(_ word: ByteBuffer, _ limits: Limits) throws(RESPError) {
+        try Self.checkLength(word.readableBytes, limits)
+        let pattern = Array(buffer: word)
+        stars = Array(repeating: 0, count: pattern.count / 64 + 1)
+        fitting = Array(repeating: 0, count: 256 * stars.count)
+        var at = 0
+        while at < pattern.count {
+            switch pattern[at] {
+            case UInt8(ascii: "*"): stars[parts / 64] |= 1 << (parts % 64)
+            case UInt8(ascii: "?"): append(0 ... 255)
+            case UInt8(ascii: "["): append(Self.choice(in: pattern, at: &at))
+            case UInt8(ascii: "\\") where at + 1 < pattern.count:
                 at += 1
-            } else if let next = one(at, name[place]) {
-                at = next
-                place += 1
-            } else if let last = star {
-                star = (last.at, last.place + 1)
-                (at, place) = (last.at, last.place + 1)
-            } else {
-                return false
+                fallthrough
+            default: append(CollectionOfOne(pattern[at]))
             }
-        }
-        return pattern[at...].allSatisfy { $0 == UInt8(ascii: "*") }
-    }
-
-    /// Where the pattern goes on behind the part that stands for one byte; nil where the byte does not fit.
-    private func one(_ at: Int, _ byte: UInt8) -> Int? {
-        guard at < pattern.count else { return nil }
-        switch pattern[at] {
-        case UInt8(ascii: "?"): return at + 1
-        case UInt8(ascii: "["): return range(at + 1, byte)
-        case UInt8(ascii: "\\") where at + 1 < pattern.count: return pattern[at + 1] == byte ? at + 2 : nil
-        default: return pattern[at] == byte ? at + 1 : nil
+            at += 1
         }
     }
 
-    private func range(_ start: Int, _ byte: UInt8) -> Int? {
-        var at = start
+    private mutating func append(_ bytes: some Sequence<UInt8>) {
+        for byte in bytes { fitting[Int(byte) * stars.count + parts / 64] |= 1 << (parts % 64) }
+        parts += 1
+    }
+
+    /// The bytes that the brackets stand for; `at` goes from the first bracket to the second.
+    private static func choice(in pattern: [UInt8], at: inout Int) -> [UInt8] {
+        at += 1
         let isNegated = at < pattern.count && pattern[at] == UInt8(ascii: "^")
         if isNegated { at += 1 }
-        var isIn = false
+        var ranges: [ClosedRange<UInt8>] = []
         while at < pattern.count, pattern[at] != UInt8(ascii: "]") {
             if pattern[at] == UInt8(ascii: "\\"), at + 1 < pattern.count { at += 1 }
             let first = pattern[at]
             if at + 2 < pattern.count, pattern[at + 1] == UInt8(ascii: "-"), pattern[at + 2] != UInt8(ascii: "]") {
-                isIn = isIn || (min(first, pattern[at + 2]) ... max(first, pattern[at + 2])).contains(byte)
-                at += 3
-            } else {
-                isIn = isIn || first == byte
-                at += 1
+                at += 2
             }
+            ranges.append(min(first, pattern[at]) ... max(first, pattern[at]))
+            at += 1
         }
-        return isIn != isNegated ? min(at + 1, pattern.count) : nil
+        return (0 ... 255).filter { byte in ranges.contains { $0.contains(byte) } != isNegated }
+    }
+
+    func matches(_ name: ByteBuffer) -> Bool { name.withUnsafeReadableBytes { matches($0) } }
+
+    /// O(name × pattern / 64).
+    func matches(_ name: UnsafeRawBufferPointer) -> Bool {
+        guard name.count >= parts else { return false }
+        return withUnsafeTemporaryAllocation(of: UInt64.self, capacity: parts / 64 + 1) { reached in
+            reached.initialize(repeating: 0)
+            reached[0] = 1
+            for byte in name {
+                var (carry, any): (UInt64, UInt64) = (0, 0)
+                for word in 0 ... parts / 64 {
+                    let going = reached[word] & fitting[Int(byte) * stars.count + word]
+                    reached[word] = reached[word] & stars[word] | going << 1 | carry
+                    (carry, any) = (going >> 63, any | reached[word])
+                }
+                if any == 0 { return false }
+            }
+            return reached[parts / 64] >> (parts % 64) & 1 == 1
+        }
     }
 }

@@ -10,7 +10,7 @@ extension RESPClient {
     func hscan(_ arguments: Arguments) throws(RESPError) -> Step { try scan(arguments, .hash, as: .pairs) }
 
     func zscan(_ arguments: Arguments) throws(RESPError) -> Step {
-        let scan = try Scan(arguments)
+        let scan = try Scan(arguments, node.limits)
         return readRanking(arguments[1]) { ranking in
             scan.answer {
                 let all = ranking.page(offset: 0, limit: .max, isReversed: false)
@@ -23,7 +23,7 @@ extension RESPClient {
     private func scan(
         _ arguments: Arguments, _ family: RedisFamily, as form: TableAnswer.Form
     ) throws(RESPError) -> Step {
-        let scan = try Scan(arguments)
+        let scan = try Scan(arguments, node.limits)
         return read(arguments[1], .undecoded) { (found) throws(RESPError) in
             let table = try found.table(of: family)
             let answer = scan.answer {
@@ -40,13 +40,13 @@ private struct Scan {
     private let isFirst: Bool
     private(set) var pattern: Pattern?
 
-    init(_ arguments: Arguments) throws(RESPError) {
+    init(_ arguments: Arguments, _ limits: Limits) throws(RESPError) {
         guard let cursor = arguments[2].wholeNumber, cursor >= 0 else { throw .bad("invalid cursor") }
         isFirst = cursor == 0
         var reader = OptionReader(arguments, from: 3)
         while let option = reader.next() {
             switch option {
-            case "MATCH": pattern = Pattern(try reader.value())
+            case "MATCH": pattern = try Pattern(reader.value(), limits)
             case "COUNT": guard try reader.whole() > 0 else { throw .syntax }
             default: throw .syntax
             }

@@ -47,26 +47,23 @@ struct ScoreOptions: Sendable {
 
 /// From one score to another; `(` before one leaves it out.
 struct ScoreRange: Sendable {
-    private let least: (score: Double, isOut: Bool)
-    private let greatest: (score: Double, isOut: Bool)
+    /// Nil where no score lies between them.
+    let scores: ClosedRange<Double>?
 
     init(_ least: ByteBuffer, _ greatest: ByteBuffer) throws(RESPError) {
-        self.least = try Self.end(least)
-        self.greatest = try Self.end(greatest)
+        let (least, greatest) = (try Self.end(least, inward: \.nextUp), try Self.end(greatest, inward: \.nextDown))
+        scores = if let least, let greatest, least <= greatest { least ... greatest } else { nil }
     }
 
-    private static func end(_ word: ByteBuffer) throws(RESPError) -> (Double, Bool) {
+    /// The outermost score that is meant; nil where it would lie beyond infinity.
+    private static func end(_ word: ByteBuffer, inward: (Double) -> Double) throws(RESPError) -> Double? {
         let isOut = word.readableBytesView.first == UInt8(ascii: "(")
         guard
             let score = Arguments.double(
                 isOut ? word.getSlice(at: word.readerIndex + 1, length: word.readableBytes - 1) ?? word : word)
         else { throw .bad("min or max is not a float") }
-        return (score, isOut)
-    }
-
-    func contains(_ score: Double) -> Bool {
-        (least.isOut ? score > least.score : score >= least.score)
-            && (greatest.isOut ? score < greatest.score : score <= greatest.score)
+        guard isOut else { return score }
+        return inward(score) == score ? nil : inward(score)
     }
 }
 

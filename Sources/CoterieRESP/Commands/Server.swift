@@ -149,7 +149,11 @@ extension RESPClient {
             ("appendonly", "yes"), ("databases", "1"), ("maxmemory", "0"),
             ("proto-max-bulk-len", "\(node.limits.maxValueBytes)"), ("save", ""), ("timeout", "0"),
         ]
-        let patterns = arguments.dropFirst(2).map { Pattern(ByteBuffer(string: String(buffer: $0).lowercased())) }
+        // They count as one, with a space behind each.
+        try Pattern.checkLength(arguments.dropFirst(2).reduce(0) { $0 + $1.readableBytes + 1 }, node.limits)
+        let patterns = try arguments.dropFirst(2).map { (word) throws(RESPError) in
+            try Pattern(ByteBuffer(string: String(buffer: word).lowercased()), node.limits)
+        }
         let fitting = settings.filter { setting in
             patterns.contains { $0.matches(ByteBuffer(string: setting.0)) }
         }

@@ -22,14 +22,15 @@ extension RESPClient {
 
     /// Makes as many updates of it as there have to be; answers how much was new.
     func add<Part: Sendable>(
-        _ parts: ArraySlice<Part>, to name: ByteBuffer, newBefore: Int = 0, isFirst: Bool = true,
+        _ parts: ArraySlice<Part>, to name: ByteBuffer, seen: VersionVector? = nil, newBefore: Int = 0,
+        isFirst: Bool = true,
         _ operation: @escaping @Sendable ([Part], _ isFirst: Bool) -> RedisOperation
     ) throws(RESPError) -> Step {
         // Half of what one may write: notes of what it takes away need room, too.
         let most = max(1, node.limits.maxUpdateEntries / 2)
         let now = Array(parts.prefix(most))
         let rest = parts.dropFirst(most)
-        let request = writing(name, operation(now, isFirst), returnsObject: true)
+        let request = writing(name, operation(now, isFirst), seen: seen, returnsObject: true)
         let then: @Sendable (ClientReply) throws(RESPError) -> Step = { (reply) throws(RESPError) in
             let written = try Self.written(reply)
             let added = written.last.map { RedisUnion.added(by: $0, count: now.count, in: written.object) } ?? 0
@@ -162,18 +163,23 @@ extension RESPClient {
     private static func combined(
         _ found: ArraySlice<Found>, _ combination: Combination
     ) throws(RESPError) -> (table: RedisTable, ascending: [Int]) {
-        var table = try found[found.startIndex].table(of: .set)
+        let found = combination == .intersection ? found.sorted { $0.entries < $1.entries } : Array(found)
+        var table = try found[0].table(of: .set)
         if combination == .union {
             for each in found.dropFirst() { table.formUnion(try each.table(of: .set)) }
             return (table, table.ascending())
         }
         var numbers = table.numbers()
         for each in found.dropFirst() {
-            let other = try each.table(of: .set)
+            let areFew = numbers.count < each.entries / entriesForALookUp
+            let other = try each.table(of: .set, about: areFew ? numbers.map(table.name) : nil)
             numbers.removeAll { table.shares($0, with: other) == (combination == .difference) }
         }
         return (table, table.ascending(numbers))
     }
+
+    /// To look a name up takes as long as to read so many entries: an estimate.
+    private static let entriesForALookUp = 8
 
     /// In place of whatever the first key was.
     private func store(_ arguments: Arguments, _ combination: Combination) -> Step {
@@ -184,7 +190,7 @@ extension RESPClient {
                 guard found[0].isThere else { return .answer(.count(0)) }
                 return self.write(arguments[1], .remove, seen: found[0].context) { _ in .count(0) }
             }
-            return try self.add(members[...], to: arguments[1]) { part, isFirst in
+            return try self.add(members[...], to: arguments[1], seen: found[0].context) { part, isFirst in
                 .addMembers(ElementList(part), replacing: isFirst)
             }
         }

@@ -135,7 +135,7 @@ extension RESPClient {
 
     func zcount(_ arguments: Arguments) throws(RESPError) -> Step {
         let range = try ScoreRange(arguments[2], arguments[3])
-        return readRanking(arguments[1]) { .count($0.count(where: range.contains)) }
+        return readRanking(arguments[1]) { .count(range.scores.map($0.count(in:)) ?? 0) }
     }
 
     func zrank(_ arguments: Arguments) throws(RESPError) -> Step { rank(arguments, isReversed: false) }
@@ -173,9 +173,9 @@ extension RESPClient {
             let found: [RedisScore]
             if options.isByScore {
                 let ends = options.isReversed ? (arguments[3], arguments[2]) : (arguments[2], arguments[3])
-                let range = try ScoreRange(ends.0, ends.1)
+                guard let range = try ScoreRange(ends.0, ends.1).scores else { return .array([]) }
                 found = ranking.page(
-                    offset: options.offset, limit: options.limit, isReversed: options.isReversed, where: range.contains)
+                    offset: options.offset, limit: options.limit, isReversed: options.isReversed, in: range)
             } else {
                 let range = Self.range(try arguments.whole(2), try arguments.whole(3), of: ranking.count)
                 found = ranking.page(offset: range.lowerBound, limit: range.count, isReversed: options.isReversed)

@@ -137,9 +137,9 @@ extension RESPClient {
 
     func mset(_ arguments: Arguments) throws(RESPError) -> Step {
         guard arguments.count % 2 == 1 else { throw .bad("wrong number of arguments for 'mset' command") }
-        let writes = stride(from: 1, to: arguments.count, by: 2).map {
-            writing(arguments[$0], .assign(arguments[$0 + 1]))
-        }
+        // They are made side by side: of two of one key the first might come last.
+        let places = Array(stride(from: 1, to: arguments.count, by: 2)).lastOfEach { arguments[$0] }
+        let writes = places.map { writing(arguments[$0], .assign(arguments[$0 + 1])) }
         return .askAll(writes) { (replies) throws(RESPError) in
             for reply in replies { try Self.checkWritten(reply) }
             return .answer(.ok)

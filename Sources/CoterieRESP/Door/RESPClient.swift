@@ -84,6 +84,7 @@ final class RESPClient: @unchecked Sendable {
         }
 
         var context: VersionVector { object.context }
+        var entries: Int { object.siblings.count }
         var isThere: Bool { state != nil }
         var until: WallTime? { state?.until }
         /// All that was selected, and perhaps more: of what has many parts that takes time.
@@ -107,8 +108,10 @@ final class RESPClient: @unchecked Sendable {
         }
 
         /// The same with what they hold.
-        func table(of family: RedisFamily) throws(RESPError) -> RedisTable {
-            let shown = try whole(of: family)
+        /// - Parameter names: others may be missing, or wrong; nil: all.
+        func table(of family: RedisFamily, about names: [ByteBuffer]? = nil) throws(RESPError) -> RedisTable {
+            let whole = try whole(of: family)
+            let shown = names.map { RedisUnion.projection(of: whole, onto: $0) } ?? whole
             do throws(TypeFault) { return try RedisTable(of: family, in: shown) } catch { throw .bad("\(error)") }
         }
     }
@@ -224,7 +227,7 @@ final class RESPClient: @unchecked Sendable {
 }
 
 extension RedisSelection {
-    fileprivate var projection: Projection? { sufficientNames.flatMap(Projection.init(onto:)) }
+    fileprivate var projection: Projection? { sufficientNames.flatMap { Projection(onto: $0) } }
 }
 
 /// What a command makes of what it has found.

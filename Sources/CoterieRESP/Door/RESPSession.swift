@@ -426,7 +426,7 @@ private final class Gathered: @unchecked Sendable {
         var reply = reply
         // One name may be there a thousand times: what comes behind the limit is not kept.
         if case .object(let object) = reply.result {
-            bytesLeft -= object.encodedSize
+            bytesLeft -= object.memory
             if bytesLeft < 0 {
                 reply.result = .failed(
                     Failure(.valueTooLarge, "the values are too long for one command: ask for fewer"))

@@ -10,9 +10,9 @@ import CoterieWire
 import NIOCore
 
 extension NodeMachine {
-    /// Nil where the whole is to be sent: no projection is asked for, the object is small, or its type has none.
+    /// Nil where the whole is to be sent: no projection is asked for, or by an older version, the object is small, or its type has none.
     func project(_ object: CausalObject, of key: ObjectKey, _ projection: Projection?) -> CausalObject? {
-        guard let projection, engine.isLarge(object) else { return nil }
+        guard let projection, projection.isSparse, engine.isLarge(object) else { return nil }
         return rule(of: key).project(object, projection)
     }
 

@@ -94,12 +94,24 @@ extension RedisEntry {
             return payload.count == place + 8 ? .score(Double(bitPattern: word(at: place)), time) : nil
         case 6, 7:
             var place = 2
-            guard let origin = payload.shortestVarint(at: &place), origin < dot.counter,
+            guard let origin = origin(in: payload, at: &place, under: dot),
                 let number = RedisNumber(in: payload, at: &place)
             else { return nil }
-            return .tally(number, origin: origin == 0 ? dot : Dot(dot.replica, origin))
+            return .tally(number, origin: origin)
         default: return isFlag(at: 2) ? .membership : nil
         }
+    }
+
+    /// The first dot of a tally, likewise; nil of other payloads.
+    static func origin(in payload: UnsafeRawBufferPointer, under dot: Dot) -> Dot? {
+        var place = 2
+        return payload.count > 2 && 5 ... 7 ~= payload[1] ? origin(in: payload, at: &place, under: dot) : nil
+    }
+
+    @inline(__always)
+    private static func origin(in payload: UnsafeRawBufferPointer, at place: inout Int, under dot: Dot) -> Dot? {
+        guard let origin = payload.shortestVarint(at: &place), origin < dot.counter else { return nil }
+        return origin == 0 ? dot : Dot(dot.replica, origin)
     }
 
     /// Behind version, kind, time and whether it is new.

@@ -24,32 +24,62 @@ public struct RedisSelection: Sendable {
 }
 
 extension RedisUnion: Projecting {
-    /// The label's kind of all that is no field and no member. Those have a kind for each family.
+    /// The label's kind of all that is no field, no member and no note. Fields and members have a kind for each family.
     private static let unnamed: UInt8 = 1
 
     public static func label(of payload: UnsafeRawBufferPointer) -> Label {
-        guard let (family, name) = RedisEntry.name(in: payload) else { return Label(kinds: unnamed) }
+        guard let (family, name) = RedisEntry.name(in: payload) else {
+            return RedisNotes.label(of: payload) ?? Label(kinds: unnamed)
+        }
         return Label(kinds: 1 << family.rawValue, name: Label.Name(name))
     }
 
-    /// Whether an entry fits; none may that is a field or a member.
+    /// Whether an entry fits; none may that is a field, a member or a note.
     @inline(__always)
     static func hasUnnamed(_ object: CausalObject, where fits: (Sibling) -> Bool) -> Bool {
         object.siblings.anySatisfy(kinds: unnamed, by: Self.self, fits)
     }
 
-    /// At least the entries that have one of the names or none, and the first of the others; all of a key of several families.
+    /// Notes apart, at least the entries that have one of the names or none, and the first of the others; all of a key of several families.
     static func candidates(in object: CausalObject, named names: NameTable) -> SiblingList {
         let all = object.siblings
-        guard (all.possibleKinds(by: Self.self) & ~unnamed).nonzeroBitCount == 1 else { return all }
+        let families = all.possibleKinds(by: Self.self) & ~(unnamed | RedisNotes.kinds)
+        guard families.nonzeroBitCount <= 1 else { return all }
         var some = all.candidates(kinds: unnamed, names: names.labelNames, by: Self.self)
-        some.replace([], with: all.lacking(in: some, atMost: 1))
+        _ = all.anySatisfy(kinds: families, by: Self.self) {
+            if some.holds($0.dot) { return false }
+            some.replace([], with: [$0])
+            return true
+        }
         return some
     }
 
-    /// The entries that have one of the names or none, and of the others the first of each family: those tell that the key is there, and as what.
+    /// Whether there are notes that `candidates` may leave out.
+    @inline(__always)
+    static func hasNotesAside(_ object: CausalObject) -> Bool {
+        object.siblings.isPaged && object.siblings.possibleKinds(by: Self.self) & RedisNotes.kinds != 0
+    }
+
+    /// Of the tallies that have one of the names or none.
+    static func origins(among siblings: SiblingList, named names: NameTable) -> [Dot] {
+        var origins: [Dot] = []
+        siblings.visit {
+            guard $0.payload.withUnsafeReadableBytes({ family(in: $0, unlessIn: names) }) == nil,
+                let origin = $0.tallyOrigin
+            else { return }
+            origins.append(origin)
+        }
+        return origins
+    }
+
+    /// The entries that have one of the names or none, of notes only those about these, and of the others the first of each family: those tell
+    /// that the key is there, and as what.
     package static func projection(of object: CausalObject, onto names: [ByteBuffer]) -> CausalObject {
-        let names = NameTable(names)
+        projection(of: object, named: NameTable(names))
+    }
+
+    static func projection(of object: CausalObject, named names: NameTable) -> CausalObject {
+        var hasNotes = hasNotesAside(object)
         var kept: [Sibling] = []
         var shown: UInt8 = 0
         for page in candidates(in: object, named: names).pages {
@@ -57,15 +87,21 @@ extension RedisUnion: Projecting {
                 if let family = page[slot].payload.withUnsafeReadableBytes({ family(in: $0, unlessIn: names) }) {
                     guard shown & 1 << family.rawValue == 0 else { continue }
                     shown |= 1 << family.rawValue
+                } else if page[slot].isNote {
+                    hasNotes = true
+                    continue
                 }
                 kept.append(page[slot])
             }
         }
-        return object.keeping(kept)
+        let part = object.keeping(kept)
+        let notes = hasNotes ? RedisNotes.about(origins(among: part.siblings, named: names), in: object) : []
+        return notes.isEmpty ? part : object.keeping((kept + notes).sorted { $0.dot < $1.dot })
     }
 
     /// A merge decides on each dot by itself, so it is right about all that both would show. An entry that stands for its family may go
-    /// only because the other has left it out; one that stays is there.
+    /// only because the other has left it out; one that stays is there. And where a tally has gone on that one side has seen taken, that side has
+    /// left the note out.
     package static func merge(_ part: CausalObject, _ other: CausalObject, onto names: [ByteBuffer]) -> CausalObject? {
         let names = NameTable(names)
         func families(_ object: CausalObject) -> Set<RedisFamily> {
@@ -73,6 +109,11 @@ extension RedisUnion: Projecting {
         }
         var both = part.merged(with: other)
         settle(&both)
+        let live = origins(among: both.siblings, named: names)
+        for side in [part, other] {
+            let shown = Set(origins(among: side.siblings, named: names))
+            if live.contains(where: { side.context.covers($0) && !shown.contains($0) }) { return nil }
+        }
         return families(both) == families(part).union(families(other)) ? both : nil
     }
 

@@ -11,13 +11,13 @@ public struct RedisState: Sendable {
         let entry: RedisEntry
     }
 
-    /// Ascending by dot.
+    /// Ascending by dot; with notes only where all is selected.
     private(set) var live: [Live] = []
     /// Nil where nothing is there.
     public private(set) var family: RedisFamily?
     /// Whether entries of other families are hidden behind it.
     private(set) var isMixed = false
-    /// Of each tally what was taken of it last.
+    /// Of each tally that is selected what was taken of it last.
     private(set) var taken: [Dot: RedisTaken] = [:]
     /// The family of which fields or members may have been left out.
     private(set) var abridged: RedisFamily?
@@ -28,6 +28,7 @@ public struct RedisState: Sendable {
         let (isWhole, names) = (selection.names == nil, NameTable(selection.names ?? []))
         if isWhole { live.reserveCapacity(object.siblings.count) }
         let siblings = isWhole ? object.siblings : RedisUnion.candidates(in: object, named: names)
+        var hasNotes = !isWhole && RedisUnion.hasNotesAside(object)
         for page in siblings.pages {
             for slot in page.indices {
                 let unwanted = page[slot].payload.withUnsafeReadableBytes {
@@ -36,15 +37,25 @@ public struct RedisState: Sendable {
                 if let unwanted {
                     if unwanted == abridged { continue }
                     abridged = abridged ?? unwanted
+                } else if !isWhole, page[slot].isNote {
+                    hasNotes = true
+                    continue
                 }
                 let entry = try RedisEntry(page[slot])
                 live.append(Live(dot: page[slot].dot, entry: entry))
-                if case .taken(let parts) = entry {
-                    for part in parts where part.last > taken[part.origin]?.last ?? 0 { taken[part.origin] = part }
-                }
+                if case .taken(let parts) = entry { note(parts) }
+            }
+        }
+        if hasNotes {
+            for sibling in RedisNotes.about(RedisUnion.origins(among: siblings, named: names), in: object) {
+                if case .taken(let parts) = try RedisEntry(sibling) { note(parts) }
             }
         }
         findFamily()
+    }
+
+    private mutating func note(_ parts: [RedisTaken]) {
+        for part in parts where part.last > taken[part.origin]?.last ?? 0 { taken[part.origin] = part }
     }
 
     /// Leaves out what fits.

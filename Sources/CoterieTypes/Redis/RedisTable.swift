@@ -27,8 +27,8 @@ package struct RedisTable: Sendable {
         if family == .hash { texts.reserveCapacity(most) }
         if family == .sortedSet { scores.reserveCapacity(most) }
         var cells = Array(repeating: Cell(), count: family == .set ? 0 : most)
-        let hasNotes = RedisUnion.hasUnnamed(object) { $0.kind == RedisEntry.takenKind }
-        let taken = hasNotes ? try RedisState(object, .outline).taken : [:]
+        let notes = RedisNotes.all(in: object)
+        let taken = notes.isEmpty ? [:] : try RedisState(object.keeping(notes)).taken
         for page in object.siblings.pages {
             for slot in page.indices {
                 let dot = page[slot].dot

@@ -18,58 +18,49 @@ extension RedisUnion {
 
     /// Whether there is a note that the minter has to discharge.
     public static func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool {
-        hasUnnamed(object) { $0.kind == RedisEntry.takenKind } && hasNote(for: minter, in: object)
-    }
-
-    /// By itself, as `dropOrphans` is.
-    @inline(never)
-    private static func hasNote(for minter: ReplicaID, in object: CausalObject) -> Bool {
-        hasUnnamed(object) { sibling in
-            guard sibling.kind == RedisEntry.takenKind,
-                case .taken(let parts) = try? RedisEntry(sibling)
-            else { return false }
-            return parts.first?.origin.replica.member == minter.member
-        }
+        object.siblings.anySatisfy(kinds: RedisNotes.kinds, by: Self.self) { $0.isNote }
+            && RedisNotes.hasOne(for: minter.member, in: object)
     }
 
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
-        let state = try RedisState(object)
-        let notes = RedisNotes(state.live)
-        var change = TypeChange()
-        for each in state.live {
-            switch each.entry {
-            case .taken(let parts):
-                guard let replica = parts.first?.origin.replica, occasion.mayFold(replica) else { continue }
-                let needed = parts.filter { notes.needs($0, under: each.dot) }
-                guard needed.count < parts.count else { continue }
-                change.drops.append(each.dot)
-                if !needed.isEmpty { change.payloads.append(RedisEntry.taken(needed).encoded()) }
-            case .lifetime where state.family == nil: change.drops.append(each.dot)
-            default: break
+        var notes: [Note] = []
+        for sibling in RedisNotes.all(in: object) {
+            guard case .taken(let parts) = try RedisEntry(sibling), occasion.mayFold(parts[0].origin.replica) else {
+                continue
             }
+            notes.append((sibling.dot, parts))
         }
+        let need = NeedOfNotes(notes, in: object)
+        var change = TypeChange()
+        for (dot, parts) in notes {
+            let needed = parts.filter { need.needs($0, under: dot) }
+            guard needed.count < parts.count else { continue }
+            change.drops.append(dot)
+            if !needed.isEmpty { change.payloads.append(RedisEntry.taken(needed).encoded()) }
+        }
+        // Without a family only lifetimes are left.
+        let outline = try RedisState(object, .outline)
+        if outline.family == nil { change.drops += outline.live.map(\.dot) }
         return change.drops.isEmpty ? nil : change
     }
 }
 
+private typealias Note = (dot: Dot, parts: [RedisTaken])
+
 /// What a fold looks up for each note, gathered once: an object may have tens of thousands of them.
-private struct RedisNotes {
+private struct NeedOfNotes {
     private var liveOrigins: Set<Dot> = []
     /// Of each tally the note that tells most of it, of equal ones the first.
     private var fullest: [Dot: (last: UInt64, dot: Dot)] = [:]
 
-    /// - Parameter live: ascending by dot.
-    init(_ live: [RedisState.Live]) {
-        for each in live {
-            switch each.entry {
-            case .tally(_, _, let origin): liveOrigins.insert(Dot(each.dot.replica, origin ?? each.dot.counter))
-            case .taken(let parts):
-                for part in parts where part.last > fullest[part.origin]?.last ?? 0 {
-                    fullest[part.origin] = (part.last, each.dot)
-                }
-            default: break
+    /// - Parameter notes: ascending by dot.
+    init(_ notes: [Note], in object: CausalObject) {
+        for (dot, parts) in notes {
+            for part in parts where part.last > fullest[part.origin]?.last ?? 0 {
+                fullest[part.origin] = (part.last, dot)
             }
         }
+        object.siblings.visit { if let origin = $0.tallyOrigin, fullest[origin] != nil { liveOrigins.insert(origin) } }
     }
 
     /// Whether the tally is live, and no other note tells more of it.
