@@ -258,6 +258,13 @@ extension SiblingList {
         return SiblingList(pages.labelled(kinds: kinds, names: names()))
     }
 
+    /// The same of those that have both.
+    package func candidates(kinds: UInt8, andNames names: [Label.Name], by labelling: any Labelling.Type) -> SiblingList
+    {
+        guard case .paged(let pages) = storage, pages.labelling == labelling else { return self }
+        return SiblingList(pages.labelled(kinds: kinds, andNames: names))
+    }
+
     /// The positions of siblings of these kinds whose labels tell that no other has their name, and at least the rest of these kinds.
     /// O(siblings), without a look at a payload.
     package func separatingUnique(kinds: UInt8, by labelling: any Labelling.Type) -> (unique: [Int], rest: SiblingList)

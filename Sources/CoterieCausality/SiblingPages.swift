@@ -100,13 +100,29 @@ import NIOCore
     /// At least those whose labels have one of the kinds, or one of the names.
     func labelled(kinds: UInt8, names: [Label.Name]) -> [Sibling] {
         if names.isEmpty, self.kinds & kinds == 0 { return [] }
-        if names.count > Self.fewNames { return labelled(kinds: kinds, in: LabelFilter(names)) }
+        if names.count > Self.fewNames {
+            let filter = LabelFilter(names)
+            return labelled(in: { _ in true }, where: { $0.kinds & kinds != 0 || filter.mayHave($0) })
+        }
+        return labelled(
+            in: { page in page.kinds & kinds != 0 || names.contains { page.labels.has($0) } },
+            where: { label in label.kinds & kinds != 0 || names.contains { label.has($0) } })
+    }
+
+    /// For so many it is quicker to go through all labels once for each: an estimate.
+    private static let fewNames = 4
+
+    /// At least those that have both.
+    func labelled(kinds: UInt8, andNames names: [Label.Name]) -> [Sibling] {
+        let filter = LabelFilter(names)
+        return labelled(in: { $0.kinds & kinds != 0 }, where: { $0.kinds & kinds != 0 && filter.mayHave($0) })
+    }
+
+    @inline(__always)
+    private func labelled(in mayHave: (SiblingPage) -> Bool, where fits: (Label) -> Bool) -> [Sibling] {
         var found: [Sibling] = []
-        for page in pages where page.kinds & kinds != 0 || names.contains(where: { page.labels.has($0) }) {
-            for (slot, label) in page.labels.enumerated()
-            where label.kinds & kinds != 0 || names.contains(where: { label.has($0) }) {
-                found.append(page.siblings[slot])
-            }
+        for page in pages where mayHave(page) {
+            for (slot, label) in page.labels.enumerated() where fits(label) { found.append(page.siblings[slot]) }
         }
         return found
     }
@@ -121,19 +137,6 @@ import NIOCore
             }
         }
         return false
-    }
-
-    /// For so many it is quicker to go through all labels once for each: an estimate.
-    private static let fewNames = 4
-
-    private func labelled(kinds: UInt8, in filter: LabelFilter) -> [Sibling] {
-        var found: [Sibling] = []
-        for page in pages {
-            for (slot, label) in page.labels.enumerated() where label.kinds & kinds != 0 || filter.mayHave(label) {
-                found.append(page.siblings[slot])
-            }
-        }
-        return found
     }
 
     /// See `SiblingList.separatingUnique`. With 32 buckets or more for each sibling, one in 32 at most shares its own by chance.

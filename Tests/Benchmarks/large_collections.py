@@ -3,6 +3,7 @@
     large_collections.py COTERIE SIZE...
 """
 
+import itertools
 import subprocess
 import sys
 import tempfile
@@ -12,13 +13,13 @@ from types import SimpleNamespace
 
 from clusters import Target, cluster, inflict, pid_of
 from loads import Meter, fill, fill_hash, redis_row
-from riak_types import INCREMENT, adding, assigning, request, riak_door
+from riak_types import INCREMENT, adding, assigning, counting, request, riak_door
 
 OF_A_FIELD = ("HSET hash __rand_int__ w", "HGET hash __rand_int__")
 
 
 def by_size(target, sizes=(100, 1_000, 10_000)):
-    return [row for size in sizes for row in of_redis(target, size) + of_riak(target, size)] + [of_a_counter(target)]
+    return [row for size in sizes for row in of_redis(target, size) + of_riak(target, size)] + [of_a_counter(target), of_counters(target)]
 
 
 def by_node(target, size=10_000, count=3_000):
@@ -46,7 +47,10 @@ def without_each(options, target, size=10_000, count=3_000):
 
 
 def without_the_adder(options, target, size=10_000, count=1_000):
-    """Scores were added to through n1, which is killed. Removals through n2 then leave notes that only n1 could discharge."""
+    """Scores were added to through n1, which is killed. Removals through n2 then leave notes that only n1 could discharge.
+
+    The notes of the last row are for n2, and need not wait.
+    """
     for at_once in (1, 10):
         redis_row(target, "", 2 * size, f"-P 16 -r {size} ZINCRBY by{at_once} 1 __rand_int__")
     inflict(options, target, "kill n1")
@@ -55,7 +59,7 @@ def without_the_adder(options, target, size=10_000, count=1_000):
         redis_row(others, f"{command}, removed by {at_once}", times, f"-r {size} {command} by{at_once}{words.replace('#', '__rand_int__')}")
         for at_once in (1, 10)
         for command, times, words in (("ZREM", size // at_once, " #" * at_once), ("ZSCORE", count, " #"), ("ZINCRBY", count, " 1 #"))
-    ]
+    ] + [beside_writers(others, "SET number 0", "INCR beside SET", size, "INCR number")]
 
 
 def of_redis(target, size, count=1_000):
@@ -76,18 +80,18 @@ def of_redis(target, size, count=1_000):
         + [row("ZINCRBY scores{} 1.5 #", max(count, size)), row(best, note=" of sums")]
         + [row("HSET hash{}" + " # w" * 100, count // 4, " of 100"), row("PFCOUNT" + " sketch{}" * 7, note=" of 7")]
         + [row("SINTER set{} ten", note=" with ten"), row(f"ZRANGE scores{size} {size // 2} {size // 2 + 9}", note=" in the middle")]
-        + [of_a_leaderboard(target, size, count)]
+        + [beside_writers(target, f"-r {size} ZINCRBY scores{size} 1 __rand_int__", f"a leaderboard, {size:,}", count, best.format(size))]
     )
 
 
-def of_a_leaderboard(target, size, count):
-    """The best ten, while twenty clients add to scores through another owner. The processor time is that of both."""
-    writing = f"redis-benchmark -p {target.ports[1]} -c 20 -l -r {size} ZINCRBY scores{size} 1 __rand_int__"
+def beside_writers(target, writes, name, count, words):
+    """Twenty clients, while as many write through another owner. The processor time is that of both."""
+    writing = f"redis-benchmark -p {target.ports[1]} -c 20 -l {writes}"
     with subprocess.Popen(writing.split(), stdout=subprocess.DEVNULL) as writers:
         try:
-            row = redis_row(target, f"a leaderboard, {size:,}", count, f"-c 20 ZREVRANGE scores{size} 0 9")
+            row = redis_row(target, name, count, f"-c 20 {words}")
             if writers.poll() is not None:
-                raise RuntimeError("the writers of the leaderboard have given up")
+                raise RuntimeError(f"{name}: the writers have given up")
             return row
         finally:
             writers.kill()
@@ -127,6 +131,17 @@ def of_a_counter(target, seconds=8, clients=50):
     with ThreadPoolExecutor(clients) as pool:
         times = sum(pool.map(client, [time.monotonic() + seconds] * clients), [])
     return meter.row("one counter", len(times), times)
+
+
+def of_counters(target, size=2_000, seconds=20, count=2_000):
+    """A map whose counters were added to for so long that they are folded; pipelines of ten."""
+    additions = itertools.cycle(request("maps", "counters", counting([f"entry {number}"])) for number in range(size))
+    with riak_door(target) as ask:
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            ask(*itertools.islice(additions, 10))
+        meter = Meter(target)
+        return meter.row(f"a map of {size:,} counters", count, [ask(*itertools.islice(additions, 10)) for _ in range(count // 10)])
 
 
 if __name__ == "__main__":

@@ -34,6 +34,11 @@ import Testing
             if draws.chance(1, in: 8) { _ = try keepers[place].foldOneStep() }
             if seed.isMultiple(of: 2) { keepers[place].page() }
             let (object, operation) = (keepers[place].object, operation(&draws))
+            var joined = object.merged(with: keepers[1 - place].object)
+            if seed.isMultiple(of: 2) { joined.page(by: ReplicatedMap.self) }
+            var inParts = joined
+            try #require(ReplicatedMap.settle(&inParts, since: object) == ReplicatedMap.settle(&joined))
+            try #require(inParts == joined)
             let occasion = Occasion(minter: keepers[place].identity, now: WallTime(milliseconds: 1))
             var whole = MapWriter(try MapLeaves(ReplicatedFields.self, of: object), occasion)
             try whole.perform(operation)
@@ -54,8 +59,12 @@ import Testing
         }
         b.merge(a)
         for _ in 0 ..< steps { #expect(try a.foldOneStep()) }
-        try b.perform(.remove("m", ReplicatedMap.self))
+        let removal = try #require(try b.perform(.remove("m", ReplicatedMap.self)))
         if isPaged { a.page() }
+        var told = a.object
+        told.apply(removal)
+        AnyReplicatedType(ReplicatedMap.self).settle(&told, since: a.object)
+        #expect(told.isMarker)
         a.merge(b)
         #expect(a.object.isMarker)
     }
@@ -85,5 +94,8 @@ import Testing
         #expect(try ReplicatedMap.leaves(of: keeper.object, for: operation).indices.count == 1)
         #expect(try ReplicatedMap.unsettledLeaves(of: keeper.object) == nil)
         #expect(try ReplicatedMap.foldingLeaves(of: keeper.object).indices.count == 10)
+        let before = keeper.object
+        try keeper.perform(within(.update("7", ReplicatedCounter.self, .add(1))))
+        #expect([nil, before].map { ReplicatedMap.doubtful(in: keeper.object, since: $0).count } == [10, 1])
     }
 }

@@ -69,6 +69,21 @@ import Testing
         #expect((1 ... 7).filter { RedisUnion.isHandedBack(object, to: Keeper($0, RedisUnion.self).identity) } == [1])
     }
 
+    @Test func soAreThoseOfANumberThatIsResetAgainAndAgain() throws {
+        var (adder, resetter) = (Keeper(1, RedisUnion.self), Keeper(2, RedisUnion.self))
+        for _ in 0 ..< 20 {
+            adder.merge(resetter)
+            try adder.perform(.add(RedisNumber(5), to: .string, isWhole: true))
+            resetter.merge(adder)
+            try resetter.perform(.assign("100"))
+        }
+        try adder.perform(.add(RedisNumber(2), to: .string, isWhole: true))
+        adder.merge(resetter)
+        adder.page()
+        let state = try RedisState(adder.object)
+        #expect(state.text(of: .string) == "102" && state.taken.count == 1)
+    }
+
     @Test func aDamagedNoteIsFoundWithPagesAsWithout() throws {
         let identity = Keeper(1, RedisUnion.self).identity
         let parts = [1, 300].map { RedisTaken(origin: Dot(identity, $0), last: 400, number: RedisNumber(5)) }

@@ -87,7 +87,7 @@ extension Part {
         if let event = try type.event(of: operation.canonicalBytes(), on: object, first: first, occasion) {
             after.perform(event)
         }
-        type.settle(&after)
+        type.settle(&after, since: object)
         return after
     }
 }

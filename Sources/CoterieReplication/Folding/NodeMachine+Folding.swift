@@ -49,9 +49,13 @@ extension NodeMachine {
         guard case .object(let object) = load(candidate.group, candidate.key, &effects),
             type.isWorthFolding(object, by: minter.identity, entries: settings.foldedEntries)
         else { return false }
+        // What was handed back waits for no other owner.
+        let alone = type.isHandedBack(object, to: minter.identity) ? occasionAlone : nil
         // Nothing is settled meanwhile, and the object grows: to find that out at each tick would keep all requests waiting.
-        if engine.isLarge(object), layout.holders(of: candidate.group).contains(where: isAway) { return true }
-        if !minter.isAhead(object.context, in: candidate.group), let occasion = occasion(in: candidate.group),
+        if alone == nil, engine.isLarge(object), layout.holders(of: candidate.group).contains(where: isAway) {
+            return true
+        }
+        if !minter.isAhead(object.context, in: candidate.group), let occasion = occasion(in: candidate.group) ?? alone,
             let change = try? type.fold(object, occasion)
         {
             return write(change, over: object, type, candidate, &effects)
@@ -65,6 +69,11 @@ extension NodeMachine {
     }
 
     private func isAway(_ member: MemberNumber) -> Bool { member != me && !isReachable(member) }
+
+    /// What is known without a word of the others.
+    private var occasionAlone: FoldOccasion {
+        FoldOccasion(minter: minter.identity, closedBefore: 0, isSettled: { _ in false }, isOver: { _ in false })
+    }
 
     /// What is known of a group's owners; nil where one of them has told nothing, or something that is not here yet.
     private func occasion(in group: Group) -> FoldOccasion? {

@@ -112,7 +112,7 @@ extension NodeMachine {
         var merged = own
         merged.perform(event)
         let rule = rule(of: store.key)
-        counters.discardedSiblings += rule.settle(&merged)
+        counters.discardedSiblings += rule.settle(&merged, since: own)
         noteArrival(of: merged, rule, store)
         if merged.context == event.contextAfter, !settings.omitted.contains(.base) {
             let before = engine.digest(of: own, store.group, store.key.bytes)

@@ -47,7 +47,9 @@ extension NodeMachine {
                 observed: asFallback ? observed : observed.map { notGone($0, over: local, in: group) },
                 now: now.wall, id: settings.omitted.contains(.recognising) ? nil : id,
                 hasReadMajority: coordination.hasReadMajority, maxObjectBytes: limits.maxObjectBytes)
-            if let other = try update(operation, &object, &write, occasion, coordination.rule) { return other }
+            if let other = try update(operation, of: local, &object, &write, occasion, coordination.rule) {
+                return other
+            }
             try checkAge(of: id)
         }
         try checkSize(of: object, over: local, coordination.rule, coordination.key, &effects)
@@ -123,7 +125,8 @@ extension NodeMachine {
 
     /// - Returns: what it came to instead, where that is no event.
     private func update(
-        _ operation: ByteBuffer, _ object: inout CausalObject, _ write: inout Written, _ occasion: Occasion,
+        _ operation: ByteBuffer, of local: CausalObject, _ object: inout CausalObject, _ write: inout Written,
+        _ occasion: Occasion,
         _ rule: TypeRule
     ) throws(Failure) -> MintedWrite? {
         guard case .typed(let type) = rule else { preconditionFailure("an update of a key of the type \(rule.name)") }
@@ -141,7 +144,7 @@ extension NodeMachine {
             precondition(arrival == .applied, "the event of \(event.run) does not fit the object it was made of")
             let count = object.siblings.count
             write.run = event.run
-            write.discarded = type.settle(&object)
+            write.discarded = type.settle(&object, since: local)
             if object.siblings.count == count, engine.isLarge(object) { write.event = event }
             return nil
         } catch {

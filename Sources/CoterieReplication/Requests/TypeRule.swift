@@ -51,6 +51,14 @@ enum TypeRule: Sendable {
         }
     }
 
+    /// The same after an event on an object that was settled.
+    func settle(_ object: inout CausalObject, since settled: CausalObject) -> Int {
+        switch self {
+        case .siblings, .lastWriterWins: 0
+        case .typed(let type): type.settle(&object, since: settled)
+        }
+    }
+
     /// How many live values readers are not shown.
     func hidden(in object: CausalObject) -> Int {
         switch self {

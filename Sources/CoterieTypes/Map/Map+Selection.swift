@@ -74,11 +74,25 @@ extension MapOf {
         return removesMaps
     }
 
+    /// At least the entries that `settle` may drop. Each counter that was ever folded has one: in pages only fields that have changed are looked at.
+    static func doubtful(in object: CausalObject, since settled: CausalObject?) -> SiblingList {
+        let all = object.siblings
+        guard let settled, all.isPaged, all.possibleKinds(by: Self.self) & MapKind.maySettle != 0 else {
+            return all.candidates(kinds: MapKind.maySettle, by: Self.self)
+        }
+        let changed = all.differing(from: settled.siblings).compactMap {
+            $0.payload.withUnsafeReadableBytes { MapHead($0).map { Label.Name($0.path) } }
+        }
+        return all.candidates(kinds: MapKind.maySettle, andNames: changed, by: Self.self)
+    }
+
     /// The fields of which `settle` may drop something; nil where there are none.
-    static func unsettledLeaves(of object: CausalObject) throws(TypeFault) -> MapLeaves? {
+    static func unsettledLeaves(of object: CausalObject, since settled: CausalObject? = nil) throws(TypeFault)
+        -> MapLeaves?
+    {
         let types = Fields.types
         var paths = NameTable()
-        object.siblings.candidates(kinds: MapKind.maySettle, by: Self.self).visit { sibling in
+        doubtful(in: object, since: settled).visit { sibling in
             sibling.payload.withUnsafeReadableBytes { payload in
                 guard let head = MapHead(payload), let place = types.place(named: head.type), types[place].settles,
                     types[place].maySettle(sibling.behind(head: head.size), in: object)

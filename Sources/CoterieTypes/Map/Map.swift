@@ -46,7 +46,7 @@ public enum ReplicatedFields: FieldTypes {
 public typealias ReplicatedMap = MapOf<ReplicatedFields>
 
 /// A map whose fields have the types of `Fields`, or are maps of the same kind.
-public enum MapOf<Fields: FieldTypes>: ReplicatedType {
+public enum MapOf<Fields: FieldTypes>: ReplicatedType, SettlingInParts {
     public static var name: String { Fields.mapName }
 
     /// How many fields a path may have.
@@ -71,7 +71,15 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType {
 
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
-        guard let leaves = try? unsettledLeaves(of: object) else { return 0 }
+        settle(try? unsettledLeaves(of: object), of: &object)
+    }
+
+    static func settle(_ object: inout CausalObject, since settled: CausalObject) -> Int {
+        settle(try? unsettledLeaves(of: object, since: settled), of: &object)
+    }
+
+    private static func settle(_ leaves: MapLeaves?, of object: inout CausalObject) -> Int {
+        guard let leaves else { return 0 }
         var discarded = 0
         var superfluous: [Dot] = []
         for number in leaves.indices {

@@ -116,6 +116,7 @@ extension RedisRanking {
             : all.prefix(wanted).dropFirst(offset).map { told(Int($0)) }
     }
 
+    @inline(__always)
     private func first(_ wanted: Int, in range: ClosedRange<Double>, _ isReversed: Bool) -> ArraySlice<Int> {
         var first: [Int] = []
         var last: Int?

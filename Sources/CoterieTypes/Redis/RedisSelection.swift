@@ -43,7 +43,7 @@ extension RedisUnion: Projecting {
     /// Notes apart, at least the entries that have one of the names or none, and the first of the others; all of a key of several families.
     static func candidates(in object: CausalObject, named names: NameTable) -> SiblingList {
         let all = object.siblings
-        let families = all.possibleKinds(by: Self.self) & ~(unnamed | RedisNotes.kinds)
+        let families = possibleFamilies(in: object)
         guard families.nonzeroBitCount <= 1 else { return all }
         var some = all.candidates(kinds: unnamed, names: names.labelNames, by: Self.self)
         _ = all.anySatisfy(kinds: families, by: Self.self) {
@@ -52,6 +52,12 @@ extension RedisUnion: Projecting {
             return true
         }
         return some
+    }
+
+    /// At least the kinds of its fields and members.
+    @inline(__always)
+    static func possibleFamilies(in object: CausalObject) -> UInt8 {
+        object.siblings.possibleKinds(by: Self.self) & ~(unnamed | RedisNotes.kinds)
     }
 
     /// Whether there are notes that `candidates` may leave out.

@@ -11,7 +11,7 @@ public struct RedisState: Sendable {
         let entry: RedisEntry
     }
 
-    /// Ascending by dot; with notes only where all is selected.
+    /// Ascending by dot; notes may be left out.
     private(set) var live: [Live] = []
     /// Nil where nothing is there.
     public private(set) var family: RedisFamily?
@@ -25,7 +25,9 @@ public struct RedisState: Sendable {
     /// Decodes what is selected, and enough else to tell the key's family and end: of what is not selected one entry at least, so that
     /// the key is still there when all that is selected is taken away. O(live dots) at worst.
     public init(_ object: CausalObject, _ selection: RedisSelection = .all) throws(TypeFault) {
-        let (isWhole, names) = (selection.names == nil, NameTable(selection.names ?? []))
+        // Of a string the outline is all but the notes that nobody needs.
+        let isWhole = selection.names == nil && RedisUnion.possibleFamilies(in: object) != 0
+        let names = NameTable(selection.names ?? [])
         if isWhole { live.reserveCapacity(object.siblings.count) }
         let siblings = isWhole ? object.siblings : RedisUnion.candidates(in: object, named: names)
         var hasNotes = !isWhole && RedisUnion.hasNotesAside(object)

@@ -5,7 +5,7 @@
 // that one replica has added to a cell is one number under one dot, restated with each addition, so that a counter stays as
 // small as its owners are few. A removal that has seen a tally drops it, and notes how much it took, unless the tally is its
 // own: where the replica meanwhile went on adding, its next number comes back less what was taken (INV 9). Nobody else
-// continues a tally; so the note may go as soon as every owner has it and the tally is gone (`fold`).
+// continues a tally; so the note may go as soon as that replica has it and the tally is gone (`fold`).
 //
 // A key ends by itself at a time that its object says. Readers look at the time; who writes to a key that has ended
 // takes all that is left of it first.

@@ -17,6 +17,7 @@ public final class AnyReplicatedType: Sendable {
     public let ending: ByteBuffer?
     package let labelling: any Labelling.Type
     package let projecting: (any Projecting.Type)?
+    private let inParts: (any SettlingInParts.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
     private let applying: @Sendable (ByteBuffer, CausalObject, Occasion) throws(TypeFault) -> TypeChange
     private let combining: @Sendable ([ByteBuffer]) throws(TypeFault) -> ByteBuffer?
@@ -38,6 +39,7 @@ public final class AnyReplicatedType: Sendable {
         folds = type.folds
         labelling = type
         projecting = type as? any Projecting.Type
+        inParts = type as? any SettlingInParts.Type
         let what = "an operation of the type \(type.name)"
         inspecting = { (bytes) throws(TypeFault) in T.traits(of: try T.Operation(decoding: bytes, as: what)) }
         applying = { (bytes, object, occasion) throws(TypeFault) in
@@ -95,6 +97,12 @@ public final class AnyReplicatedType: Sendable {
     /// See `ReplicatedType.settle`.
     @discardableResult
     public func settle(_ object: inout CausalObject) -> Int { settling(&object) }
+
+    /// See `SettlingInParts`.
+    @discardableResult
+    package func settle(_ object: inout CausalObject, since settled: CausalObject) -> Int {
+        inParts?.settle(&object, since: settled) ?? settling(&object)
+    }
 
     /// See `ReplicatedType.maySettle`.
     func maySettle(_ sibling: Sibling, in object: CausalObject) -> Bool { doubting(sibling, object) }
