@@ -3,6 +3,15 @@
 
 import CoteriePrimitives
 
+extension UnsafeRawBufferPointer {
+    /// A dot where it lies; `place` goes behind it. Nil where it is cut off or malformed.
+    package func dot(at place: inout Int) -> Dot? {
+        var cursor = ByteCursor(Self(rebasing: self[place...]))
+        defer { place += cursor.position }
+        return try? cursor.dot()
+    }
+}
+
 /// A strict reader over borrowed bytes. Each value has one encoding, everything else is a fault.
 struct ByteCursor {
     let bytes: UnsafeRawBufferPointer

@@ -61,7 +61,7 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var roundInterval = TimeSpan.milliseconds(5_000)
     /// How many markers are remembered that wait to be reclaimed; 64 bytes each, long keys count as several. More are found by a walk.
     public var markersRemembered = 524_288
-    /// Of how many keys it is remembered when they end; about 200 bytes each. More are found by that walk.
+    /// Of how many keys it is remembered when they end, and as many that are handed back; about 200 bytes each. More are found by that walk.
     public var endingsRemembered = 65_536
     /// How many merges are remembered for `coterie explain`, about 300 bytes each; 0 for none.
     public var mergesRemembered = 1_024

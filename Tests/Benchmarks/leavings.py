@@ -52,7 +52,7 @@ def memory(options, directory):
 def expiry(options, directory):
     """Keys that live for a second, and how many of them n1 stores, as values or as markers."""
     rows = []
-    for load in at_once, all_the_time:
+    for load in at_once, all_the_time, rate_limiter:
         with cluster(options.coterie, directory, 3) as target:
             rows.append(load(target))
         shutil.rmtree(directory)
@@ -68,21 +68,26 @@ def at_once(target, count=200_000, seconds=120):
     return row
 
 
-def all_the_time(target, rate=5_000, seconds=120):
-    """In pipelines of fifty; a latency is that of one of them, from when it was due."""
+def rate_limiter(target):
+    """Most of these keys are ended by another owner than the one that has added, and leave a note."""
+    return all_the_time(target, "INCR and EXPIRE", b"INCR #\r\nEXPIRE # 1\r\n", b":1\r\n", rate=2_000)
+
+
+def all_the_time(target, name="SET EX", commands=b"SET # v EX 1\r\n", answer=b"+OK\r\n", rate=5_000, seconds=120):
+    """In pipelines of fifty keys; a latency is that of one of them, from when it was due."""
     count, stored, waits = rate * seconds, [], []
     meter = Meter(target)
     with socket.create_connection(("127.0.0.1", target.ports[0])) as client, client.makefile("rb") as answers:
         for first in range(0, count, 50):
             due = meter.began + first / rate
             time.sleep(max(0, due - time.monotonic()))
-            client.sendall(b"".join(b"SET %d v EX 1\r\n" % number for number in range(first, first + 50)))
-            if (heard := {answers.readline() for _ in range(50)}) != {b"+OK\r\n"}:
-                raise SystemExit(f"SET EX was answered {heard}")
+            client.sendall(b"".join(commands.replace(b"#", b"%d" % number) for number in range(first, first + 50)))
+            if (heard := {answers.readline() for _ in range(50 * commands.count(b"\n"))}) != {answer}:
+                raise SystemExit(f"{name} was answered {heard}")
             waits.append(1_000 * (time.monotonic() - due))
             if (first + 50) % (count // 3) == 0:
                 stored.append(f"{stored_keys(target):,}")
-    return meter.row(f"all the time, each {seconds // 3} s: {' → '.join(stored)}", count, waits)
+    return meter.row(f"{name} all the time, each {seconds // 3} s: {' → '.join(stored)}", count, waits)
 
 
 def stored_keys(target):

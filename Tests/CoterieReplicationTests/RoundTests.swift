@@ -27,6 +27,26 @@ import Testing
         #expect(rounds(cluster) == [1, 1, 1])
     }
 
+    /// Rounds may be quicker than the ticks of anti-entropy.
+    @Test(arguments: [false, true]) func whatAMemberHasIsToldBeforeItsRound(reconnects: Bool) throws {
+        let cluster = try TestCluster(settings: .fastRounds())
+        _ = cluster.call(1, put("k", "v") { $0.w = .all })
+        var told: [MessageKind] = []
+        cluster.swallow { message, from, to in
+            if (from, to) == (2, 1), [.adverts, .roundReport].contains(message.kind) { told.append(message.kind) }
+            return false
+        }
+        if reconnects {
+            cluster.disconnect(MemberNumber(1), MemberNumber(2))
+            cluster.connect(MemberNumber(1), MemberNumber(2))
+        } else {
+            cluster.deliver(
+                .roundReport(RoundReport(epoch: cluster.layout.epoch, round: 1, heard: 1, wanted: 2)), from: 3, to: 2)
+        }
+        cluster.settle()
+        #expect(told.prefix(2) == [.adverts, .roundReport])
+    }
+
     @Test func quietRoundsCostNothing() throws {
         let cluster = try TestCluster(settings: .fastRounds())
         deleteSomething(cluster)

@@ -66,7 +66,7 @@ import Testing
             #expect(state.score(of: name) == score && state.taken.count == notes * atOnce)
             #expect(RedisUnion.projection(of: object, onto: [name]).siblings.count(where: \.isNote) == notes)
         }
-        #expect((1 ... 7).filter { RedisUnion.isHandedBack(object, to: Keeper($0, RedisUnion.self).identity) } == [1])
+        #expect((1 ... 7).filter { number in RedisUnion.isHandedBack(object) { $0 == MemberNumber(number) } } == [1])
     }
 
     @Test func soAreThoseOfANumberThatIsResetAgainAndAgain() throws {

@@ -9,6 +9,24 @@ import Testing
 @Suite struct RedisRankingTests {
     private let names = (0 ..< 100).map { ByteBuffer(string: "n\($0)") }
 
+    /// It gives its order up for them, and sorts again later.
+    @Test func veryManyMembersComeAtOnce() throws {
+        var keeper = Keeper(1, RedisUnion.self)
+        func add(_ numbers: Range<Int>) throws {
+            try keeper.perform(.scores(numbers.map { RedisScore(ByteBuffer(string: "\($0)"), Double(-$0)) }))
+        }
+        for first in stride(from: 0, to: 3_500, by: 500) { try add(first ..< first + 500) }
+        keeper.page()
+        var ranking = try RedisRanking(keeper.object)
+        for _ in 0 ..< 20 { try ranking.follow(keeper.object) }
+        try add(3_500 ..< 4_000)
+        try add(4_000 ..< 4_600)
+        for _ in 0 ..< 20 {
+            try ranking.follow(keeper.object)
+            try #require(ranking.rank(of: "3499", isReversed: false) == 1_100)
+        }
+    }
+
     /// To and fro between two owners that seldom hear of each other.
     @Test(arguments: 0 ..< 10 as Range<UInt64>) func itFollowsAnyState(seed: UInt64) throws {
         var draws = SeededGenerator(seed: seed)

@@ -66,7 +66,8 @@ import Testing
         #expect(b.object.siblings.count == 1 && !RedisUnion.isThere(b.object))
         #expect(try !b.fold(), "it does not know whether the other one went on")
         a.merge(b)
-        #expect(RedisUnion.isHandedBack(a.object, to: a.identity) && !RedisUnion.isHandedBack(a.object, to: b.identity))
+        #expect(RedisUnion.isHandedBack(a.object) { $0 == a.identity.member })
+        #expect(!RedisUnion.isHandedBack(a.object) { $0 == b.identity.member })
         #expect(try a.fold())
         #expect(a.object.isMarker)
     }

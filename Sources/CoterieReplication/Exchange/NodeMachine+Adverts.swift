@@ -38,7 +38,7 @@ extension NodeMachine {
         if knowledge.hasJournal { barriers.await(.told, .durable) }
         let grown = knowledge.unadvertised
         for group in grown { knowledge.update(group) { $0.isUnadvertised = false } }
-        for member in peers.keys where isConnected(member) { advertise(grown, to: member, &effects) }
+        advertise(grown, &effects)
         for group in grown { forget(group) }
         if !grown.isEmpty {
             counters.forgottenEarly += knowledge.limitIndexes(to: settings.maxIndexBytes, others: otherOwners)
@@ -53,6 +53,11 @@ extension NodeMachine {
     func advertiseAll(to member: MemberNumber, _ effects: inout Effects) {
         guard service == .serving else { return }
         advertise(knowledge.known, to: member, &effects)
+    }
+
+    /// To all that are connected.
+    func advertise(_ groups: [Group], _ effects: inout Effects) {
+        for member in peers.keys where isConnected(member) { advertise(groups, to: member, &effects) }
     }
 
     private func advertise(_ groups: [Group], to member: MemberNumber, _ effects: inout Effects) {

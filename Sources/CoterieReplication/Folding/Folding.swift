@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRing
 import CoterieTypes
 import CoterieWire
 
@@ -13,6 +14,9 @@ struct Folding {
     /// The identity that the node had at the last tick, and its round when that began.
     private var identity: ReplicaID?
     private(set) var since: UInt64 = 0
+    /// The same of the layout.
+    private var epoch: Epoch?
+    private(set) var epochSince: UInt64 = 0
 
     /// More are not remembered.
     static let limit = 65_536
@@ -29,14 +33,6 @@ struct Folding {
         putBack(KeptKey(group: group, key: key))
     }
 
-    /// An object was taken in from another owner.
-    mutating func noteArrival(
-        _ object: CausalObject, _ rule: TypeRule, _ minter: ReplicaID, _ group: Group, _ key: ObjectKey
-    ) {
-        guard candidates.count < Self.limit, rule.isHandedBack(object, to: minter) else { return }
-        putBack(KeptKey(group: group, key: key))
-    }
-
     /// Takes out the next ones; those that are not done yet are put back.
     mutating func take(atMost count: Int) -> [KeptKey] {
         let taken = Array(candidates.prefix(count))
@@ -49,10 +45,10 @@ struct Folding {
         if known.insert(candidate).inserted { candidates.append(candidate) }
     }
 
-    /// Notes who the node is now.
-    mutating func look(at current: ReplicaID, in round: UInt64) {
-        guard identity != current, round > 0 else { return }
-        identity = current
-        since = round
+    /// Notes who the node is now, and under which layout.
+    mutating func look(at current: ReplicaID, under layout: Epoch, in round: UInt64) {
+        guard round > 0 else { return }
+        if identity != current { (identity, since) = (current, round) }
+        if epoch != layout { (epoch, epochSince) = (layout, round) }
     }
 }

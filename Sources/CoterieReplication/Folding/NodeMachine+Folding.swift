@@ -7,10 +7,12 @@
 //   - *Closed*: a name of round r is taken by nobody whose round is r + 2 or more, and no content of before is on its way any
 //     more, in a message or as a hint, once everybody is at r + 3. No member is more than one round behind another: so names
 //     of rounds up to this node's less four are closed.
-//   - *Over*: what an earlier life of this member wrote, and nobody has, can arrive nowhere any more: by the same rounds.
+//   - *Over*: what an earlier life of this member wrote, and nobody has, can arrive nowhere any more: by the same rounds. So it is with
+//     a former owner, counted from this version of the layout: should it get the slot back, it is another life. Owners tell what they have before
+//     they tell a round.
 //
 // It is done at the ticks of anti-entropy, within the budget for background work. While names wait to be closed the rounds go
-// on.
+// on. What is handed back has a pace of its own (NodeMachine+Discharging.swift).
 
 import CoterieCausality
 import CoteriePrimitives
@@ -18,6 +20,14 @@ import CoterieRing
 import CoterieStorage
 import CoterieTypes
 import CoterieWire
+
+/// What came of a look at an object.
+enum FoldOutcome {
+    case folded
+    /// A later one will gain something.
+    case waits
+    case nothing
+}
 
 extension NodeMachine {
     /// So many keys are looked at in one tick.
@@ -27,45 +37,66 @@ extension NodeMachine {
 
     /// The tick.
     func fold(_ now: Now, _ effects: inout Effects) {
-        folding.look(at: minter.identity, in: rounds.current)
-        guard !folding.isEmpty, service == .serving, !isReadOnly, !isStopping, mayBegin(.reclaim, now) else { return }
+        folding.look(at: minter.identity, under: layout.epoch, in: rounds.current)
+        guard !folding.isEmpty, mayFold, mayBegin(.reclaim, now) else { return }
         for candidate in folding.take(atMost: Self.keysPerTick) {
             guard layout.isOwner(me, of: candidate.group) else { continue }
             // Who takes a slot over counts as an owner here, and may not have everything yet.
             let isUnderWay = layout.handover(in: candidate.group) != nil
-            if isUnderWay || look(at: candidate, now, &effects) { folding.putBack(candidate) }
+            if isUnderWay || look(at: candidate, &effects) != .nothing { folding.putBack(candidate) }
         }
-        // Names are closed by rounds alone.
-        if !folding.isEmpty, rounds.wanted <= rounds.current {
-            rounds.want(rounds.current + 1)
-            reportRound(&effects)
-        }
+        if !folding.isEmpty { wantNextRound(&effects) }
     }
 
-    /// Whether the key is to be looked at again.
-    private func look(at candidate: KeptKey, _ now: Now, _ effects: inout Effects) -> Bool {
-        guard case .typed(let type) = rule(of: candidate.key) else { return false }
+    var mayFold: Bool { service == .serving && !isReadOnly && !isStopping }
+
+    /// Names are closed, and lives are over, by rounds alone.
+    func wantNextRound(_ effects: inout Effects) {
+        guard rounds.wanted <= rounds.current else { return }
+        rounds.want(rounds.current + 1)
+        reportRound(&effects)
+    }
+
+    private func look(at candidate: KeptKey, _ effects: inout Effects) -> FoldOutcome {
         // What lies on disk was not updated lately; it is read with the next update.
-        guard case .object(let object) = load(candidate.group, candidate.key, &effects),
+        guard case .typed(let type) = rule(of: candidate.key),
+            case .object(let object) = load(candidate.group, candidate.key, &effects),
             type.isWorthFolding(object, by: minter.identity, entries: settings.foldedEntries)
-        else { return false }
-        // What was handed back waits for no other owner.
-        let alone = type.isHandedBack(object, to: minter.identity) ? occasionAlone : nil
+        else { return .nothing }
+        return fold(object, type, candidate, isHandedBack: type.isHandedBack(object) { $0 == me }, &effects)
+    }
+
+    /// Of a key that this node owns, and none of whose slots is handed over. What was handed back waits for no other owner.
+    func fold(
+        _ object: CausalObject, _ type: AnyReplicatedType, _ candidate: KeptKey, isHandedBack: Bool,
+        _ effects: inout Effects
+    ) -> FoldOutcome {
+        let group = candidate.group
         // Nothing is settled meanwhile, and the object grows: to find that out at each tick would keep all requests waiting.
-        if alone == nil, engine.isLarge(object), layout.holders(of: candidate.group).contains(where: isAway) {
-            return true
-        }
-        if !minter.isAhead(object.context, in: candidate.group), let occasion = occasion(in: candidate.group) ?? alone,
+        let isHeldUp = engine.isLarge(object) && layout.holders(of: group).contains(where: isAway)
+        if isHandedBack || !isHeldUp, !minter.isAhead(object.context, in: group),
+            let occasion = occasion(in: group) ?? (isHandedBack ? occasionAlone : nil),
             let change = try? type.fold(object, occasion)
         {
             return write(change, over: object, type, candidate, &effects)
         }
+        if isHeldUp { return .waits }
         // An event whose note all owners have lost is in no clock, and would never be settled.
-        handled(object.liveDots, of: candidate.key, candidate.group, &effects)
-        // Whether waiting leads to anything.
+        handled(object.liveDots, of: candidate.key, group, &effects)
+        return foldsInTheEnd(object, type, in: group) ? .waits : .nothing
+    }
+
+    /// Whether waiting leads to anything.
+    func foldsInTheEnd(_ object: CausalObject, _ type: AnyReplicatedType, in group: Group) -> Bool {
         let later = FoldOccasion(
-            minter: minter.identity, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true })
+            minter: minter.identity, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true },
+            hasLeft: { self.isLeaving($0, group) })
         return (try? type.fold(object, later)) != nil
+    }
+
+    /// Whether the member is no owner, or hands its slot over.
+    func isLeaving(_ member: MemberNumber, _ group: Group) -> Bool {
+        layout.slot(of: member, in: group).map { $0 == layout.handover(in: group)?.slot } ?? true
     }
 
     private func isAway(_ member: MemberNumber) -> Bool { member != me && !isReachable(member) }
@@ -83,11 +114,15 @@ extension NodeMachine {
             guard let heard = known.heard[owner], heard.clock.isSubset(of: known.clock) else { return nil }
             clocks.append(heard.clock)
         }
-        let (round, since) = (rounds.current, folding.since)
+        let round = rounds.current
+        // Either may have changed since the tick.
+        folding.look(at: minter.identity, under: layout.epoch, in: round)
+        func isLongAgo(_ since: UInt64) -> Bool { since > 0 && round >= since + Self.closingRounds }
+        let (isOldLife, isOldLayout) = (isLongAgo(folding.since), isLongAgo(folding.epochSince))
         return FoldOccasion(
             minter: minter.identity, closedBefore: round < Self.closingRounds ? 0 : round - Self.closingRounds + 1,
             isSettled: { dot in clocks.allSatisfy { $0.contains(dot) } },
-            isOver: { _ in since > 0 && round >= since + Self.closingRounds })
+            isOver: { _ in isOldLife }, hasLeft: { isOldLayout && !self.layout.isOwner($0, of: group) })
     }
 
     /// Writes the change as an event of this node's own, and tells the other owners. Who does not hear it gets it by
@@ -95,14 +130,14 @@ extension NodeMachine {
     private func write(
         _ change: TypeChange, over object: CausalObject, _ type: AnyReplicatedType, _ candidate: KeptKey,
         _ effects: inout Effects
-    ) -> Bool {
+    ) -> FoldOutcome {
         let (group, key) = (candidate.group, candidate.key)
         guard let event = try? change.event(on: object, first: minter.next(in: group), observed: nil) else {
-            return false
+            return .nothing
         }
         var folded = object
         folded.perform(event)
-        type.settle(&folded)
+        type.settle(&folded, since: object)
         let minted = minter.mint(event.run.count, in: group)
         precondition(minted == event.run, "\(minted) was minted where \(event.run) was written")
         do throws(StorageFailure) {
@@ -110,8 +145,9 @@ extension NodeMachine {
             try apply(folded, knowledge.unhandled(dots, in: group), group, key)
         } catch {
             effects.append(.note(.writesRefused(error)))
-            return true
+            return .waits
         }
+        noteHandedBack(folded, .typed(type), group, key)
         counters.folds += 1
         barriers.await(.told, strength(forcedDurable: false))
         let isAlone = engine.isLarge(folded)
@@ -123,6 +159,6 @@ extension NodeMachine {
         for owner in layout.holders(of: group) where owner != me && isReachable(owner) {
             effects.append(.send(.store(store), to: owner))
         }
-        return true
+        return .folded
     }
 }

@@ -122,6 +122,7 @@ public final class NodeMachine {
     var loads = LoadTable()
     var earlyEvents = EarlyEvents()
     var folding = Folding()
+    var handedBack: HandedBack
     var endings: Endings
     var barriers = Barriers()
     /// Empty; kept for its memory.
@@ -252,6 +253,7 @@ public final class NodeMachine {
         fallbackMinter = FallbackMinter(member: birth.member, nonce: birth.nonce)
         hints = HintTable(countedIn: engine)
         remembered = RememberedRequests(limit: birth.settings.rememberedRequests, bytes: birth.settings.rememberedBytes)
+        handedBack = HandedBack(limit: birth.settings.endingsRemembered)
         endings = Endings(limit: birth.settings.endingsRemembered)
         mergeMemory = MergeMemory(limit: birth.settings.mergesRemembered)
         background = BackgroundBudget(birth.settings.background)

@@ -11,7 +11,7 @@ import NIOCore
 
 /// Where a walk over the store's keys has come to.
 struct MarkerWalk: Equatable {
-    /// False: it looks for keys that end alone. It would queue each marker once more.
+    /// False: it looks for keys that end or are handed back alone. It would queue each marker once more.
     var findsMarkers = true
     /// Those that are left, the one that it is in first; nil: it has not begun. Groups that come later hold nothing that
     /// was not remembered when it was stored.

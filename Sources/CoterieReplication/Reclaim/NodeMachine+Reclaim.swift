@@ -35,6 +35,21 @@ extension NodeMachine {
         if isReclaiming { markers.prepaid.pay(bytes: 0) }
     }
 
+    /// An object is about to be stored: what of it is to go later is remembered.
+    func noteLeavings(of object: CausalObject, _ rule: TypeRule, _ group: Group, _ key: ObjectKey) {
+        noteHandedBack(object, rule, group, key)
+        noteEnd(of: object, rule, group, key)
+    }
+
+    /// The same of one that the walk or the scrub has read.
+    func findLeavings(of object: CausalObject, _ group: Group, _ key: ObjectKey, _ now: Now) {
+        findHandedBack(object, group, key)
+        findEnd(of: object, group, key, now)
+    }
+
+    /// Whether another record may wait for the disk.
+    var mayReadToReclaim: Bool { loads.reclaims < Self.step }
+
     /// Only then do writes pay: nothing is saved up.
     var isReclaiming: Bool { isReclaimScheduled || markers.walk?.isReading == true }
 
@@ -48,7 +63,10 @@ extension NodeMachine {
         layToRest()
         markers.walkAgainIfNeeded()
         endings.look(at: now.wall)
-        if markers.walk == nil, areManyOverdue { markers.walk = MarkerWalk(findsMarkers: false) }
+        handedBack.lookAgain()
+        if markers.walk == nil, areManyOverdue || handedBack.needsWalk {
+            markers.walk = MarkerWalk(findsMarkers: false)
+        }
         scheduleReclaim(now, &effects)
     }
 
@@ -56,16 +74,17 @@ extension NodeMachine {
 
     private func scheduleReclaim(_ now: Now, _ effects: inout Effects) {
         guard !isReclaimScheduled, service == .serving, !hasStopped else { return }
-        let removes = markers.isRested(at: rounds.current, rest: restOfMarkers) || endings.hasWork
+        let removes =
+            markers.isRested(at: rounds.current, rest: restOfMarkers) || endings.hasWork || handedBack.backlog > 0
         isReclaimScheduled = removes || markers.hasLooksLeft || markers.canWalk
         if isReclaimScheduled {
             // Who is told to wait makes the budget grow. A walk that finds nothing is not worth that.
             let goesOn = removes ? mayBegin(.reclaim, now) : background.hasCredit(.reclaim)
-            let pause =
-                goesOn || markers.prepaid.hasCredit || endings.prepaid.hasCredit ? Self.pause.usual : Self.pause.long
+            let isPaid = markers.prepaid.hasCredit || endings.prepaid.hasCredit || handedBack.prepaid.hasCredit
+            let pause = goesOn || isPaid ? Self.pause.usual : Self.pause.long
             effects.append(.setTimer(.reclaim, at: now.monotonic + pause))
         } else if !isReclaiming {
-            (markers.prepaid, endings.prepaid) = (Prepaid(), Prepaid())
+            (markers.prepaid, endings.prepaid, handedBack.prepaid) = (Prepaid(), Prepaid(), Prepaid())
         }
     }
 
@@ -77,7 +96,7 @@ extension NodeMachine {
         markers.waitsSince = may ? nil : markers.waitsSince ?? now.monotonic
         var left = may ? Self.step : 0
         let spared = Self.step - Self.step(for: markers.rested(at: rounds.current, rest: restOfMarkers), over: 512)
-        while left > spared, loads.reclaims < Self.step, hasCredit,
+        while left > spared, mayReadToReclaim, hasCredit,
             let marker = markers.popRested(at: rounds.current, rest: restOfMarkers)
         {
             left -= 1
@@ -85,6 +104,7 @@ extension NodeMachine {
         }
         // Nobody knows how many a walk will find.
         endKeys(atMost: markers.walk == nil ? Self.step(for: endings.backlog, over: 256) : Self.step, now, &effects)
+        discharge(atMost: Self.step(for: handedBack.backlog, over: 256), &effects)
         guard service == .serving else { return }
         layToRest()
         markers.walkAgainIfNeeded()
@@ -159,12 +179,13 @@ extension NodeMachine {
 
     // MARK: Finding
 
-    /// Looks at the next keys of the store, for markers and for keys that end.
+    /// Looks at the next keys of the store, for markers, keys that end, and what is handed back.
     private func walk(atMost count: Int, _ now: Now, _ effects: inout Effects) {
         var left = count
         while left > 0, markers.canWalk, var walk = markers.walk {
             if walk.groups == nil {
                 endings.forgetMissed()
+                handedBack.isIncomplete = false
                 walk.groups = ArraySlice(engine.groups.filter { $0.n > 0 })
             }
             guard let group = walk.groups?.first else {
@@ -205,7 +226,7 @@ extension NodeMachine {
     private func look(at result: ReadResult, of key: ObjectKey, _ group: Group, _ now: Now, _ effects: inout Effects) {
         markers.prepaid.spend(bytes: result.size, or: &background)
         guard let object = markedObject(result, key, &effects) else { return }
-        guard object.isMarker else { return findEnd(of: object, group, key, now) }
+        guard object.isMarker else { return findLeavings(of: object, group, key, now) }
         guard markers.walk?.findsMarkers == true else { return }
         if layout.handover(in: group) == nil {
             markers.found(Marker(group: group, key: key.bytes, context: object.context))

@@ -1,7 +1,7 @@
 // Writes pay for the removal of what they leave, as they do for compaction. With the budget alone a store would grow for as long as its
 // node is busy.
 //
-// Markers and keys that end have an account each: the end of a key leaves a marker, and must not pay for the next one.
+// Markers, keys that end and those that are handed back have an account each: the end of a key leaves a marker, and must not pay for the next one.
 
 /// What may be read besides the budget for background work.
 struct Prepaid {

@@ -25,11 +25,19 @@ enum AwaitedLoad {
     case sweep(Sweep)
     case range(RangeInProgress)
     case reclaim(Marker)
+    case handedBack
     /// The walk that looks for markers.
     case walk
     case listing(ListingWalk)
     /// Somebody looks at the own replica.
     case inspect(ReplyToken)
+
+    fileprivate var isReclaim: Bool {
+        switch self {
+        case .reclaim, .handedBack: true
+        default: false
+        }
+    }
 
     /// About what it takes in memory while it waits, here and in the engine.
     fileprivate var bytes: Int {
@@ -71,14 +79,14 @@ struct LoadTable {
     private var tickets: [ObjectKey: [LoadTicket]] = [:]
     /// About how much memory waits for them.
     private(set) var bytes = 0
-    /// How many are of markers that are to go.
+    /// How many are of markers or notes that are to go.
     private(set) var reclaims = 0
 
     mutating func insert(_ awaited: AwaitedLoad, _ group: Group, _ key: ObjectKey, _ ticket: LoadTicket) {
         entries[ticket] = Entry(awaited: awaited, group: group, key: key, epoch: epoch)
         tickets[key, default: []].append(ticket)
         bytes += awaited.bytes
-        if case .reclaim = awaited { reclaims += 1 }
+        if awaited.isReclaim { reclaims += 1 }
     }
 
     /// Whether an object that nobody waits for, of a scan or a repair, is still to be merged into this group.
@@ -108,7 +116,7 @@ struct LoadTable {
     mutating func remove(_ ticket: LoadTicket) -> Entry? {
         guard let entry = entries.removeValue(forKey: ticket) else { return nil }
         bytes -= entry.awaited.bytes
-        if case .reclaim = entry.awaited { reclaims -= 1 }
+        if entry.awaited.isReclaim { reclaims -= 1 }
         if var others = tickets.removeValue(forKey: entry.key), others.count > 1 {
             others.removeAll { $0 == ticket }
             tickets[entry.key] = others

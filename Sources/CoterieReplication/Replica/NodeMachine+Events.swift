@@ -113,7 +113,7 @@ extension NodeMachine {
         merged.perform(event)
         let rule = rule(of: store.key)
         counters.discardedSiblings += rule.settle(&merged, since: own)
-        noteArrival(of: merged, rule, store)
+        noteLeavings(of: merged, rule, store.group, store.key)
         if merged.context == event.contextAfter, !settings.omitted.contains(.base) {
             let before = engine.digest(of: own, store.group, store.key.bytes)
             let patch = merged.patch(since: own, by: event) ?? merged.patch(since: own)

@@ -183,7 +183,7 @@ extension NodeMachine {
         // Also where the key is new here: a hint may bring several values that nobody has settled yet.
         counters.discardedSiblings += rule.settle(&merged)
         if !own.isEmpty { counters.discardedSiblings += max(0, rule.hidden(in: merged) - rule.hidden(in: own)) }
-        noteArrival(of: merged, rule, store)
+        noteLeavings(of: merged, rule, store.group, store.key)
         let fresh = fresh(merged, store, dots)
         if merged.isInTheState(of: own) { return handled(fresh, of: store.key, store.group, &effects) }
         let isIncoming = merged.isInTheState(of: incoming)
@@ -196,12 +196,6 @@ extension NodeMachine {
             RememberedMerge(
                 of: store.key, at: now.monotonic, from: member, event: store.event?.dot, own: own, incoming: incoming,
                 joined: merged.siblings.count == count ? merged : own.merged(with: incoming), settled: merged))
-    }
-
-    /// What is to be done with an object later that another owner sent.
-    func noteArrival(of object: CausalObject, _ rule: TypeRule, _ store: Store) {
-        folding.noteArrival(object, rule, minter.identity, store.group, store.key)
-        noteEnd(of: object, rule, store.group, store.key)
     }
 
     /// What is applied is acknowledged behind the next barrier.

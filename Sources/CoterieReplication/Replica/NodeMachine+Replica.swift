@@ -129,6 +129,9 @@ extension NodeMachine {
         case .offered(let offered):
             take(offered, of: entry.group, over: interpret(current, entry.key, &effects), now, &effects)
         case .reclaim(let marker): reclaim(marker, entry.key, current, &effects)
+        case .handedBack:
+            dischargeLoaded(
+                interpret(current, entry.key, &effects), of: KeptKey(group: entry.group, key: entry.key), &effects)
         case .walk: walkLoaded(current, of: entry.key, entry.group, now, &effects)
         case .scanned(let store, let dots, let source):
             merge(
@@ -161,7 +164,7 @@ extension NodeMachine {
             if settings.omitted.contains(.listingsOfOwners) { return false }
             answer(walk.page, .refused(.wrongEpoch), walk.from, now, &effects)
         case .scanned, .offered: break  // It is asked for again.
-        case .read, .write, .sweep, .range, .walk, .inspect: return false
+        case .read, .write, .sweep, .range, .walk, .handedBack, .inspect: return false
         }
         return true
     }

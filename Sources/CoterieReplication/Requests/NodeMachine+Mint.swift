@@ -58,7 +58,7 @@ extension NodeMachine {
         let minted = asFallback ? fallbackMinter.mint(count, in: group) : minter.mint(count, in: group)
         if !asFallback {
             ownWrites += 1
-            noteEnd(of: object, coordination.rule, group, coordination.key)
+            noteLeavings(of: object, coordination.rule, group, coordination.key)
         }
         precondition(minted == write.run, "\(minted) was minted where \(write.run) was written")
         let event = Store.Event(dot: first, previous: local.context[first.replica], count: count)

@@ -112,10 +112,10 @@ enum TypeRule: Sendable {
     }
 
     /// See `ReplicatedType.isHandedBack`.
-    func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool {
+    func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool {
         switch self {
         case .siblings, .lastWriterWins: false
-        case .typed(let type): type.isHandedBack(object, to: minter)
+        case .typed(let type): type.isHandedBack(object, to: isMeant)
         }
     }
 

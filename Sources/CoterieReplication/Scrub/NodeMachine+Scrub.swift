@@ -138,7 +138,7 @@ extension NodeMachine {
         switch interpret(result, key, &effects) {
         case .object(let object):
             if case .found(let bytes) = result { progress.bytes += bytes.readableBytes }
-            findEnd(of: object, progress.group, key, now)
+            findLeavings(of: object, progress.group, key, now)
             if !object.isMarker { progress.entries.append(Comparison.Entry(key: key, digest: object.digest)) }
         case .corrupt:
             if case .own = progress.purpose {

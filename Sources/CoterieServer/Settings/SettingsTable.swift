@@ -163,7 +163,8 @@ public enum SettingsTable {
             "The least time between two rounds, while deletes are reclaimed. For economy: nothing rests on it."),
         .count(
             "replication.endingsRemembered", \.replication.endingsRemembered, 1 ... 16_777_216,
-            "Keys of which it is remembered when they expire; more are found by a walk over the store."),
+            "Keys of which it is remembered when they expire, and as many with notes of removed sums; more are found by a walk over the store."
+        ),
         .count(
             "replication.markersRemembered", \.replication.markersRemembered, 1 ... 16_777_216,
             "How many markers of deletes are remembered that wait to be reclaimed, about 64 bytes each."),

@@ -167,13 +167,23 @@ extension World {
         return haveTheSameSiblings && !objects[0].siblings.isEmpty
     }
 
-    /// Whether some owner still holds the key's marker, and it may go: none does while a slot of its partition is handed over, as
+    /// Whether some owner still holds the key's marker, or a note that nobody needs, and it may go: none does while a slot of its partition is handed over, as
     /// where the layout stands still for good.
     private func isMarkedSomewhere(_ key: Int) -> Bool {
         guard let group = place(of: key)?.group, newest.handover(in: group) == nil else { return false }
         // One whose record could not be read once is found again after a scrub.
         if plan.replication.scrubInterval == .zero, probes[.corruptRecord] > 0 { return false }
-        return owners(of: key).contains { object(key, at: $0).isMarker }
+        return owners(of: key).map { object(key, at: $0) }.contains {
+            $0.isMarker || kind(of: key) == .redis && hasIdleNotes($0)
+        }
+    }
+
+    private func hasIdleNotes(_ object: CausalObject) -> Bool {
+        guard let anybody = object.siblings.first?.dot.replica else { return false }
+        let inTheEnd = FoldOccasion(
+            minter: anybody, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true }, hasLeft: { _ in true }
+        )
+        return (try? RedisUnion.fold(object, inTheEnd)) != nil
     }
 
     /// Whether nobody keeps anything for others any more (INV 29).

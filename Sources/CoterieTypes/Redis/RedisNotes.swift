@@ -9,50 +9,52 @@ import NIOCore
 
 /// Finds the notes among a key's entries (`RedisEntry.taken`) without decoding them.
 enum RedisNotes {
-    /// Their labels have one of these, by their member: mostly no look is needed to tell that none is one's own.
-    static let kinds: UInt8 = 0b1110_0000
-    private static func kind(ofMember member: UInt64) -> UInt8 { 0b10_0000 << (member % 3) }
+    /// Of their labels.
+    static let kind: UInt8 = 0b10_0000
 
     /// Named by the origin, or where it tells of several by their replica. Nil of other payloads.
     static func label(of payload: UnsafeRawBufferPointer) -> Label? {
         guard var origins = EncodedOrigins(payload) else { return nil }
-        guard let first = origins.next() else { return Label(kinds: kinds) }
-        return Label(
-            kinds: kind(ofMember: first.member), name: Label.Name(origins.next() == nil ? first.bytes : first.replica))
+        guard let first = origins.next() else { return Label(kinds: kind) }
+        return Label(kinds: kind, name: origins.next() == nil ? name(first) : name(first.replica))
     }
+
+    private static func name(_ origin: Dot) -> Label.Name {
+        Label.Name(ByteBuffer(atMost: ByteWriter.mostDotSize) { $0.dot(origin) })
+    }
+
+    private static func name(_ replica: ReplicaID) -> Label.Name { name(Dot(replica, Dot.maximumCounter)) }
 
     static func all(in object: CausalObject) -> [Sibling] {
         var notes: [Sibling] = []
-        object.siblings.candidates(kinds: kinds, by: RedisUnion.self).visit { if $0.isNote { notes.append($0) } }
+        object.siblings.candidates(kinds: kind, by: RedisUnion.self).visit { if $0.isNote { notes.append($0) } }
         return notes
-    }
-
-    /// Whether the member has one to discharge.
-    @inline(never)
-    static func hasOne(for member: MemberNumber, in object: CausalObject) -> Bool {
-        let number = UInt64(member.rawValue)
-        return object.siblings.anySatisfy(kinds: kind(ofMember: number), by: RedisUnion.self) {
-            $0.payload.withUnsafeReadableBytes {
-                var origins = EncodedOrigins($0)
-                return origins?.next()?.member == number
-            }
-        }
     }
 
     /// Those that tell of one of the tallies with these origins. It goes through the notes of several tallies of the same replicas.
     static func about(_ origins: [Dot], in object: CausalObject) -> [Sibling] {
         // One that was never restated has gone with its note.
-        let restated = origins.filter { !object.holds($0) }
+        let restated = origins.filter { !object.holds($0) }.sorted()
         if restated.isEmpty { return [] }
-        let wanted = NameTable(restated.map { dot in ByteBuffer(atMost: ByteWriter.mostDotSize) { $0.dot(dot) } })
-        let replicas = wanted.indices.compactMap {
-            wanted.withName($0) { EncodedDot(beginning: $0).map { Label.Name($0.replica) } }
+        func isWanted(_ origin: Dot) -> Bool {
+            let place = restated.indices.partitionPoint { restated[$0] < origin }
+            return place < restated.count && restated[place] == origin
         }
-        return object.siblings.candidates(names: wanted.labelNames + replicas, by: RedisUnion.self).filter {
-            $0.payload.withUnsafeReadableBytes {
-                EncodedOrigins($0)?.contains { wanted.number(of: $0.bytes) != nil } ?? false
+        return object.siblings.candidates(
+            names: restated.flatMap { [name($0), name($0.replica)] }, by: RedisUnion.self
+        )
+        .filter { $0.payload.withUnsafeReadableBytes { EncodedOrigins($0)?.contains(where: isWanted) ?? false } }
+    }
+
+    /// Of each tally what was taken of it last, by its origin.
+    static func taken(by notes: [Sibling]) throws(TypeFault) -> [Dot: RedisTaken] {
+        var taken: [Dot: RedisTaken] = [:]
+        for note in notes {
+            for part in try note.takenParts() where part.last > taken[part.origin]?.last ?? 0 {
+                taken[part.origin] = part
             }
         }
+        return taken
     }
 }
 
@@ -60,28 +62,22 @@ extension Sibling {
     @inline(__always)
     var isNote: Bool { kind == RedisEntry.takenKind }
 
+    /// Of whose tallies it is a note; nil where it is none.
+    var notedReplica: ReplicaID? {
+        payload.withUnsafeReadableBytes {
+            var origins = EncodedOrigins($0)
+            return origins?.next()?.replica
+        }
+    }
+
+    /// None where it is no note.
+    func takenParts() throws(TypeFault) -> [RedisTaken] {
+        if case .taken(let parts) = try RedisEntry(self) { parts } else { [] }
+    }
+
     /// Nil where it is no tally.
     var tallyOrigin: Dot? {
         payload.withUnsafeReadableBytes { RedisEntry.origin(in: $0, under: dot) }
-    }
-}
-
-/// A dot where it lies. It has one encoding, so its bytes name it.
-private struct EncodedDot {
-    let member: UInt64
-    let replica: UnsafeRawBufferPointer
-    let bytes: UnsafeRawBufferPointer
-
-    @inline(__always)
-    init?(beginning rest: UnsafeRawBufferPointer) {
-        var place = 0
-        guard let member = rest.varint(at: &place), rest.count - place > 8 else { return nil }
-        // The incarnation: a nonce, and a number.
-        place += 8
-        guard rest.varint(at: &place) != nil else { return nil }
-        replica = .init(rebasing: rest[..<place])
-        guard rest.varint(at: &place) != nil else { return nil }
-        (self.member, bytes) = (member, .init(rebasing: rest[..<place]))
     }
 }
 
@@ -98,9 +94,8 @@ private struct EncodedOrigins: Sequence, IteratorProtocol {
         _ = payload.varint(at: &place)
     }
 
-    mutating func next() -> EncodedDot? {
-        guard let origin = EncodedDot(beginning: .init(rebasing: payload[place...])) else { return nil }
-        place += origin.bytes.count
+    mutating func next() -> Dot? {
+        guard let origin = payload.dot(at: &place) else { return nil }
         // The last counter, and both parts of the number.
         for _ in 0 ..< 3 where payload.varint(at: &place) == nil { return nil }
         return origin

@@ -52,10 +52,7 @@ package struct RedisRanking {
 
     /// Those that are the same, while a note about them has come or gone. Mostly a note comes as its tally goes, and nothing is looked for.
     private static func tallies(in object: CausalObject, notedBy changes: [Sibling]) throws(TypeFault) -> [Sibling] {
-        var origins: Set<Dot> = []
-        for note in changes where note.isNote {
-            if case .taken(let parts) = try RedisEntry(note) { origins.formUnion(parts.lazy.map(\.origin)) }
-        }
+        var origins = Set(try RedisNotes.taken(by: changes.filter(\.isNote)).keys)
         origins.subtract(changes.lazy.compactMap(\.tallyOrigin))
         return origins.isEmpty ? [] : object.siblings.filter { $0.tallyOrigin.map(origins.contains) ?? false }
     }

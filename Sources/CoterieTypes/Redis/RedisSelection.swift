@@ -25,7 +25,7 @@ public struct RedisSelection: Sendable {
 
 extension RedisUnion: Projecting {
     /// The label's kind of all that is no field, no member and no note. Fields and members have a kind for each family.
-    private static let unnamed: UInt8 = 1
+    static let unnamed: UInt8 = 1
 
     public static func label(of payload: UnsafeRawBufferPointer) -> Label {
         guard let (family, name) = RedisEntry.name(in: payload) else {
@@ -57,17 +57,22 @@ extension RedisUnion: Projecting {
     /// At least the kinds of its fields and members.
     @inline(__always)
     static func possibleFamilies(in object: CausalObject) -> UInt8 {
-        object.siblings.possibleKinds(by: Self.self) & ~(unnamed | RedisNotes.kinds)
+        object.siblings.possibleKinds(by: Self.self) & ~(unnamed | RedisNotes.kind)
     }
 
     /// Whether there are notes that `candidates` may leave out.
     @inline(__always)
     static func hasNotesAside(_ object: CausalObject) -> Bool {
-        object.siblings.isPaged && object.siblings.possibleKinds(by: Self.self) & RedisNotes.kinds != 0
+        object.siblings.isPaged && object.siblings.possibleKinds(by: Self.self) & RedisNotes.kind != 0
     }
 
-    /// Of the tallies that have one of the names or none.
-    static func origins(among siblings: SiblingList, named names: NameTable) -> [Dot] {
+    /// Those about the tallies among `siblings` that have one of the names or none.
+    static func notes(in object: CausalObject, about siblings: SiblingList, named names: NameTable) -> [Sibling] {
+        RedisNotes.about(origins(among: siblings, named: names), in: object)
+    }
+
+    /// Of these tallies.
+    private static func origins(among siblings: SiblingList, named names: NameTable) -> [Dot] {
         var origins: [Dot] = []
         siblings.visit {
             guard $0.payload.withUnsafeReadableBytes({ family(in: $0, unlessIn: names) }) == nil,
@@ -101,7 +106,7 @@ extension RedisUnion: Projecting {
             }
         }
         let part = object.keeping(kept)
-        let notes = hasNotes ? RedisNotes.about(origins(among: part.siblings, named: names), in: object) : []
+        let notes = hasNotes ? notes(in: object, about: part.siblings, named: names) : []
         return notes.isEmpty ? part : object.keeping((kept + notes).sorted { $0.dot < $1.dot })
     }
 

@@ -11,7 +11,7 @@ public struct RedisState: Sendable {
         let entry: RedisEntry
     }
 
-    /// Ascending by dot; notes may be left out.
+    /// Ascending by dot; without notes.
     private(set) var live: [Live] = []
     /// Nil where nothing is there.
     public private(set) var family: RedisFamily?
@@ -39,25 +39,18 @@ public struct RedisState: Sendable {
                 if let unwanted {
                     if unwanted == abridged { continue }
                     abridged = abridged ?? unwanted
-                } else if !isWhole, page[slot].isNote {
+                } else if page[slot].isNote {
                     hasNotes = true
                     continue
                 }
-                let entry = try RedisEntry(page[slot])
-                live.append(Live(dot: page[slot].dot, entry: entry))
-                if case .taken(let parts) = entry { note(parts) }
+                live.append(Live(dot: page[slot].dot, entry: try RedisEntry(page[slot])))
             }
         }
         if hasNotes {
-            for sibling in RedisNotes.about(RedisUnion.origins(among: siblings, named: names), in: object) {
-                if case .taken(let parts) = try RedisEntry(sibling) { note(parts) }
-            }
+            taken = try RedisNotes.taken(
+                by: isWhole ? RedisNotes.all(in: object) : RedisUnion.notes(in: object, about: siblings, named: names))
         }
         findFamily()
-    }
-
-    private mutating func note(_ parts: [RedisTaken]) {
-        for part in parts where part.last > taken[part.origin]?.last ?? 0 { taken[part.origin] = part }
     }
 
     /// Leaves out what fits.

@@ -27,8 +27,7 @@ package struct RedisTable: Sendable {
         if family == .hash { texts.reserveCapacity(most) }
         if family == .sortedSet { scores.reserveCapacity(most) }
         var cells = Array(repeating: Cell(), count: family == .set ? 0 : most)
-        let notes = RedisNotes.all(in: object)
-        let taken = notes.isEmpty ? [:] : try RedisState(object.keeping(notes)).taken
+        let taken = try RedisNotes.taken(by: RedisNotes.all(in: object))
         for page in object.siblings.pages {
             for slot in page.indices {
                 let dot = page[slot].dot

@@ -3,32 +3,44 @@
 // A note is needed where its tally may still turn up: its replica had not heard of the removal and went on adding. Only that
 // replica continues the tally. So it alone discharges the note, as soon as it has it and the tally is gone: whoever hears of
 // that hears of all its tallies, too. What an earlier life of a member left is discharged by the present one, once nothing of
-// that life can arrive any more.
+// that life can arrive any more; what a former owner left likewise, by any owner.
 
 import CoterieCausality
+import CoteriePrimitives
 
 extension RedisUnion {
     public static var folds: Bool { true }
 
     public static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
-        isHandedBack(object, to: minter)
-            || !object.siblings.isEmpty
-                && !object.siblings.anySatisfy { $0.kind != RedisEntry.lifetimeKind }
+        isHandedBack(object) { _ in true }
     }
 
-    /// Whether there is a note that the minter has to discharge.
-    public static func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool {
-        object.siblings.anySatisfy(kinds: RedisNotes.kinds, by: Self.self) { $0.isNote }
-            && RedisNotes.hasOne(for: minter.member, in: object)
+    /// A note to the member of its tallies; lifetimes of which nothing else is left, to who wrote the first.
+    @inline(__always)
+    public static func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool {
+        let mayBe = object.siblings.anySatisfy(kinds: RedisNotes.kind | unnamed, by: Self.self) {
+            $0.kind.map { $0 == RedisEntry.takenKind || $0 == RedisEntry.lifetimeKind } ?? false
+        }
+        return mayBe && hasLeavings(object, for: isMeant)
+    }
+
+    /// By itself, so that a plain SET counts none of its references.
+    @inline(never)
+    private static func hasLeavings(_ object: CausalObject, for isMeant: (MemberNumber) -> Bool) -> Bool {
+        let all = object.siblings
+        guard all.anySatisfy({ $0.kind != RedisEntry.lifetimeKind }) else { return isMeant(all[0].dot.replica.member) }
+        return all.anySatisfy(kinds: RedisNotes.kind, by: Self.self) {
+            $0.notedReplica.map { isMeant($0.member) } ?? false
+        }
     }
 
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
         var notes: [Note] = []
-        for sibling in RedisNotes.all(in: object) {
-            guard case .taken(let parts) = try RedisEntry(sibling), occasion.mayFold(parts[0].origin.replica) else {
+        for note in RedisNotes.all(in: object) {
+            guard let life = note.notedReplica, occasion.mayFold(life) || occasion.hasLeft(life.member) else {
                 continue
             }
-            notes.append((sibling.dot, parts))
+            notes.append((note.dot, try note.takenParts()))
         }
         let need = NeedOfNotes(notes, in: object)
         var change = TypeChange()
@@ -55,6 +67,7 @@ private struct NeedOfNotes {
 
     /// - Parameter notes: ascending by dot.
     init(_ notes: [Note], in object: CausalObject) {
+        if notes.isEmpty { return }
         for (dot, parts) in notes {
             for part in parts where part.last > fullest[part.origin]?.last ?? 0 {
                 fullest[part.origin] = (part.last, dot)

@@ -116,7 +116,7 @@ struct RedisWriter {
         }
     }
 
-    private mutating func takeAll() { take { if case .taken = $0.entry { false } else { true } } }
+    private mutating func takeAll() { take { _ in true } }
 
     private mutating func take(_ names: [ByteBuffer], from family: RedisFamily) throws(TypeFault) {
         try expect(family)

@@ -1,6 +1,7 @@
 // Making an object smaller that grows with its operations. What a type needs to know for that, and only a node can tell.
 
 import CoterieCausality
+import CoteriePrimitives
 
 /// What is known where an object is folded.
 public struct FoldOccasion {
@@ -13,15 +14,18 @@ public struct FoldOccasion {
     /// Whether an earlier life of the minter's member is over: all that it has minted, and that can still arrive anywhere, is
     /// known to the minter.
     public var isOver: (ReplicaID) -> Bool
+    /// The same of all lives of another member, which owns the key no more. Several owners may act on that at once.
+    public var hasLeft: (MemberNumber) -> Bool
 
     public init(
         minter: ReplicaID, closedBefore: UInt64, isSettled: @escaping (Dot) -> Bool,
-        isOver: @escaping (ReplicaID) -> Bool
+        isOver: @escaping (ReplicaID) -> Bool, hasLeft: @escaping (MemberNumber) -> Bool = { _ in false }
     ) {
         self.minter = minter
         self.closedBefore = closedBefore
         self.isSettled = isSettled
         self.isOver = isOver
+        self.hasLeft = hasLeft
     }
 
     /// Whether the minter may fold what this life has written: its own, or an earlier one's of its member.
@@ -35,7 +39,7 @@ extension ReplicatedType {
     public static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
         object.siblings.count >= entries
     }
-    public static func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool { false }
+    public static func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool { false }
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? { nil }
     public static func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool { true }
 

@@ -121,9 +121,9 @@ public protocol ReplicatedType: Labelling {
     /// unless said otherwise.
     static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool
 
-    /// Whether others have written something that only this minter can fold: then it looks at the object when it arrives, and
-    /// not only with its own next update. False unless said otherwise.
-    static func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool
+    /// Whether something waits to be folded by a member that is meant. That one then looks at the object soon, or all owners where it is none of
+    /// them, though no update may ever come. Such an object must be worth folding. False unless said otherwise.
+    static func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool
 
     /// A change that makes the object smaller, or is a step towards that, and changes no value; nil where there is nothing
     /// to gain now. Only types whose state grows with their operations have one (<doc:Types>, "Folding").

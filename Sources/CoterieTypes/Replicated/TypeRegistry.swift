@@ -29,7 +29,7 @@ public final class AnyReplicatedType: Sendable {
     private let finding: @Sendable (CausalObject) -> Bool
     private let findingAt: @Sendable (CausalObject, WallTime) -> Bool
     private let findingEnd: @Sendable (CausalObject) -> WallTime?
-    private let handingBack: @Sendable (CausalObject, ReplicaID) -> Bool
+    private let handingBack: @Sendable (CausalObject, (MemberNumber) -> Bool) -> Bool
     private let judging: @Sendable (CausalObject, ReplicaID, Int) -> Bool
 
     public init<T: ReplicatedType>(_ type: T.Type) {
@@ -130,8 +130,8 @@ public final class AnyReplicatedType: Sendable {
     public func end(of object: CausalObject) -> WallTime? { ending == nil ? nil : findingEnd(object) }
 
     /// See `ReplicatedType.isHandedBack`.
-    public func isHandedBack(_ object: CausalObject, to minter: ReplicaID) -> Bool {
-        folds && handingBack(object, minter)
+    public func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool {
+        folds && handingBack(object, isMeant)
     }
 }
 

@@ -19,14 +19,17 @@ struct Handover {
     let third: Int
     let successor: Int
 
-    init(nodes: Int = 4, without omitted: OmittedRules = [], _ change: (inout ReplicationSettings) -> Void = { _ in })
+    init(
+        nodes: Int = 4, without omitted: OmittedRules = [], types: [BucketType]? = nil,
+        _ change: (inout ReplicationSettings) -> Void = { _ in }
+    )
         throws
     {
         var settings = ReplicationSettings()
         settings.scrubInterval = .zero
         settings.omitted = omitted
         change(&settings)
-        cluster = try TestCluster(nodes: nodes, settings: settings)
+        cluster = try TestCluster(nodes: nodes, settings: settings, types: types)
         cluster.decidesByHand = true
         partition = cluster.layout.partition(for: key("k"))
         let owners = cluster.layout.slots(of: partition).map { Int($0.rawValue) }
