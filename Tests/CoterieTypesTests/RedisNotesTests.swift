@@ -84,6 +84,26 @@ import Testing
         #expect(state.text(of: .string) == "102" && state.taken.count == 1)
     }
 
+    /// Each is written anew, with the half that is still needed.
+    @Test func moreNotesThanOneEventHasRoomForGoInSeveral() throws {
+        var (adder, remover) = (Keeper(1, RedisUnion.self), Keeper(2, RedisUnion.self))
+        let pairs = (0 ... FoldOccasion.entriesAtOnce).map {
+            [ByteBuffer(string: "a\($0)"), ByteBuffer(string: "b\($0)")]
+        }
+        adder.page()
+        for name in pairs.joined() { try adder.perform(increment(name)) }
+        remover.merge(adder)
+        remover.page()
+        for pair in pairs {
+            try remover.perform(.take(ElementList(pair), from: .sortedSet))
+            try adder.perform(increment(pair[0]))
+        }
+        adder.merge(remover)
+        let before = try adder.value
+        #expect(try [adder.foldOneStep(), adder.foldOneStep(), adder.foldOneStep()] == [true, true, false])
+        #expect(try adder.value == before)
+    }
+
     @Test func aDamagedNoteIsFoundWithPagesAsWithout() throws {
         let identity = Keeper(1, RedisUnion.self).identity
         let parts = [1, 300].map { RedisTaken(origin: Dot(identity, $0), last: 400, number: RedisNumber(5)) }

@@ -44,6 +44,7 @@ extension NodeMachine {
             counters.forgottenEarly += knowledge.limitIndexes(to: settings.maxIndexBytes, others: otherOwners)
         }
         lookForLacking(now, &effects)
+        handedBack.lookAgain()
         tendMarkers(now, &effects)
         fold(now, &effects)
         watchExchange(now)

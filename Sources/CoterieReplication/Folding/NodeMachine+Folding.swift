@@ -88,10 +88,7 @@ extension NodeMachine {
 
     /// Whether waiting leads to anything.
     func foldsInTheEnd(_ object: CausalObject, _ type: AnyReplicatedType, in group: Group) -> Bool {
-        let later = FoldOccasion(
-            minter: minter.identity, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true },
-            hasLeft: { self.isLeaving($0, group) })
-        return (try? type.fold(object, later)) != nil
+        (try? type.fold(object, .inTheEnd(minter: minter.identity) { self.isLeaving($0, group) })) != nil
     }
 
     /// Whether the member is no owner, or hands its slot over.

@@ -63,7 +63,6 @@ extension NodeMachine {
         layToRest()
         markers.walkAgainIfNeeded()
         endings.look(at: now.wall)
-        handedBack.lookAgain()
         if markers.walk == nil, areManyOverdue || handedBack.needsWalk {
             markers.walk = MarkerWalk(findsMarkers: false)
         }

@@ -173,17 +173,15 @@ extension World {
         guard let group = place(of: key)?.group, newest.handover(in: group) == nil else { return false }
         // One whose record could not be read once is found again after a scrub.
         if plan.replication.scrubInterval == .zero, probes[.corruptRecord] > 0 { return false }
-        return owners(of: key).map { object(key, at: $0) }.contains {
-            $0.isMarker || kind(of: key) == .redis && hasIdleNotes($0)
+        return owners(of: key).contains {
+            let held = object(key, at: $0)
+            return held.isMarker || kind(of: key) == .redis && hasIdleNotes(held)
         }
     }
 
     private func hasIdleNotes(_ object: CausalObject) -> Bool {
         guard let anybody = object.siblings.first?.dot.replica else { return false }
-        let inTheEnd = FoldOccasion(
-            minter: anybody, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true }, hasLeft: { _ in true }
-        )
-        return (try? RedisUnion.fold(object, inTheEnd)) != nil
+        return (try? RedisUnion.fold(object, .inTheEnd(minter: anybody) { _ in true })) != nil
     }
 
     /// Whether nobody keeps anything for others any more (INV 29).

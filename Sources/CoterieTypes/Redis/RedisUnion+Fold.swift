@@ -44,7 +44,7 @@ extension RedisUnion {
         }
         let need = NeedOfNotes(notes, in: object)
         var change = TypeChange()
-        for (dot, parts) in notes {
+        for (dot, parts) in notes where change.payloads.count < FoldOccasion.entriesAtOnce {
             let needed = parts.filter { need.needs($0, under: dot) }
             guard needed.count < parts.count else { continue }
             change.drops.append(dot)

@@ -28,6 +28,11 @@ public struct FoldOccasion {
         self.hasLeft = hasLeft
     }
 
+    /// What will be known once all waiting is over.
+    package static func inTheEnd(minter: ReplicaID, hasLeft: @escaping (MemberNumber) -> Bool) -> Self {
+        Self(minter: minter, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true }, hasLeft: hasLeft)
+    }
+
     /// Whether the minter may fold what this life has written: its own, or an earlier one's of its member.
     public func mayFold(_ life: ReplicaID) -> Bool {
         life == minter || (life.member == minter.member && isOver(life))
@@ -51,7 +56,7 @@ extension ReplicatedType {
 }
 
 extension FoldOccasion {
-    /// One event has no room for the entries of all fields of a large map: the next fold goes on behind so many.
+    /// One event has no room for the entries of all fields of a large map, or all notes: the next fold goes on behind so many.
     static let entriesAtOnce = 500
 
     /// Why a context is not taken.

@@ -22,9 +22,7 @@ struct Handover {
     init(
         nodes: Int = 4, without omitted: OmittedRules = [], types: [BucketType]? = nil,
         _ change: (inout ReplicationSettings) -> Void = { _ in }
-    )
-        throws
-    {
+    ) throws {
         var settings = ReplicationSettings()
         settings.scrubInterval = .zero
         settings.omitted = omitted
