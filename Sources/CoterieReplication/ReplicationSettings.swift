@@ -66,7 +66,7 @@ public struct ReplicationSettings: Hashable, Sendable {
     /// How many merges are remembered for `coterie explain`, about 300 bytes each; 0 for none.
     public var mergesRemembered = 1_024
     /// Objects of several values with at least so many bytes are kept as a base and patches, and a change of them is sent
-    /// by itself.
+    /// by itself. Values count as 32 bytes at least, on average.
     public var largeObjectBytes = 4_096
     /// About how many bytes of large objects are kept in memory, so that what has changed in them is known. An object that
     /// is not there is written whole.

@@ -9,6 +9,7 @@ extension Adverts {
         out.writeField(1, varint: epoch.rawValue)
         out.writeField(2, varint: number)
         for advert in adverts { out.writeField(3) { advert.encode(into: &$0) } }
+        out.writeField(4, varint: round)
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -18,6 +19,7 @@ extension Adverts {
             case 1: epoch = try reader.epoch()
             case 2: number = try reader.varint()
             case 3: adverts.append(try Advert(decoding: reader.message()))
+            case 4: round = try reader.varint()
             default: try reader.skip()
             }
         }

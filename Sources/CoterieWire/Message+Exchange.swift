@@ -19,11 +19,14 @@ public struct Adverts: Hashable, Sendable {
     public var epoch: Epoch
     /// Counts the sender's adverts within its life; an older one changes nothing.
     public var number: UInt64
+    /// Which the sender had reached, durably, when the clocks were such; 0: it does not tell.
+    public var round: UInt64
     public var adverts: [Advert]
 
-    public init(epoch: Epoch, number: UInt64, adverts: [Advert]) {
+    public init(epoch: Epoch, number: UInt64, round: UInt64 = 0, adverts: [Advert]) {
         self.epoch = epoch
         self.number = number
+        self.round = round
         self.adverts = adverts
     }
 }

@@ -4,6 +4,7 @@
 """
 
 import itertools
+import random
 import subprocess
 import sys
 import tempfile
@@ -19,7 +20,7 @@ OF_A_FIELD = ("HSET hash __rand_int__ w", "HGET hash __rand_int__")
 
 
 def by_size(target, sizes=(100, 1_000, 10_000)):
-    return [row for size in sizes for row in of_redis(target, size) + of_riak(target, size)] + [of_a_counter(target), of_counters(target)]
+    return [row for size in sizes for row in of_redis(target, size) + of_riak(target, size)] + [of_a_counter(target)] + of_counters(target)
 
 
 def by_node(target, size=10_000, count=3_000):
@@ -133,15 +134,30 @@ def of_a_counter(target, seconds=8, clients=50):
     return meter.row("one counter", len(times), times)
 
 
-def of_counters(target, size=2_000, seconds=20, count=2_000):
-    """A map whose counters were added to for so long that they are folded; pipelines of ten."""
-    additions = itertools.cycle(request("maps", "counters", counting([f"entry {number}"])) for number in range(size))
+def of_counters(target):
+    def cart(key, items):
+        return [request("maps", key, counting([f"entry {number}"])) for number in range(items)]
+
+    def counters(count):
+        return [request("counters", f"{number} of {count}", INCREMENT) for number in range(count)]
+
+    return [
+        aged(target, "a map of 2,000 counters", cart("counters", 2_000), pipeline=10),
+        aged(target, "100 counters", counters(100)),
+        aged(target, "5,000 counters", counters(5_000)),
+        aged(target, "2,000 carts of five", [each for number in range(2_000) for each in cart(f"cart {number}", 5)]),
+    ]
+
+
+def aged(target, name, additions, pipeline=200, seconds=20, pipelines=200):
+    """Measured after they have gone on for so long that as many are folded as come."""
+    additions = itertools.cycle(random.sample(additions, len(additions)))
     with riak_door(target) as ask:
         end = time.monotonic() + seconds
         while time.monotonic() < end:
-            ask(*itertools.islice(additions, 10))
+            ask(*itertools.islice(additions, pipeline))
         meter = Meter(target)
-        return meter.row(f"a map of {size:,} counters", count, [ask(*itertools.islice(additions, 10)) for _ in range(count // 10)])
+        return meter.row(name, pipelines * pipeline, [ask(*itertools.islice(additions, pipeline)) for _ in range(pipelines)])
 
 
 if __name__ == "__main__":

@@ -83,6 +83,31 @@ import Testing
         #expect(cluster.storedKeys == 0)
     }
 
+    /// Only n3 knows that the earlier life went on, and its adverts get lost while its rounds are heard. Without the note the 5 would come back.
+    @Test func aLifeIsNotOverByAnOldAdvert() throws {
+        let cluster = try cluster()
+        cluster.write(.add(5), at: 1)
+        cluster.pass(.seconds(3))
+        var late: Message?
+        cluster.swallow { message, _, to in
+            if message.isStore, to == 3 { late = message }
+            return message.isStore
+        }
+        cluster.write(.add(2), at: 1)
+        cluster.onSend = nil
+        cluster.restart(1, wiped: true)
+        cluster.pass(.seconds(5))
+        cluster.swallow { message, from, _ in message.kind == .adverts && from == 3 }
+        cluster.feed(.peer(try #require(late), from: MemberNumber(1)), to: MemberNumber(3))
+        cluster.write(.remove, at: 2)
+        cluster.pass(.seconds(30))
+        try #require(cluster[1].machine.rounds.current > 5)
+        #expect(cluster[1].machine.reclaimStatus(at: cluster.now.monotonic).noted == 1)
+        cluster.onSend = nil
+        cluster.pass(.seconds(30))
+        #expect(try cluster.number("k", at: 1) == 2)
+    }
+
     @Test func aLifetimeOfNothingGoes() throws {
         let cluster = try cluster()
         cluster.write(.add(1), at: 1)
@@ -112,7 +137,7 @@ import Testing
 
     @Test func newOnesDoNotStandBehindThoseThatWait() {
         let keys = (0 ..< 1_000).map { KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key("\($0)")) }
-        var queue = HandedBack(limit: keys.count)
+        var queue = FoldQueue(limit: keys.count)
         for key in keys[..<500] { queue.putBack(key) }
         for key in keys { queue.add(key) }
         func tick() -> [KeptKey] {
@@ -127,6 +152,16 @@ import Testing
         #expect(tick() == Array(keys[500...] + keys[..<256]))
         #expect(tick() == Array(keys[256 ..< 500] + keys[..<12]))
         #expect(!queue.isIncomplete)
+    }
+
+    @Test func thoseThatWaitHaveTheirTurnHoweverManyNewOnesJoinThem() {
+        let keys = (0 ..< 400).map { KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key("\($0)")) }
+        var queue = FoldQueue(limit: keys.count)
+        queue.putBack(keys[0])
+        for key in keys { queue.add(key) }
+        queue.lookAgain()
+        for _ in keys.dropFirst() { queue.putBack(queue.next()!) }
+        #expect(queue.next() == keys[0])
     }
 }
 

@@ -42,6 +42,25 @@ extension TestCluster {
         #expect(cluster.sizes.allSatisfy { $0 < 40 } && Set(cluster.sizes).count == 1, "\(cluster.sizes)")
     }
 
+    /// The first tick is paid for by the updates; the second has the budget alone.
+    @Test func foldingKeepsPaceWithUpdates() throws {
+        var settings = ReplicationSettings.fastRounds()
+        settings.foldedEntries = 1
+        let cluster = try TestCluster(
+            nodes: 1, replicas: 1, settings: settings, types: [BucketType(name: "counters", n: 1, kind: .counter)])
+        let additions = (0 ..< 500).map { update("k\($0)", ReplicatedCounter.self, .add(1)) }
+        for _ in 0 ..< 5 {
+            _ = cluster.ask(1, additions)
+            cluster.settle()
+        }
+        var folds: [Int] = []
+        for _ in 0 ..< 2 {
+            cluster.pass(settings.exchangeInterval)
+            folds.append(cluster[1].machine.counters.folds)
+        }
+        #expect(folds == [500, 756])
+    }
+
     /// Nobody writes it again, so it has to be remembered.
     @Test func aLargeCounterIsFoldedWhenItsOwnerIsBack() throws {
         var settings = ReplicationSettings.fastRounds()

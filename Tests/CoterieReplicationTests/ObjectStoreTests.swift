@@ -51,6 +51,25 @@ import Testing
         #expect(settle(store) == [.loaded(ticket, .found(object.encoded()))])
     }
 
+    @Test func manyShortEntriesMakeALargeObject() throws {
+        let (_, object) = try stored(patches: 0)
+        #expect(
+            [50, 51].map { ObjectStore(engine, largeBytes: 32 * $0, knownBytes: 0).isLarge(object) } == [true, false])
+    }
+
+    @Test func whatIsUsedStaysKnownAndCountsOnceAsWhatItHasBecome() throws {
+        var known = KnownObjects(limit: 1_000)
+        let keys = (0 ..< 3).map { ByteBuffer(integer: $0) }
+        let objects = keys.map { _ in KnownObject(object: CausalObject(), digest: 0, baseBytes: 100) }
+        func use(_ places: Int...) { for place in places { known.put(objects[place], group, keys[place]) } }
+        use(0)
+        for _ in 0 ..< 20 { use(1, 2) }
+        #expect(keys.allSatisfy { known[group, $0] != nil })
+        objects[1].object = try stored(patches: 0).1
+        use(1, 2, 1)
+        #expect(keys.map { known[group, $0] != nil } == [false, true, true])
+    }
+
     @Test(arguments: [0, 2]) func aSmallObjectTakesThePlaceOfAll(patches: Int) throws {
         var (store, object) = try stored(patches: patches)
         object.retain { $0.dot.counter == 1 }

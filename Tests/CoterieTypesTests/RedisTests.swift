@@ -11,6 +11,7 @@ import Testing
     @Test func aKeyWithoutAnythingIsNotWorthFolding() {
         let minter = ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 1))
         #expect(!RedisUnion.isWorthFolding(CausalObject(), by: minter, entries: 1))
+        #expect(!RedisUnion.isHandedBack(CausalObject()) { _ in true })
     }
 
     private var a = Keeper(1, RedisUnion.self)

@@ -286,7 +286,7 @@ struct RandomMessages {
                         : .refused(errorCode()), vouching: number(), keys: number(), hasLosses: flag()))
         case .adverts:
             let adverts = list { Adverts.Advert(group: $0.group(), clock: $0.clock()) }
-            return .adverts(Adverts(epoch: epoch(), number: number(), adverts: adverts))
+            return .adverts(Adverts(epoch: epoch(), number: number(), round: number(), adverts: adverts))
         case .listPage:
             let range = IndexRange(index: bytes(), least: bytes(), greatest: bytes())
             let questions: [ListingQuestion] = [

@@ -343,6 +343,7 @@ enum Samples {
                             .init(group: Group(partition: PartitionIndex(0), n: 2), clock: PartitionClock()),
                         ]))
             ),
+            ("adverts-of-a-round", .adverts(Adverts(epoch: e, number: 3, round: 7, adverts: []))),
             (
                 "pull",
                 .pull(

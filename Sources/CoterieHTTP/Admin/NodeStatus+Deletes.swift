@@ -11,7 +11,9 @@ extension NodeStatus {
         public var waiting: Int
         /// Markers that every owner has, and that rest until all members are rounds further.
         public var resting: Int
-        /// Whether the store is being looked through for markers that are in neither number yet.
+        /// Keys in which the node is to discharge notes of removed sums; nil of an older version.
+        public var noted: Int?
+        /// Whether the store is being looked through for markers that are in no number yet.
         public var isSearching: Bool
         /// By name: owners that have not told that they have what the waiting markers need.
         public var unadvertised: [String]
@@ -21,13 +23,15 @@ extension NodeStatus {
         public var sinceMilliseconds: Int64?
 
         public init(
-            round: UInt64, wantedRound: UInt64, waiting: Int, resting: Int, isSearching: Bool, unadvertised: [String],
+            round: UInt64, wantedRound: UInt64, waiting: Int, resting: Int, noted: Int? = nil, isSearching: Bool,
+            unadvertised: [String],
             behind: [String], sinceMilliseconds: Int64?
         ) {
             self.round = round
             self.wantedRound = wantedRound
             self.waiting = waiting
             self.resting = resting
+            self.noted = noted
             self.isSearching = isSearching
             self.unadvertised = unadvertised
             self.behind = behind

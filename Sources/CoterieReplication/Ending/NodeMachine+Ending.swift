@@ -61,7 +61,7 @@ extension NodeMachine {
         endings.underWay.removeAll { !requests.contains($0) }
         for _ in 0 ..< count {
             guard service == .serving, diskTakesMore, endings.underWay.count < Self.endingsAtOnce,
-                endings.prepaid.hasCredit || background.hasCredit(.reclaim), let key = endings.next()
+                endings.prepaid.hasCredit(or: background), let key = endings.next()
             else { return }
             end(key, now, &effects)
         }

@@ -44,20 +44,20 @@ extension NodeMachine {
             counters.forgottenEarly += knowledge.limitIndexes(to: settings.maxIndexBytes, others: otherOwners)
         }
         lookForLacking(now, &effects)
-        handedBack.lookAgain()
+        tendFolds(now)
         tendMarkers(now, &effects)
-        fold(now, &effects)
         watchExchange(now)
     }
 
-    /// A peer is connected: it hears all.
-    func advertiseAll(to member: MemberNumber, _ effects: inout Effects) {
-        guard service == .serving else { return }
-        advertise(knowledge.known, to: member, &effects)
+    /// A peer is connected, or under this version now: it hears all that counts only there.
+    func tellProgress(to member: MemberNumber, _ effects: inout Effects) {
+        if service == .serving { advertise(knowledge.known, to: member, &effects) }
+        reportRound(to: member, &effects)
     }
 
     /// To all that are connected.
     func advertise(_ groups: [Group], _ effects: inout Effects) {
+        guard service == .serving else { return }
         for member in peers.keys where isConnected(member) { advertise(groups, to: member, &effects) }
     }
 
@@ -68,7 +68,10 @@ extension NodeMachine {
         let adverts = shared.map { Adverts.Advert(group: $0, clock: told(of: $0)) }
         counters.adverts += adverts.count
         effects.append(
-            .send(.adverts(Adverts(epoch: layout.epoch, number: exchanges.adverts, adverts: adverts)), to: member))
+            .send(
+                .adverts(
+                    Adverts(epoch: layout.epoch, number: exchanges.adverts, round: rounds.current, adverts: adverts)),
+                to: member))
     }
 
     private func told(of group: Group) -> PartitionClock {
@@ -82,7 +85,8 @@ extension NodeMachine {
         for advert in adverts.adverts where isSharedGroup(advert.group, with: member) {
             let isNews = knowledge.update(advert.group) { known in
                 if let heard = known.heard[member], heard.life == life, heard.number >= adverts.number { return false }
-                known.heard[member] = HeardClock(life: life, number: adverts.number, clock: advert.clock)
+                known.heard[member] = HeardClock(
+                    life: life, number: adverts.number, round: adverts.round, clock: advert.clock)
                 return true
             }
             guard isNews else { continue }

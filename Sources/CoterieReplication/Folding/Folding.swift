@@ -8,9 +8,9 @@ import CoterieWire
 
 /// What a node remembers of folding. Lost with a restart: the next update of a key brings it back.
 struct Folding {
-    /// In the order in which they came, each once.
-    private var candidates: [KeptKey] = []
-    private var known: Set<KeptKey> = []
+    var candidates = FoldQueue(limit: Self.limit)
+    /// Of such objects, since the last tick.
+    private var updates = 0
     /// The identity that the node had at the last tick, and its round when that began.
     private var identity: ReplicaID?
     private(set) var since: UInt64 = 0
@@ -20,29 +20,24 @@ struct Folding {
 
     /// More are not remembered.
     static let limit = 65_536
-
-    var isEmpty: Bool { candidates.isEmpty }
+    /// So many are looked at in a tick where the budget has room, and in any case one for each so many updates. Each update of a small object
+    /// takes time with all its entries, so folding must keep pace; but a fold is two writes, and may gain only two entries.
+    private static let pace = (looks: 256, updates: 8)
 
     /// An update of a key comes to this owner.
     mutating func note(
         _ object: CausalObject, _ rule: TypeRule, _ minter: ReplicaID, _ group: Group, _ key: ObjectKey,
         _ settings: ReplicationSettings
     ) {
-        guard candidates.count < Self.limit, rule.isWorthFolding(object, by: minter, entries: settings.foldedEntries)
-        else { return }
-        putBack(KeptKey(group: group, key: key))
+        guard rule.isWorthFolding(object, by: minter, entries: settings.foldedEntries) else { return }
+        updates += 1
+        candidates.append(KeptKey(group: group, key: key))
     }
 
-    /// Takes out the next ones; those that are not done yet are put back.
-    mutating func take(atMost count: Int) -> [KeptKey] {
-        let taken = Array(candidates.prefix(count))
-        candidates.removeFirst(taken.count)
-        known.subtract(taken)
-        return taken
-    }
-
-    mutating func putBack(_ candidate: KeptKey) {
-        if known.insert(candidate).inserted { candidates.append(candidate) }
+    /// The tick.
+    mutating func lookAgain(hasBudget: Bool) {
+        candidates.lookAgain(atMost: (hasBudget ? Self.pace.looks : 0) + updates / Self.pace.updates)
+        updates = 0
     }
 
     /// Notes who the node is now, and under which layout.

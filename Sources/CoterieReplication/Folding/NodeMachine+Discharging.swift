@@ -38,7 +38,7 @@ extension NodeMachine {
     func discharge(atMost count: Int, _ effects: inout Effects) {
         for _ in 0 ..< count {
             guard mayFold, diskTakesMore, mayReadToReclaim,
-                handedBack.prepaid.hasCredit || background.hasCredit(.reclaim),
+                handedBack.prepaid.hasCredit(or: background),
                 let key = handedBack.next()
             else { return }
             if isTimeFor(key) { discharge(load(key.group, key.key, &effects), of: key, &effects) }
@@ -63,7 +63,7 @@ extension NodeMachine {
         // One in pages was in memory.
         handedBack.prepaid.spend(bytes: object.siblings.isPaged ? 0 : object.payloadBytes, or: &background)
         guard type.isHandedBack(object, to: { actsFor($0, in: key.group) }),
-            fold(object, type, key, isHandedBack: true, &effects) == .waits
+            case .waits = fold(object, type, key, isHandedBack: true, &effects)
         else { return }
         handedBack.putBack(key)
         wantNextRound(&effects)

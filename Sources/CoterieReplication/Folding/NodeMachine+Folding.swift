@@ -8,10 +8,10 @@
 //     more, in a message or as a hint, once everybody is at r + 3. No member is more than one round behind another: so names
 //     of rounds up to this node's less four are closed.
 //   - *Over*: what an earlier life of this member wrote, and nobody has, can arrive nowhere any more: by the same rounds. So it is with
-//     a former owner, counted from this version of the layout: should it get the slot back, it is another life. Owners tell what they have before
-//     they tell a round.
+//     a former owner, counted from this version of the layout: should it get the slot back, it is another life. What another owner has
+//     of it is known only by an advert of such a round: its reports of rounds may arrive where its adverts do not.
 //
-// It is done at the ticks of anti-entropy, within the budget for background work. While names wait to be closed the rounds go
+// It is done in the steps of reclaiming, at a pace that follows the updates (`Folding`). While names wait to be closed the rounds go
 // on. What is handed back has a pace of its own (NodeMachine+Discharging.swift).
 
 import CoterieCausality
@@ -23,29 +23,43 @@ import CoterieWire
 
 /// What came of a look at an object.
 enum FoldOutcome {
-    case folded
+    case folded(CausalObject)
     /// A later one will gain something.
     case waits
     case nothing
 }
 
 extension NodeMachine {
-    /// So many keys are looked at in one tick.
-    private static let keysPerTick = 256
     /// So many rounds later everybody refuses what was told in a round, and all of it that had been taken is with its owners.
     private static let closingRounds: UInt64 = 4
 
     /// The tick.
-    func fold(_ now: Now, _ effects: inout Effects) {
+    func tendFolds(_ now: Now) {
         folding.look(at: minter.identity, under: layout.epoch, in: rounds.current)
-        guard !folding.isEmpty, mayFold, mayBegin(.reclaim, now) else { return }
-        for candidate in folding.take(atMost: Self.keysPerTick) {
-            guard layout.isOwner(me, of: candidate.group) else { continue }
-            // Who takes a slot over counts as an owner here, and may not have everything yet.
-            let isUnderWay = layout.handover(in: candidate.group) != nil
-            if isUnderWay || look(at: candidate, &effects) != .nothing { folding.putBack(candidate) }
+        handedBack.lookAgain()
+        let someWait = folding.candidates.count > 0 && mayFold
+        folding.lookAgain(hasBudget: someWait && mayBegin(.reclaim, now))
+    }
+
+    /// A step of reclaiming: looks at so many keys.
+    func fold(atMost count: Int, _ effects: inout Effects) {
+        for _ in 0 ..< count {
+            guard mayFold, diskTakesMore, let candidate = folding.candidates.next() else { return }
+            switch look(at: candidate, &effects) {
+            case .nothing:
+                folding.candidates.lookedInVain()
+                continue
+            case .waits: folding.candidates.putBack(candidate)
+            case .folded(let object):
+                guard isWorthFolding(object, candidate.key) else { continue }
+                folding.candidates.append(candidate)
+            }
+            wantNextRound(&effects)
         }
-        if !folding.isEmpty { wantNextRound(&effects) }
+    }
+
+    private func isWorthFolding(_ object: CausalObject, _ key: ObjectKey) -> Bool {
+        rule(of: key).isWorthFolding(object, by: minter.identity, entries: settings.foldedEntries)
     }
 
     var mayFold: Bool { service == .serving && !isReadOnly && !isStopping }
@@ -58,12 +72,15 @@ extension NodeMachine {
     }
 
     private func look(at candidate: KeptKey, _ effects: inout Effects) -> FoldOutcome {
+        guard layout.isOwner(me, of: candidate.group) else { return .nothing }
+        // Who takes a slot over counts as an owner here, and may not have everything yet.
+        guard layout.handover(in: candidate.group) == nil else { return .waits }
         // What lies on disk was not updated lately; it is read with the next update.
         guard case .typed(let type) = rule(of: candidate.key),
             case .object(let object) = load(candidate.group, candidate.key, &effects),
-            type.isWorthFolding(object, by: minter.identity, entries: settings.foldedEntries)
+            isWorthFolding(object, candidate.key)
         else { return .nothing }
-        return fold(object, type, candidate, isHandedBack: type.isHandedBack(object) { $0 == me }, &effects)
+        return fold(object, type, candidate, isHandedBack: false, &effects)
     }
 
     /// Of a key that this node owns, and none of whose slots is handed over. What was handed back waits for no other owner.
@@ -106,15 +123,16 @@ extension NodeMachine {
     /// What is known of a group's owners; nil where one of them has told nothing, or something that is not here yet.
     private func occasion(in group: Group) -> FoldOccasion? {
         let known = knowledge[group]
-        var clocks = [known.durable]
+        let round = rounds.current
+        var (clocks, toldIn) = ([known.durable], round)
         for owner in layout.holders(of: group) where owner != me {
             guard let heard = known.heard[owner], heard.clock.isSubset(of: known.clock) else { return nil }
             clocks.append(heard.clock)
+            toldIn = min(toldIn, heard.round)
         }
-        let round = rounds.current
         // Either may have changed since the tick.
         folding.look(at: minter.identity, under: layout.epoch, in: round)
-        func isLongAgo(_ since: UInt64) -> Bool { since > 0 && round >= since + Self.closingRounds }
+        func isLongAgo(_ since: UInt64) -> Bool { since > 0 && toldIn >= since + Self.closingRounds }
         let (isOldLife, isOldLayout) = (isLongAgo(folding.since), isLongAgo(folding.epochSince))
         return FoldOccasion(
             minter: minter.identity, closedBefore: round < Self.closingRounds ? 0 : round - Self.closingRounds + 1,
@@ -156,6 +174,6 @@ extension NodeMachine {
         for owner in layout.holders(of: group) where owner != me && isReachable(owner) {
             effects.append(.send(.store(store), to: owner))
         }
-        return .folded
+        return .folded(folded)
     }
 }

@@ -120,7 +120,7 @@ extension NodeMachine {
         if !report.learnt.contains(me) {
             tellTransition(to: member, &effects)
             // What it was told before it had learnt this version it has not listened to.
-            if isHeardAlready { tellOfVersion(to: member, &effects) }
+            if isHeardAlready { tellProgress(to: member, &effects) }
         }
         lookAtFences(now, &effects)
         if !report.complete.isEmpty { succeedAtOnce(now, &effects) }
@@ -132,7 +132,7 @@ extension NodeMachine {
         if epoch == layout.epoch {
             if transition.heard.insert(member).inserted { isHeardFirst(member) }
             guard !transition.behind.isEmpty, transition.isHere(member) else { return }
-            tellOfVersion(to: member, &effects)
+            tellProgress(to: member, &effects)
             lookAtFences(now, &effects)
         } else if epoch > layout.epoch {
             askForLayout(of: member, epoch, &effects)
@@ -140,11 +140,5 @@ extension NodeMachine {
             transition.isBehind(member)
             sendLayout(to: member, &effects)
         }
-    }
-
-    /// What counts only among those that are under the same version.
-    private func tellOfVersion(to member: MemberNumber, _ effects: inout Effects) {
-        reportRound(to: member, &effects)
-        advertiseAll(to: member, &effects)
     }
 }

@@ -11,6 +11,8 @@ struct HeardClock: Equatable {
     var life: UInt64
     /// Counts its adverts within that life; an older one changes nothing.
     var number: UInt64
+    /// In which it was said.
+    var round: UInt64
     var clock: PartitionClock
 }
 

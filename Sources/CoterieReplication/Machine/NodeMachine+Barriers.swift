@@ -243,7 +243,7 @@ extension NodeMachine {
             service = .serving
             effects.append(.note(.serving))
             openVotes(now, &effects)
-            for member in peers.keys where isConnected(member) { advertiseAll(to: member, &effects) }
+            advertise(knowledge.known, &effects)
             askForSlots(now, &effects)
             scheduleHandover(now, &effects)
         case .vote(let answer, let member): tellVote(answer, to: member, now, &effects)

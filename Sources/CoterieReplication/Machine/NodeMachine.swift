@@ -122,7 +122,7 @@ public final class NodeMachine {
     var loads = LoadTable()
     var earlyEvents = EarlyEvents()
     var folding = Folding()
-    var handedBack: HandedBack
+    var handedBack: FoldQueue
     var endings: Endings
     var barriers = Barriers()
     /// Empty; kept for its memory.
@@ -253,7 +253,7 @@ public final class NodeMachine {
         fallbackMinter = FallbackMinter(member: birth.member, nonce: birth.nonce)
         hints = HintTable(countedIn: engine)
         remembered = RememberedRequests(limit: birth.settings.rememberedRequests, bytes: birth.settings.rememberedBytes)
-        handedBack = HandedBack(limit: birth.settings.endingsRemembered)
+        handedBack = FoldQueue(limit: birth.settings.endingsRemembered)
         endings = Endings(limit: birth.settings.endingsRemembered)
         mergeMemory = MergeMemory(limit: birth.settings.mergesRemembered)
         background = BackgroundBudget(birth.settings.background)

@@ -54,7 +54,7 @@ extension NodeMachine {
     var isReclaiming: Bool { isReclaimScheduled || markers.walk?.isReading == true }
 
     /// Whether another marker may be removed, or another key be looked at by the walk.
-    private var hasCredit: Bool { markers.prepaid.hasCredit || background.hasCredit(.reclaim) }
+    private var hasCredit: Bool { markers.prepaid.hasCredit(or: background) }
 
     /// At each tick of anti-entropy, and when a round is reached.
     func tendMarkers(_ now: Now, _ effects: inout Effects) {
@@ -75,12 +75,13 @@ extension NodeMachine {
         guard !isReclaimScheduled, service == .serving, !hasStopped else { return }
         let removes =
             markers.isRested(at: rounds.current, rest: restOfMarkers) || endings.hasWork || handedBack.backlog > 0
-        isReclaimScheduled = removes || markers.hasLooksLeft || markers.canWalk
+        let folds = folding.candidates.backlog > 0
+        isReclaimScheduled = removes || folds || markers.hasLooksLeft || markers.canWalk
         if isReclaimScheduled {
             // Who is told to wait makes the budget grow. A walk that finds nothing is not worth that.
             let goesOn = removes ? mayBegin(.reclaim, now) : background.hasCredit(.reclaim)
             let isPaid = markers.prepaid.hasCredit || endings.prepaid.hasCredit || handedBack.prepaid.hasCredit
-            let pause = goesOn || isPaid ? Self.pause.usual : Self.pause.long
+            let pause = goesOn || isPaid || folds ? Self.pause.usual : Self.pause.long
             effects.append(.setTimer(.reclaim, at: now.monotonic + pause))
         } else if !isReclaiming {
             (markers.prepaid, endings.prepaid, handedBack.prepaid) = (Prepaid(), Prepaid(), Prepaid())
@@ -104,6 +105,7 @@ extension NodeMachine {
         // Nobody knows how many a walk will find.
         endKeys(atMost: markers.walk == nil ? Self.step(for: endings.backlog, over: 256) : Self.step, now, &effects)
         discharge(atMost: Self.step(for: handedBack.backlog, over: 256), &effects)
+        fold(atMost: Self.step(for: folding.candidates.backlog, over: 32), &effects)
         guard service == .serving else { return }
         layToRest()
         markers.walkAgainIfNeeded()

@@ -14,6 +14,9 @@ struct Prepaid {
 
     var hasCredit: Bool { bytes > 0 }
 
+    /// Whether another record may be read, on this account or the budget's.
+    func hasCredit(or budget: borrowing BackgroundBudget) -> Bool { hasCredit || budget.hasCredit(.reclaim) }
+
     /// For a record that a write leaves, and for as much of what waits.
     mutating func pay(bytes record: Int) { bytes = min(bytes + 2 * max(record, Self.smallestRecord), Self.most) }
 

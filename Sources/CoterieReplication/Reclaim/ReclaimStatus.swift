@@ -13,6 +13,8 @@ public struct ReclaimStatus: Equatable, Sendable {
     /// Markers of which some owner may lack an event, and those that rest until all are rounds further.
     public var waiting = 0
     public var resting = 0
+    /// Keys in which this node is to discharge notes of removed sums. Those that were deleted become markers by that.
+    public var noted = 0
     /// Whether the store's keys are being looked through for markers.
     public var isWalking = false
     /// Owners that have not told that they have what the first of the waiting markers need. Ascending.
@@ -33,6 +35,7 @@ extension NodeMachine {
         status.wantedRound = rounds.wanted
         status.waiting = markers.waiting.count
         status.resting = markers.restingCount
+        status.noted = handedBack.count
         status.isWalking = markers.walk != nil
         status.since = rounds.since.map { now - $0 }
         if rounds.wanted > rounds.current { status.behind = rounds.behind(of: otherMembers) }

@@ -129,7 +129,7 @@ extension NodeMachine {
                 quarantine(&effects)
                 return
             }
-            for member in peers.keys where isConnected(member) { advertiseAll(to: member, &effects) }
+            advertise(knowledge.known, &effects)
         case "refilling":
             openVotes(now, &effects)
             beginRefill(&effects)

@@ -71,8 +71,8 @@ extension NodeMachine {
         rounds.current = round
         rounds.since = now.monotonic
         counters.rounds += 1
-        // Who hears of the round takes it that nothing old can turn up here any more (`FoldOccasion.isOver`).
-        if service == .serving { advertise(knowledge.unadvertised, &effects) }
+        // Also what has not grown: that it has not is news to who waits for a life to be over (`FoldOccasion.isOver`).
+        advertise(knowledge.known, &effects)
         reportRound(&effects)
         stepRound(now, &effects)
         tendMarkers(now, &effects)

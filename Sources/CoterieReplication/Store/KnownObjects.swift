@@ -8,15 +8,21 @@ import CoterieCausality
 import CoteriePrimitives
 import NIOCore
 
-/// The present state of a large object, and the records that hold it.
-struct KnownObject {
+/// The present state of a large object, and the records that hold it. A class: with each write its list of patches would be copied.
+final class KnownObject {
     var object: CausalObject
     /// `object.digest`, kept with each change.
     var digest: UInt64
     /// Bytes of the record that holds the base.
-    var baseBytes: Int
+    let baseBytes: Int
     /// The patches upon it, in their order.
-    var patches: [Patch] = []
+    var patches: [Patch]
+    /// In which generation it is kept, and as how many bytes it counts there; nil: in none.
+    fileprivate var counted: (generation: Int, bytes: Int)?
+
+    init(object: CausalObject, digest: UInt64, baseBytes: Int, patches: [Patch] = []) {
+        (self.object, self.digest, self.baseBytes, self.patches) = (object, digest, baseBytes, patches)
+    }
 
     struct Patch {
         let number: UInt32
@@ -24,7 +30,7 @@ struct KnownObject {
         let content: ObjectPatch
     }
 
-    var patchBytes: Int { patches.reduce(0) { $0 + $1.bytes } }
+    var patchBytes: Int { patches.indices.reduce(0) { $0 + patches[$1].bytes } }
 
     /// About what it takes in memory: the siblings' array beside their payloads.
     var memory: Int { baseBytes + patchBytes + object.siblings.count * MemoryLayout<Sibling>.stride }
@@ -40,6 +46,8 @@ struct KnownObjects {
     private var young: [Place: KnownObject] = [:]
     private var old: [Place: KnownObject] = [:]
     private var youngBytes = 0
+    /// The number of the younger one.
+    private var generation = 0
     /// About how many bytes may be known. One object is, however large it is.
     private let limit: Int
 
@@ -54,30 +62,29 @@ struct KnownObjects {
         return young[place] ?? old[place]
     }
 
-    /// Takes an object out, to be changed and put back.
-    mutating func take(_ group: Group, _ key: ByteBuffer) -> KnownObject? {
-        guard !isEmpty else { return nil }
+    mutating func remove(_ group: Group, _ key: ByteBuffer) {
+        guard !isEmpty else { return }
         let place = Place(group: group, key: key)
-        if let known = young.removeValue(forKey: place) {
-            youngBytes -= known.memory
-            return known
-        }
-        return old.removeValue(forKey: place)
+        guard let known = young.removeValue(forKey: place) else { return old[place] = nil }
+        youngBytes -= known.counted.take()?.bytes ?? 0
     }
 
-    /// In the place of what was known of it. `key` must lie in memory of its own.
+    /// In the place of what was known of it; also where that is the same one, and was used or changed.
     mutating func put(_ known: KnownObject, _ group: Group, _ key: ByteBuffer) {
         guard limit > 0 else { return }
-        let place = Place(group: group, key: key)
-        youngBytes += known.memory
-        if let before = young.updateValue(known, forKey: place) {
-            youngBytes -= before.memory
-        } else if !old.isEmpty {
-            old[place] = nil
+        if let counted = known.counted, counted.generation == generation {
+            youngBytes -= counted.bytes
+        } else {
+            remove(group, key)
+            young[Place(group: group, key: key.detached)] = known
         }
+        let bytes = known.memory
+        known.counted = (generation, bytes)
+        youngBytes += bytes
         guard youngBytes > limit / 2, young.count > 1 else { return }
         old = young
         young = [:]
         youngBytes = 0
+        generation += 1
     }
 }

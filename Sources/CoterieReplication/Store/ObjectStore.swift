@@ -41,8 +41,12 @@ final class ObjectStore {
     func isLarge(_ object: CausalObject) -> Bool {
         let count = object.siblings.count
         // A sibling has three bytes or more beside its payload.
-        return count > 1 && (count >= largeBytes / 3 || object.payloadBytes + 3 * count >= largeBytes)
+        return count > 1
+            && (count >= largeBytes / Self.leastEntryBytes || object.payloadBytes + 3 * count >= largeBytes)
     }
+
+    /// Entries count as so many bytes at least: the time for a whole object goes with their number, however short they are.
+    private static let leastEntryBytes = 32
 
     /// A large object as it is stored, where that is known without reading.
     @inline(__always)
@@ -55,7 +59,7 @@ final class ObjectStore {
     }
 
     private func paged(_ group: Group, _ key: ByteBuffer, by labelling: () -> (any Labelling.Type)?) -> KnownObject? {
-        guard var found = known[group, key] else { return nil }
+        guard let found = known[group, key] else { return nil }
         if !found.object.siblings.isPaged, let labelling = labelling() {
             found.object.page(by: labelling)
             remember(found, group, key)
@@ -117,42 +121,41 @@ final class ObjectStore {
         remember(KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes), group, key)
     }
 
-    /// Writes what has changed; false where the whole should be written instead.
+    /// Writes what has changed, and only then changes what is known; false where the whole should be written instead.
     private func patch(
-        _ before: KnownObject, to object: CausalObject, by event: CausalEvent?, _ note: ByteBuffer, _ group: Group,
+        _ stored: KnownObject, to object: CausalObject, by event: CausalEvent?, _ note: ByteBuffer, _ group: Group,
         _ key: ByteBuffer
     ) throws(StorageFailure) -> Bool {
-        let told = event.flatMap { object.patch(since: before.object, by: $0) }
-        guard let patches = PatchKey.group(of: group),
-            var content = told ?? object.patch(since: before.object)?.detached
+        let told = event.flatMap { object.patch(since: stored.object, by: $0) }
+        guard let patches = PatchKey.group(of: group), let change = told ?? object.patch(since: stored.object)?.detached
         else { return false }
-        var after = before
-        var encoded = content.encoded()
-        guard before.patchBytes + encoded.readableBytes < before.baseBytes else { return false }
-        after.digest = content.digest(after: before.digest, before.object.context)
-        // What a merge has made lies in the message that brought it.
-        if told == nil { after.object.apply(content) } else { after.object = object }
-        let joined = Self.joined(before.patches.map(\.bytes), with: encoded.readableBytes)
-        let replaced = after.patches.suffix(joined)
-        after.patches.removeLast(joined)
-        if joined > 0 {
-            content = replaced.dropFirst().reduce(replaced.first.map(\.content) ?? content) {
-                $0.followed(by: $1.content)
-            }.followed(by: content)
+        var (content, encoded) = (change, change.encoded())
+        guard stored.patchBytes + encoded.readableBytes < stored.baseBytes else { return false }
+        let digest = change.digest(after: stored.digest, stored.object.context)
+        let joined = Self.joined(stored.patches.map(\.bytes), with: encoded.readableBytes)
+        let replaced = Array(stored.patches.suffix(joined))
+        if let first = replaced.first {
+            content = replaced.dropFirst().reduce(first.content) { $0.followed(by: $1.content) }.followed(by: change)
             encoded = content.encoded()
         }
-        encoded = StoredPatch.encoded(encoded, making: after.digest)
-        let number = replaced.first?.number ?? (after.patches.last?.number ?? 0) + 1
-        var changes = [
-            Change(group: patches, key: PatchKey.key(key, number), action: .put(encoded), note: note)
-        ]
-        for patch in replaced.dropFirst() {
-            changes.append(Change(group: patches, key: PatchKey.key(key, patch.number), action: .remove))
+        encoded = StoredPatch.encoded(encoded, making: digest)
+        let number = replaced.first?.number ?? (stored.patches.last?.number ?? 0) + 1
+        if replaced.isEmpty {
+            try engine.put(encoded, note: note, patches, PatchKey.key(key, number))
+        } else {
+            let put = Change(group: patches, key: PatchKey.key(key, number), action: .put(encoded), note: note)
+            let removals = replaced.dropFirst().map {
+                Change(group: patches, key: PatchKey.key(key, $0.number), action: .remove)
+            }
+            try engine.apply(Batch([put] + removals))
         }
-        try engine.apply(Batch(changes))
         readings.changed(key, group)
-        after.patches.append(KnownObject.Patch(number: number, bytes: encoded.readableBytes, content: content))
-        remember(after, group, key)
+        // What a merge has made lies in the message that brought it.
+        if told == nil { stored.object.apply(change) } else { stored.object = object }
+        stored.digest = digest
+        stored.patches.removeLast(joined)
+        stored.patches.append(KnownObject.Patch(number: number, bytes: encoded.readableBytes, content: content))
+        remember(stored, group, key)
         return true
     }
 
@@ -171,12 +174,10 @@ final class ObjectStore {
     /// Sizes of one rank differ by less than sixteen times.
     private static func rank(_ bytes: Int) -> Int { (Int.bitWidth - bytes.leadingZeroBitCount) / 4 }
 
-    func remember(_ object: KnownObject, _ group: Group, _ key: ByteBuffer) {
-        known.put(object, group, key.detached)
-    }
+    func remember(_ object: KnownObject, _ group: Group, _ key: ByteBuffer) { known.put(object, group, key) }
 
     /// What is stored under the key is not what was known of it.
-    func forget(_ group: Group, _ key: ByteBuffer) { _ = known.take(group, key) }
+    func forget(_ group: Group, _ key: ByteBuffer) { known.remove(group, key) }
 
     /// Where a group's records are: its objects, then what is left when these are removed, patches that have outlived their base.
     func places(of group: Group) -> [Group] { [group] + (PatchKey.group(of: group).map { [$0] } ?? []) }

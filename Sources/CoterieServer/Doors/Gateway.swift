@@ -154,7 +154,7 @@ extension Gateway {
     private func deletes(_ status: ReclaimStatus) -> NodeStatus.Deletes {
         NodeStatus.Deletes(
             round: status.round, wantedRound: status.wantedRound, waiting: status.waiting, resting: status.resting,
-            isSearching: status.isWalking, unadvertised: status.unadvertised.map(name(of:)),
+            noted: status.noted, isSearching: status.isWalking, unadvertised: status.unadvertised.map(name(of:)),
             behind: status.behind.map(name(of:)),
             sinceMilliseconds: status.since?.milliseconds)
     }

@@ -173,7 +173,8 @@ public enum SettingsTable {
             "How many merges `coterie explain` can tell of, about 300 bytes each; 0: none."),
         .size(
             "replication.largeObjectBytes", \.replication.largeObjectBytes, 1 ... 1 << 30,
-            "Objects of several values from this size on are stored and sent by what changes in them."),
+            "Objects of several values from this size on, counting 32 bytes or more for each, are stored and sent by what changes in them."
+        ),
         .size(
             "replication.knownObjectBytes", \.replication.knownObjectBytes, 0 ... 64 << 30,
             "About how many bytes of such objects are kept in memory; one that is not there is written whole."),

@@ -26,4 +26,6 @@ public enum Canary: String, Hashable, Sendable, CaseIterable {
     case shortProjection
     /// One in eight deltas has lost the last entry that its reader has not seen.
     case shortDelta
+    /// One in eight objects that travel between nodes has lost a note of what was taken of a sum. All owners come to agree on that.
+    case droppedNote
 }

@@ -143,6 +143,7 @@ extension World {
         convergence?.asked.remove(key)
         switch reply.result {
         case .object(let object):
+            watchSums(in: object, of: keys[key])
             convergence?.found[key] = object
             convergence?.isCorrupt.remove(key)
             convergence?.failures[key] = nil

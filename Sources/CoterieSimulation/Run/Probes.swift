@@ -29,7 +29,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     // Replicated types.
     case updateRepeated, updateBehind, updateCatchesUp, updateElsewhere, operationRefused
     case eventTaken, eventLacking, folded
-    case operationTooOld
+    case operationTooOld, sumOutlivedRemoval
     // Handovers.
     case slotTakenOver, layoutFinalised, layoutAborted, typeCreated
     case memberJoined, memberLeft, memberDestroyed, majorityLost, disksLost

@@ -38,6 +38,9 @@ public enum Embedding: String, Hashable, Sendable, CaseIterable {
         }
     }
 
+    /// Whether answers have only a part of the key.
+    var isProjected: Bool { self == .field || self == .score }
+
     /// Of the entry that is judged.
     private static let name = "judged"
     private var entry: ByteBuffer { ByteBuffer(string: Self.name) }
@@ -50,7 +53,7 @@ extension Embedding {
     /// What the nodes are asked for a request of the judged type. Traps at one that `RequestSource` does not draw for it.
     func translated(_ request: ClientRequest) -> ClientRequest {
         var request = request
-        if self == .field || self == .score { request.options.projection = Projection(onto: [entry]) }
+        if isProjected { request.options.projection = Projection(onto: [entry]) }
         switch request.operation {
         case .get: break
         case .put(let content, let context, _):
@@ -98,7 +101,8 @@ extension Embedding {
         switch self {
         case .string, .number: return nil
         case .field: return redis(.hash, .add(RedisNumber(1), to: .field(other), isWhole: true))
-        case .score: return redis(.sortedSet, .scores([RedisScore(other, 1)]))
+        case .score where draws.chance(1, in: 2): return redis(.sortedSet, .scores([RedisScore(other, 1)]))
+        case .score: return redis(.sortedSet, .add(RedisNumber(1), to: .score(other), isWhole: false))
         case .members: return redis(.set, .addMembers(ElementList(other)))
         case .mapCounter, .mapSet:
             let change: MapOperation =

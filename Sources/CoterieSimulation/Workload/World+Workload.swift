@@ -217,6 +217,7 @@ extension World {
         case .object(let object):
             statistics.succeeded += 1
             if object.siblings.count > 1 { probes.reach(.siblings) }
+            if plan.workload.embedding?.isProjected != true { watchSums(in: object, of: keys[call.key]) }
             if object.isMarker { probes.reach(.markerRead) }
         case .stored: statistics.succeeded += 1
         case .failed(let failure):

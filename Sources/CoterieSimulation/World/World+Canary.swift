@@ -18,6 +18,9 @@ extension World {
         case (.droppedSibling, .store(var store)):
             store.object = without(\.first, of: store.object)
             return .store(store)
+        case (.droppedNote, .store(var store)) where removedSums[store.key] != nil:
+            store.object = without(noteOfLiveSum, of: store.object)
+            return .store(store)
         case (.shortProjection, .fetchReply(var reply)):
             guard case .projection(let part) = reply.status else { return nil }
             reply.status = .projection(without(\.last, of: part))
@@ -45,6 +48,11 @@ extension World {
         object.retain { $0.dot != victim }
         statistics.canaries += 1
         return object.encoded()
+    }
+
+    private func noteOfLiveSum(among all: SiblingList) -> Sibling? {
+        let origins = all.compactMap(\.tallyOrigin)
+        return all.first { (try? $0.takenParts().contains { origins.contains($0.origin) }) == true }
     }
 
     private func shortened(delta: ByteBuffer) -> ByteBuffer? {

@@ -18,6 +18,7 @@ extension World {
         guard node.sockets.indices.contains(peer), let socket = node.sockets[peer], !sockets.isGone(socket),
             sockets[socket].isUp, !isBackedUp(socket)
         else { return false }
+        watchSums(in: message)
         if let spoiled = spoiled(message) {
             write(spoiled, to: socket, patiently: patiently)
         } else {

@@ -91,6 +91,8 @@ public final class World {
     var convergence: ConvergenceState?
     var listings = Listings()
     @exclusivity(unchecked) var held: HeldObjects
+    /// Of each key of the type redis.
+    @exclusivity(unchecked) var removedSums: [ObjectKey: RemovedSums] = [:]
     var script = ScriptState()
     /// Where each node listens.
     let nodeOfEndpoint: [Endpoint: Int]
@@ -135,6 +137,9 @@ public final class World {
         nodeOfEndpoint = places
         history.reserveCapacity(min(operationsLeft, 1 << 12) + 2 * keys.count)
         for _ in 0 ..< processCount { unflushed.append(UniqueDeque()) }
+        for (key, kind) in zip(keys, requests.kinds) where plan.workload.embedding?.stored ?? kind == .redis {
+            removedSums[key] = RemovedSums()
+        }
         makeNodes()
         makeClients()
         begin()

@@ -11,6 +11,14 @@ private enum MapKind {
     static let folds: UInt8 = 4
 }
 
+extension AnyReplicatedType {
+    /// By its label, for which no reference is counted: of a small map all entries are asked at each write.
+    @inline(__always)
+    fileprivate func maySettle(_ payload: Slice<UnsafeRawBufferPointer>) -> Bool {
+        settles && labelling.label(of: UnsafeRawBufferPointer(rebasing: payload)).kinds != 0
+    }
+}
+
 extension MapOf {
     /// An entry's name is its path.
     public static func label(of payload: UnsafeRawBufferPointer) -> Label {
@@ -18,8 +26,7 @@ extension MapOf {
         var kinds: UInt8 = 0
         let types = Fields.types
         if let type = types.place(named: head.type).map({ types[$0] }) {
-            let own = UnsafeRawBufferPointer(rebasing: payload[head.size...])
-            if type.settles, type.labelling.label(of: own).kinds != 0 { kinds |= MapKind.maySettle }
+            if type.maySettle(payload[head.size...]) { kinds |= MapKind.maySettle }
             if type.folds { kinds |= MapKind.folds }
         }
         return Label(kinds: kinds, name: Label.Name(head.path))
@@ -94,7 +101,8 @@ extension MapOf {
         var paths = NameTable()
         doubtful(in: object, since: settled).visit { sibling in
             sibling.payload.withUnsafeReadableBytes { payload in
-                guard let head = MapHead(payload), let place = types.place(named: head.type), types[place].settles,
+                guard let head = MapHead(payload), let place = types.place(named: head.type),
+                    types[place].maySettle(payload[head.size...]),
                     types[place].maySettle(sibling.behind(head: head.size), in: object)
                 else { return }
                 _ = paths.insert(head.path)

@@ -119,14 +119,14 @@ extension RedisEntry {
 }
 
 /// What a removal took of a tally.
-struct RedisTaken: Hashable, Comparable {
+package struct RedisTaken: Hashable, Comparable {
     /// Names the tally: its first dot.
-    let origin: Dot
+    package let origin: Dot
     /// The counter of the dot under which it was.
-    let last: UInt64
+    package let last: UInt64
     let number: RedisNumber
 
-    static func < (a: Self, b: Self) -> Bool { a.origin != b.origin ? a.origin < b.origin : a.last < b.last }
+    package static func < (a: Self, b: Self) -> Bool { a.origin != b.origin ? a.origin < b.origin : a.last < b.last }
 }
 
 /// The payload behind one live dot.

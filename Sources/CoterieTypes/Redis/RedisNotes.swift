@@ -60,7 +60,7 @@ enum RedisNotes {
 
 extension Sibling {
     @inline(__always)
-    var isNote: Bool { kind == RedisEntry.takenKind }
+    package var isNote: Bool { kind == RedisEntry.takenKind }
 
     /// Of whose tallies it is a note; nil where it is none.
     var notedReplica: ReplicaID? {
@@ -71,12 +71,12 @@ extension Sibling {
     }
 
     /// None where it is no note.
-    func takenParts() throws(TypeFault) -> [RedisTaken] {
+    package func takenParts() throws(TypeFault) -> [RedisTaken] {
         if case .taken(let parts) = try RedisEntry(self) { parts } else { [] }
     }
 
     /// Nil where it is no tally.
-    var tallyOrigin: Dot? {
+    package var tallyOrigin: Dot? {
         payload.withUnsafeReadableBytes { RedisEntry.origin(in: $0, under: dot) }
     }
 }

@@ -11,9 +11,8 @@ import CoteriePrimitives
 extension RedisUnion {
     public static var folds: Bool { true }
 
-    public static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
-        isHandedBack(object) { _ in true }
-    }
+    /// All that it folds is handed back.
+    public static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool { false }
 
     /// A note to the member of its tallies; lifetimes of which nothing else is left, to who wrote the first.
     @inline(__always)

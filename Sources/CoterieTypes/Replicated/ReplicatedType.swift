@@ -122,7 +122,7 @@ public protocol ReplicatedType: Labelling {
     static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool
 
     /// Whether something waits to be folded by a member that is meant. That one then looks at the object soon, or all owners where it is none of
-    /// them, though no update may ever come. Such an object must be worth folding. False unless said otherwise.
+    /// them, though no update may ever come, and whatever `isWorthFolding` says. False unless said otherwise.
     static func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool
 
     /// A change that makes the object smaller, or is a step towards that, and changes no value; nil where there is nothing
