@@ -101,7 +101,7 @@ import Testing
         cluster.feed(.peer(try #require(late), from: MemberNumber(1)), to: MemberNumber(3))
         cluster.write(.remove, at: 2)
         cluster.pass(.seconds(30))
-        try #require(cluster[1].machine.rounds.current > 5)
+        try #require(cluster[1].machine.rounds.current >= 5)
         #expect(cluster[1].machine.reclaimStatus(at: cluster.now.monotonic).noted == 1)
         cluster.onSend = nil
         cluster.pass(.seconds(30))

@@ -53,6 +53,8 @@ extension TestCluster {
             _ = cluster.ask(1, additions)
             cluster.settle()
         }
+        // The steps come behind their tick.
+        cluster.pass(.milliseconds(500))
         var folds: [Int] = []
         for _ in 0 ..< 2 {
             cluster.pass(settings.exchangeInterval)
