@@ -11,7 +11,7 @@
 # make parts      what single parts take, in instructions, allocations and references, against their budget (PARTS_FLAGS=--renew)
 # make profile    notes what runs often, for the optimiser (after large changes; takes as long as a build from nothing)
 # make start-order   notes what a node runs when it starts, for the linker (after make profile; half a minute)
-# make sim        a minute of simulated clusters under faults, seeds from the commit (FROM=n: from there); planted bugs; changing layouts and members; two bad disks; keys of Redis and maps; the types' laws
+# make sim        a minute of simulated clusters under faults, seeds from the commit (FROM=n: from there); planted bugs; changing layouts and members; two bad disks; keys of Redis and maps; batches of writes; the types' laws
 # make random     the random tests of single modules with more seeds (SEEDS=n multiplies them)
 # make races      real nodes with several event loops under the thread sanitizer (a build of its own)
 # make digests    notes the digests of simulated runs, after a change of what a run does
@@ -251,6 +251,8 @@ start-order: release
 lab: release
 	@$(COTERIE) lab run $(LAB_FLAGS)
 
+# Many sessions at nodes that are slow to wake: their plain writes travel in batches.
+TOGETHER := --with "wake=2000 sessions=24 keys=40 mix=get,blindPut,put,update,delete"
 sim: release
 	@$(COTERIE) sim digests --compare $(DIGESTS)
 	@$(COTERIE) sim canaries
@@ -262,6 +264,8 @@ sim: release
 	$(COTERIE) sim swarm --two-bad-disks --layouts --from $(FROM) --seeds 500
 	$(COTERIE) sim swarm --embedded --from $(FROM) --seeds 700
 	$(COTERIE) sim swarm --embedded --layouts --from $(FROM) --seeds 350
+	$(COTERIE) sim swarm $(TOGETHER) --from $(FROM) --seeds 600
+	$(COTERIE) sim swarm $(TOGETHER) --layouts --from $(FROM) --seeds 200
 
 digests: release
 	$(COTERIE) sim digests > $(DIGESTS).new
@@ -290,6 +294,7 @@ soak: release
 	$(COTERIE) sim swarm --layouts --members --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --embedded --layouts --members --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --two-bad-disks --layouts --from $(FROM) --minutes $(MINUTES)
+	$(COTERIE) sim swarm $(TOGETHER) --layouts --members --from $(FROM) --minutes $(MINUTES)
 	$(COTERIE) sim swarm --layouts --members --with "replicas=1 operations=100" --from $(FROM) --minutes $(MINUTES)
 	@$(COTERIE) demo --keys 100000 --seconds 60
 	@$(MAKE) --no-print-directory deletes

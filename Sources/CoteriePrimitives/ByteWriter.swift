@@ -8,7 +8,7 @@ public struct ByteWriter {
     @usableFromInline let bytes: UnsafeMutableRawBufferPointer
     @usableFromInline var position = 0
 
-    @inlinable init(_ bytes: UnsafeMutableRawBufferPointer) { self.bytes = bytes }
+    @inlinable package init(_ bytes: UnsafeMutableRawBufferPointer) { self.bytes = bytes }
 
     /// How many bytes are written.
     @inlinable public var count: Int { position }
@@ -95,5 +95,14 @@ extension ByteBuffer {
             return writer.position
         }
         moveWriterIndex(forwardBy: written)
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    /// A part, whose places count from its own beginning. Traps where it is none.
+    @inlinable @inline(__always)
+    package subscript(in range: Range<Int>) -> UnsafeRawBufferPointer {
+        precondition(range.lowerBound >= 0 && range.upperBound <= count, "a part lies outside of its bytes")
+        return Self(start: baseAddress?.advanced(by: range.lowerBound), count: range.upperBound &- range.lowerBound)
     }
 }

@@ -42,6 +42,12 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
         bytes = encoded
     }
 
+    /// A copy of bytes that are known to be one.
+    package init(copying bytes: UnsafeRawBufferPointer) { self.bytes = ByteBuffer(copying: bytes) }
+
+    /// Whether `init(encoded:)` takes these bytes.
+    package static func isOne(_ bytes: UnsafeRawBufferPointer) -> Bool { componentEnds(in: bytes) != nil }
+
     private init(checked bytes: ByteBuffer) { self.bytes = bytes }
 
     /// The same key, to be kept for long: without the message in which it came.
@@ -75,14 +81,12 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
         }
         return component(from: 0, to: end)
     }
-    /// The bucket type's bytes in place, a zero in them as two bytes. O(length of the type's name), no allocation.
-    @inlinable public func withTypeBytes<T>(_ body: (UnsafeRawBufferPointer) -> T) -> T {
-        bytes.withUnsafeReadableBytes { raw in
-            guard let end = Self.componentEnd(in: raw, from: 0) else {
-                preconditionFailure("every initialiser makes or checks three components, these are not: \(bytes)")
-            }
-            return body(UnsafeRawBufferPointer(rebasing: raw[..<(end - 2)]))
+    /// Of a key's bytes those of the bucket type, in place, a zero in them as two bytes. O(length of the type's name), no allocation.
+    @inlinable public static func typeBytes(of key: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
+        guard let end = componentEnd(in: key, from: 0) else {
+            preconditionFailure("every initialiser makes or checks three components, these are not: \(Array(key))")
         }
+        return key[in: 0 ..< end - 2]
     }
     public var bucket: ByteBuffer {
         let ends = ends
@@ -158,12 +162,14 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
 
     /// Where each of the three components ends, its terminator included; nil where they are not three complete ones.
     private static func componentEnds(of bytes: ByteBuffer) -> (type: Int, bucket: Int, key: Int)? {
-        bytes.withUnsafeReadableBytes { raw in
-            guard let type = componentEnd(in: raw, from: 0), let bucket = componentEnd(in: raw, from: type),
-                let key = componentEnd(in: raw, from: bucket), key == raw.count
-            else { return nil }
-            return (type, bucket, key)
-        }
+        bytes.withUnsafeReadableBytes { componentEnds(in: $0) }
+    }
+
+    private static func componentEnds(in raw: UnsafeRawBufferPointer) -> (type: Int, bucket: Int, key: Int)? {
+        guard let type = componentEnd(in: raw, from: 0), let bucket = componentEnd(in: raw, from: type),
+            let key = componentEnd(in: raw, from: bucket), key == raw.count
+        else { return nil }
+        return (type, bucket, key)
     }
 
     /// Behind the terminator of the component that begins at `start`; nil where the escapes are wrong or it has none.

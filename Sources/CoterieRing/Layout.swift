@@ -128,7 +128,12 @@ public struct Layout: Sendable {
 
     /// The place of a key's bucket type among `bucketTypes`; nil where there is none of that name. Names have no zeros, so the
     /// key's own bytes tell it.
-    public func typeIndex(of key: ObjectKey) -> Int? { key.withTypeBytes { parts.typeIndex.index(of: $0) } }
+    public func typeIndex(of key: ObjectKey) -> Int? { key.bytes.withUnsafeReadableBytes { typeIndex(ofKey: $0) } }
+
+    /// The same of a key's bytes.
+    package func typeIndex(ofKey key: UnsafeRawBufferPointer) -> Int? {
+        parts.typeIndex.index(of: ObjectKey.typeBytes(of: key))
+    }
 
     /// The bucket type of a key.
     public func bucketType(of key: ObjectKey) -> BucketType? { typeIndex(of: key).map { bucketTypes[$0] } }

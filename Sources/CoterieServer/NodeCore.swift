@@ -44,6 +44,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var isHandling = false
     /// When the first and the last input of this tick were handled.
     private var tick: (began: Instant, last: Instant)?
+    /// That of the last input, where it was a plain write: eight in a row share a look at the clock, which takes a tenth of one.
+    private var keptTime: Now?
     private var turns = TakingTurns()
     /// Who waits for an answer. (In a generic table a bare function would be wrapped at each step.)
     private struct Asker {
@@ -225,7 +227,12 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     func received(_ message: Message, from origin: MessageOrigin) {
         switch origin {
-        case .member(let member): arrive(.peer(message, from: member))
+        case .member(let member):
+            guard case .storeBatch(let batch) = message else { return arrive(.peer(message, from: member)) }
+            // It is a burst by itself.
+            turns.inputs += batch.writes.list.count
+            feed(.peer(message, from: member))
+            endLongTick()
         case .client(let connection):
             if case .listPage(let page) = message { return list(page, for: connection) }
             if let spans, case .request(let request) = message { spans.received(request, from: connection) }
@@ -335,10 +342,12 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     private func handle(_ input: Input) {
-        let now = now
+        let now = keptTime.take().flatMap { input.isRequest ? $0 : nil } ?? now
         tick = (tick?.began ?? now.monotonic, now.monotonic)
         turns.inputs += 1
+        let plainWrites = machine.plainWrites
         machine.handle(input, at: now, into: &effects)
+        if machine.plainWrites != plainWrites, !plainWrites.isMultiple(of: 8) { keptTime = now }
         while let effect = effects.next() { perform(effect) }
     }
 

@@ -44,10 +44,11 @@ public enum BarrierStrength: UInt8, Hashable, Comparable, Sendable {
 /// A key that is about to be read, or read and written.
 public struct Access: Sendable {
     public let group: Group
-    public let key: ByteBuffer
+    /// Where it lies among the bytes that are given with it.
+    public let key: Range<Int>
     public let isWrite: Bool
 
-    public init(_ group: Group, _ key: ByteBuffer, isWrite: Bool) {
+    @inlinable public init(_ group: Group, _ key: Range<Int>, isWrite: Bool) {
         self.group = group
         self.key = key
         self.isWrite = isWrite
@@ -156,7 +157,11 @@ public protocol StorageEngine: AnyObject {
     /// Reads one key. Never blocks.
     func get(_ group: Group, _ key: ByteBuffer) -> ReadResult
 
-    /// The same from the disk, also where the engine has the record in memory: for whoever looks for rot.
+    /// Shows `body` the key's value where it lies, or nil where it is absent. Where `get` would answer otherwise, and perhaps at other
+    /// times, `body` is not called. It must not use the engine.
+    func look(_ group: Group, _ key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer?) -> Void)
+
+    /// As `get` from the disk, also where the engine has the record in memory: for whoever looks for rot.
     func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult
 
     /// Says that a read that has just been answered with `.pending` is part of a scan, and which keys of its group come next. About
@@ -166,7 +171,7 @@ public protocol StorageEngine: AnyObject {
 
     /// Has what these will look at in memory brought into the processor's caches, all side by side. Advice: it changes no answer, and
     /// neither group nor key need be there. O(accesses × log keys).
-    func prefetch(_ accesses: [Access])
+    func prefetch(_ accesses: [Access], in keys: UnsafeRawBufferPointer)
 
     /// Keys of a group in order, from `start` (inclusive) on, at most `limit`. Never touches the disk.
     func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer]
@@ -194,10 +199,18 @@ public protocol StorageEngine: AnyObject {
     /// The same as `apply` of a batch with this one put, which is most writes: no batch has to be made.
     func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure)
 
+    /// The same of bytes where they lie.
+    func put(
+        _ value: UnsafeRawBufferPointer, note: UnsafeRawBufferPointer, _ group: Group, _ key: UnsafeRawBufferPointer)
+        throws(StorageFailure)
+
     /// Asks for all that was applied so far to be made safe. Answered by `StorageEvent.barrierCompleted` or
     /// `.barrierFailed`; barriers of one strength complete in order. One flush is in flight at a time; barriers asked
     /// for meanwhile share the next. Whoever asks for no fsync waits for none.
     func barrier(_ strength: BarrierStrength) -> BarrierTicket
+
+    /// A barrier will be asked for soon: until then a few records may wait in memory, to be written together. Advice.
+    func putOffWriting()
 
     /// The next piece of work for the disk, if there is any to start now. Call until nil, at the end of each tick.
     func nextWork() -> DiskWork?
@@ -231,9 +244,16 @@ extension StorageEngine {
         try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)]))
     }
 
+    public func put(
+        _ value: UnsafeRawBufferPointer, note: UnsafeRawBufferPointer, _ group: Group, _ key: UnsafeRawBufferPointer
+    ) throws(StorageFailure) {
+        try put(ByteBuffer(copying: value), note: ByteBuffer(copying: note), group, ByteBuffer(copying: key))
+    }
+
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { get(group, key) }
     public func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) {}
-    public func prefetch(_ accesses: [Access]) {}
+    public func prefetch(_ accesses: [Access], in keys: UnsafeRawBufferPointer) {}
+    public func putOffWriting() {}
     public func probeWritable() {}
     public func requestCheckpoint() {}
     public func tidyUp() {}

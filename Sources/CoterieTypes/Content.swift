@@ -73,7 +73,8 @@ extension Content {
     /// The bytes of the value and of all that goes with it: what limits count. O(metadata).
     public var bytes: Int {
         var sum = value.readableBytes + contentType.utf8.count + charset.utf8.count + contentEncoding.utf8.count
-        for pair in metadata + indexes { sum += pair.name.utf8.count + pair.value.utf8.count }
+        for pair in metadata { sum += pair.name.utf8.count + pair.value.utf8.count }
+        for pair in indexes { sum += pair.name.utf8.count + pair.value.utf8.count }
         for link in links { sum += link.bucket.utf8.count + link.key.utf8.count + link.tag.utf8.count }
         return sum
     }
@@ -102,15 +103,23 @@ extension Content {
     }
 
     /// Appends the payload form.
-    public func encode(into out: inout ByteBuffer) {
-        out.write(atMost: 1) { $0.byte(Self.formatVersion) }
-        encodeFields(into: &out)
+    public func encode(into out: inout ByteBuffer) { encode(into: &out, written: written) }
+
+    /// The same with another time.
+    package func encode(into out: inout ByteBuffer, written: HybridTime?) {
+        encodeFields(into: &out, behind: Self.formatVersion, written: written)
     }
 
     /// Appends the fields alone, as they stand within another message.
-    public func encodeFields(into out: inout ByteBuffer) {
-        if value.readableBytes > 0 { out.writeField(1, bytes: value) }
-        if let written { out.writePresent(2, fixed64: written.rawValue) }
+    public func encodeFields(into out: inout ByteBuffer) { encodeFields(into: &out, behind: nil, written: written) }
+
+    private func encodeFields(into out: inout ByteBuffer, behind version: UInt8?, written: HybridTime?) {
+        let length = value.readableBytes
+        out.write(atMost: 11 + varintSize(UInt64(length)) + length) {
+            if let version { $0.byte(version) }
+            if length > 0 { $0.present(1, bytes: value) }
+            if let written { $0.present(2, fixed64: written.rawValue) }
+        }
         if contentType != Self.defaultContentType { out.writePresent(3, string: contentType) }
         out.writeField(4, string: charset)
         out.writeField(5, string: contentEncoding)
@@ -158,6 +167,20 @@ extension Content {
             guard (try? reader.skip()) != nil else { return nil }
         }
         return nil
+    }
+
+    /// The same of a payload as `encode` makes it; nil also where its fields stand in another order.
+    package static func written(inUsual payload: UnsafeRawBufferPointer) -> HybridTime? {
+        var place = 1
+        guard payload.count > place, payload[0] == formatVersion else { return nil }
+        if payload[place] == 1 << 3 | ProtobufWireType.lengthDelimited.rawValue {
+            place += 1
+            guard payload.lengthPrefixed(at: &place) != nil else { return nil }
+        }
+        guard payload.count - place >= 9, payload[place] == 2 << 3 | ProtobufWireType.fixed64.rawValue else {
+            return nil
+        }
+        return HybridTime(rawValue: payload.loadUnaligned(fromByteOffset: place + 1, as: UInt64.self).littleEndian)
     }
 
     private mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {

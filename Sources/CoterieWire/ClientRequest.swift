@@ -51,6 +51,12 @@ public struct ClientRequest: Hashable, Sendable {
         set { self = Self(key: key, operation: operation, options: options, trace: newValue) }
     }
 
+    /// Whether its options come to the same as these for a write that returns no body. Neither is copied for it.
+    package func isWritten(as other: borrowing RequestOptions) -> Bool {
+        parts.options.timeout == other.timeout && parts.options.sloppy == other.sloppy
+            && (parts.options.counts.isEmpty && other.counts.isEmpty || parts.options.counts == other.counts)
+    }
+
     /// Has its parts brought into the processor's caches, without looking at them.
     @inlinable @inline(__always)
     public func prefetch() {

@@ -26,6 +26,7 @@ extension Message {
     public func encode(into out: inout ByteBuffer, packing: Bool = true) -> Int {
         switch self {
         case .store(let store): out.writeFrame(.store) { store.encode(into: &$0) }
+        case .storeBatch(let batch): out.writeFrame(.storeBatch) { batch.encode(into: &$0) }
         case .storeReply(let reply): out.writeFrame(.storeReply) { reply.encode(into: &$0) }
         case .fetch(let fetch): out.writeFrame(.fetch) { fetch.encode(into: &$0) }
         case .fetchReply(let reply): out.writeFrame(.fetchReply) { reply.encode(into: &$0) }
@@ -70,6 +71,7 @@ extension Message {
             let reader = ProtobufReader(consume body)
             switch kind {
             case .store: return .store(try Store(decoding: reader))
+            case .storeBatch: return .storeBatch(try StoreBatch(decoding: reader))
             case .storeReply: return .storeReply(try StoreReply(decoding: reader))
             case .fetch: return .fetch(try Fetch(decoding: reader))
             case .fetchReply: return .fetchReply(try FetchReply(decoding: reader))

@@ -18,6 +18,7 @@ public indirect enum Message: Hashable, Sendable {
     case response(Response)
     // Coordinator to owners.
     case store(Store)
+    case storeBatch(StoreBatch)
     case storeReply(StoreReply)
     case fetch(Fetch)
     case fetchReply(FetchReply)
@@ -76,8 +77,8 @@ public struct Hello: Hashable, Sendable {
     /// `Layout.digest`; 0 from a client that has none.
     public var layoutDigest: UInt64
 
-    /// What this program speaks. Since 2 members know `confirm`, and `StoreReply.others`.
-    public static let versions: ClosedRange<UInt32> = 1 ... 2
+    /// What this program speaks. Since 2 members know `confirm`, and `StoreReply.others`; since 3 `storeBatch`.
+    public static let versions: ClosedRange<UInt32> = 1 ... 3
     /// The newest version that both ends speak; nil where there is none.
     public var spoken: UInt32? {
         let newest = min(maxVersion, Self.versions.upperBound)
@@ -201,7 +202,7 @@ public struct Store: Hashable, Sendable {
         public var previous: UInt64
         /// How many dots the event has: a run from `dot` on. 1 to `Limits.maxRunDots`.
         public var count: Int
-        public init(dot: Dot, previous: UInt64, count: Int = 1) {
+        @inlinable public init(dot: Dot, previous: UInt64, count: Int = 1) {
             self.dot = dot
             self.previous = previous
             self.count = count

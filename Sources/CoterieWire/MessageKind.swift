@@ -32,6 +32,7 @@ public enum MessageKind: UInt8, Hashable, Sendable, CaseIterable {
     case offer = 42
     case compare = 43
     case comparison = 44
+    case storeBatch = 45
     case roundReport = 48
     case handoverDone = 50
     case transitionReport = 51
@@ -47,6 +48,7 @@ extension Message {
         case .request: .request
         case .response: .response
         case .store: .store
+        case .storeBatch: .storeBatch
         case .storeReply: .storeReply
         case .fetch: .fetch
         case .fetchReply: .fetchReply

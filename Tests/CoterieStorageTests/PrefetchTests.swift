@@ -16,17 +16,22 @@ import Testing
         let stored = (0 ..< 600).map { "a long common prefix/\($0)" }
         // Before all, behind all, between two, and shorter than what a page's keys share.
         let absent = ["", "a", "a long common prefix/", "a long common prefix/3x", "a long common prefix/~", "z"]
-        let accesses = [group(0), group(1), group(4_000, n: 200)].flatMap { group in
-            (stored + absent).flatMap { key in [true, false].map { Access(group, bytes(key), isWrite: $0) } }
+        var keys = ByteBuffer()
+        let places = (stored + absent).map { key in
+            keys.writeString(key)
+            return keys.writerIndex - key.utf8.count ..< keys.writerIndex
         }
-        engine.prefetch(accesses)
+        let accesses = [group(0), group(1), group(4_000, n: 200)].flatMap { group in
+            places.flatMap { key in [true, false].map { Access(group, key, isWrite: $0) } }
+        }
+        keys.withUnsafeReadableBytes { engine.prefetch(accesses, in: $0) }
         try engine.commit(stored.map { put($0, "of \($0)") }, on: disk)
         let operations = disk.operations
-        engine.prefetch(accesses)
+        keys.withUnsafeReadableBytes { engine.prefetch(accesses, in: $0) }
         #expect(disk.operations == operations && engine.nextWork() == nil)
         #expect(stored.allSatisfy { engine.text($0) == "of \($0)" } && absent.allSatisfy { engine.text($0) == nil })
         try engine.commit(stored.map { remove($0) }, on: disk)
-        engine.prefetch(accesses)
+        keys.withUnsafeReadableBytes { engine.prefetch(accesses, in: $0) }
     }
 
     /// A wrong guess would only be slow, and nothing else would tell.
@@ -41,9 +46,9 @@ import Testing
         for key in keys { _ = key.withUnsafeReadableBytes { index.set($0, location) } }
         #expect(index.branches.count > 1)
         for key in keys {
-            var descent = Descent(access: 0, group: 0)
+            var descent = Descent(key: 0 ..< 0, group: 0)
             for level in [Descent.Level.branches, .heads, .reference, .slots, .cell] {
-                index.prefetch(level, of: key, &descent)
+                key.withUnsafeReadableBytes { index.prefetch(level, of: $0, &descent) }
             }
             try #require(key.withUnsafeReadableBytes { index.place(of: $0)! } == (descent.branch, descent.page))
         }

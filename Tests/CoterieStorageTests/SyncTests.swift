@@ -33,6 +33,21 @@ import Testing
 
     private func store(_ key: String) throws { try engine.apply(Batch([put(key, "x")])) }
 
+    @Test func aFewRecordsWaitForTheBarrierThatWasPromised() throws {
+        engine.putOffWriting()
+        try store("a")
+        #expect(works().isEmpty && engine.text("a") == "x")
+        let written = engine.barrier(.written)
+        engine.putOffWriting()
+        #expect(works().flatMap(complete) == [.barrierCompleted(written)])
+        try engine.apply(Batch([put("many", String(repeating: "x", count: FlushState.mostPutOff))]))
+        #expect(works().map(complete).count == 1)
+        _ = engine.barrier(.written)
+        engine.settle(on: disk)
+        try store("b")
+        #expect(works().count == 1, "no barrier is promised any more")
+    }
+
     @Test func whoAsksForNoFsyncWaitsForNone() throws {
         try store("a")
         let durable = engine.barrier(.durable)

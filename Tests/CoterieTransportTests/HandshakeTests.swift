@@ -46,7 +46,7 @@ struct HandshakeTests {
             $0.minVersion = 7
             $0.maxVersion = 9
         }
-        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 1 to 2"))
+        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 1 to 3"))
         #expect(
             refusal { $0.speaker = .member(number: MemberNumber(9), name: "n9", nonce: 1) }.reason == .unknownMember)
         let renamed = refusal { $0.speaker = .member(number: MemberNumber(1), name: "n3", nonce: 1) }

@@ -98,6 +98,29 @@ struct HostileBytesTests {
         }
     }
 
+    /// What is taken can be taken apart.
+    @Test func theWritesOfABatchAreWholeOrRefused() throws {
+        let whole = Samples.batch.writes.bytes
+        func stores(_ writes: ByteBuffer) -> [Store]? {
+            var body = ByteBuffer()
+            body.writeField(3, varint: 3)
+            body.writeField(4, bytes: writes)
+            guard case .storeBatch(let batch)? = try? Message.decode(kind: .storeBatch, body: body) else { return nil }
+            return batch.stores
+        }
+        let first = try #require(stores(whole)?.first)
+        #expect(first.key == Samples.key && first.object == Samples.object.encoded() && first.event?.previous == 3)
+        let cuts = (0 ..< whole.readableBytes).compactMap { stores(whole.getSlice(at: 0, length: $0)!)?.count }
+        #expect(cuts == [0, 1])
+        for place in 0 ..< whole.readableBytes {
+            for byte in [0, 7, 0x7f, 0xff] as [UInt8] {
+                var damaged = whole
+                damaged.setInteger(byte, at: place)
+                #expect((stores(damaged) ?? []).allSatisfy { $0.event.map { $0.previous < $0.dot.counter } == true })
+            }
+        }
+    }
+
     @Test func impossibleValuesAreNamedByKindAndField() {
         func expect(_ kind: MessageKind, _ problem: ProtobufError, _ write: (inout ByteBuffer) -> Void) {
             var body = ByteBuffer()

@@ -224,7 +224,8 @@ struct RandomMessages {
             ]
             return .comparison(
                 Comparison(exchange: number(), epoch: epoch(), status: generator.pick(statuses) ?? .same))
-        case .store, .storeReply, .fetch, .fetchReply, .confirm, .confirmed, .scan, .scanReply, .adverts, .pull, .offer,
+        case .store, .storeBatch, .storeReply, .fetch, .fetchReply, .confirm, .confirmed, .scan, .scanReply, .adverts,
+            .pull, .offer,
             .roundReport,
             .handoverDone, .transitionReport, .listPage, .listedPage:
             return nextOfReplicas(kind)
@@ -239,6 +240,15 @@ struct RandomMessages {
 
     private mutating func nextOfReplicas(_ kind: MessageKind) -> Message {
         switch kind {
+        case .storeBatch:
+            var writes = PackedWrites()
+            for dot in list({ $0.dot() }) {
+                writes.add(number(), group().partition, key(), dot, previous: number() % dot.counter, bytes())
+            }
+            return .storeBatch(
+                StoreBatch(
+                    epoch: epoch(), round: number(), n: group().n, writes: writes, durable: flag(), isPatient: flag(),
+                    mayPutOffFsync: flag()))
         case .storeReply:
             return .storeReply(
                 StoreReply(

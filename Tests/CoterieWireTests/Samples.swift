@@ -28,6 +28,13 @@ enum Samples {
         return object
     }
 
+    static var batch: StoreBatch {
+        var writes = PackedWrites()
+        writes.add(9, group.partition, key, Dot(minter, 7), previous: 3, object.siblings[0].payload)
+        writes.add(10, PartitionIndex(300), key, Dot(minter, 8), previous: 0, ByteBuffer())
+        return StoreBatch(epoch: Epoch(4), round: 2, n: 3, writes: writes, durable: true, isPatient: true)
+    }
+
     static var content: Content {
         Content(
             ByteBuffer(string: "{}"), contentType: "application/json", charset: "utf-8", contentEncoding: "gzip",
@@ -207,6 +214,7 @@ enum Samples {
                         exchange: 9, epoch: e, round: 2, group: group, key: key, object: ByteBuffer(bytes: [1, 2]),
                         digest: 0, event: write, durable: false))
             ),
+            ("store-batch", .storeBatch(batch)),
             ("store-lacks-base", .storeReply(StoreReply(exchange: 9, epoch: e, status: .lacksBase))),
             ("fetch-hints", .fetch(Fetch(exchange: 300, epoch: e, group: group, key: key, digest: nil, hints: true))),
             ("stored", .storeReply(StoreReply(exchange: 9, epoch: e, status: .stored(durable: false)))),
@@ -482,5 +490,19 @@ enum Samples {
                         known: [KnownStore(MemberNumber(1), store: 9), KnownStore(MemberNumber(300), store: 0)]))
             ),
         ]
+    }
+}
+
+extension PackedWrites {
+    mutating func add(
+        _ exchange: UInt64, _ partition: PartitionIndex, _ key: ObjectKey, _ dot: Dot, previous: UInt64,
+        _ payload: ByteBuffer
+    ) {
+        payload.withUnsafeReadableBytes { payload in
+            let object = SoleObject(context: VersionVector([dot]), dot: dot, payload: payload)
+            key.bytes.withUnsafeReadableBytes {
+                _ = append(exchange: exchange, partition, key: $0, object, previous: previous)
+            }
+        }
     }
 }

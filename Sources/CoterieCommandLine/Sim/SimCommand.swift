@@ -86,7 +86,8 @@ enum ChangesHelp {
         "Change the drawn plan.",
         discussion: """
             Words NAME=VALUE: nodes, replicas, partitions, operations, clients, sessions, keys, doors, faults (only \
-            the first so many), without (numbers of faults that do not happen: 0-2,5), kinds (of fault), mix (kinds \
+            the first so many), wake (microseconds until a node begins a tick, which inputs then share), without \
+            (numbers of faults that do not happen: 0-2,5), kinds (of fault), mix (kinds \
             of operation), types (bucket types), usual (parts that are as in production: \
             \(PlanChanges.Part.allCases.map(\.rawValue).joined(separator: ","))).
             """,

@@ -83,7 +83,8 @@ public struct History: Sendable {
 
     /// The rule of a key's bucket type.
     public func rule(of key: ObjectKey) -> BucketRule {
-        rules[key.withTypeBytes { String(decoding: $0, as: UTF8.self) }] ?? BucketRule()
+        rules[key.bytes.withUnsafeReadableBytes { String(decoding: ObjectKey.typeBytes(of: $0), as: UTF8.self) }]
+            ?? BucketRule()
     }
 
     /// An operation begins. Amortised O(1).

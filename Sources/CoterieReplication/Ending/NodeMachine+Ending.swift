@@ -23,11 +23,14 @@ extension NodeMachine {
 
     /// An object is stored.
     func noteEnd(of object: CausalObject, _ rule: TypeRule, _ group: Group, _ key: ObjectKey) {
-        guard let end = rule.end(of: object) else { return }
+        if let end = rule.end(of: object) { noteEnd(end, payloadBytes: object.payloadBytes, group, key) }
+    }
+
+    /// One that has an end.
+    func noteEnd(_ end: WallTime, payloadBytes bytes: Int, _ group: Group, _ key: ObjectKey) {
         note(end, group, key)
         // One that has ended comes with a repair, not with a write.
         guard isReclaiming, end.milliseconds / 1_000 >= endings.present else { return }
-        let bytes = object.payloadBytes
         endings.prepaid.pay(bytes: bytes)
         // The walk may have to find it.
         markers.prepaid.pay(bytes: bytes)

@@ -109,6 +109,11 @@ public final class Knowledge {
         return named
     }
 
+    /// Whether of the last events of a context this one, which is among them, is not handled, and all others are.
+    func lacksOnly(_ dot: Dot, of context: VersionVector, in group: Group) -> Bool {
+        (0 ..< context.count).allSatisfy { hasHandled(context.dot(at: $0), in: group) == (context.dot(at: $0) != dot) }
+    }
+
     /// `[dot]`, in the memory of the last such list where nobody holds that any more.
     func list(of dot: Dot) -> [Dot] {
         if lastList.isEmpty { lastList = [dot] } else { lastList[0] = dot }
@@ -117,11 +122,14 @@ public final class Knowledge {
 
     /// Events of a key are handled: a record that names them has just been applied.
     func handle(_ dots: [Dot], of key: ByteBuffer, in group: Group) {
-        for dot in dots {
-            if lagging[group, default: GroupKnowledge()].handleUnindexed(dot) { unindexed.add(dot, of: key, in: group) }
-            journal.append((group, dot))
-            if unindexed.isFull { index() }
-        }
+        key.withUnsafeReadableBytes { key in for dot in dots { handle(dot, of: key, in: group) } }
+    }
+
+    /// The same of one.
+    func handle(_ dot: Dot, of key: UnsafeRawBufferPointer, in group: Group) {
+        if lagging[group, default: GroupKnowledge()].handleUnindexed(dot) { unindexed.add(dot, of: key, in: group) }
+        journal.append((group, dot))
+        if unindexed.isFull { index() }
     }
 
     private func index() {
@@ -174,9 +182,7 @@ public final class Knowledge {
         return [MetadataChange(name: Self.lossName(of: group), value: value)]
     }
 
-    func hasTakenBack(anyOf dots: [Dot], in group: Group) -> Bool {
-        !lossy.isEmpty && lossy[group].map { dots.contains(where: $0.contains) } == true
-    }
+    func hasTakenBack(_ dot: Dot, in group: Group) -> Bool { !lossy.isEmpty && lossy[group]?.contains(dot) == true }
 
     /// A key's record was lost, and this is all that the other owners have of it: what nobody but this one is known to have
     /// handled, and the object does not know, is given up, so that it is asked for where it turns up again.
@@ -211,9 +217,22 @@ public final class Knowledge {
     @inline(__always)
     func note(_ kind: KnowledgeNote.Kind, in group: Group) -> ByteBuffer {
         lastNote.clear()
-        KnowledgeNote(kind, tenure: tenures.isEmpty ? 0 : tenures[group.partition] ?? 0).encode(into: &lastNote)
+        KnowledgeNote(kind, tenure: tenure(of: group)).encode(into: &lastNote)
         return lastNote
     }
+
+    /// Shows `body` the note of one event of the record's own key.
+    @inline(__always)
+    func withNote(handled dot: Dot, in group: Group, _ body: (UnsafeRawBufferPointer) -> Bool) -> Bool {
+        withUnsafeTemporaryAllocation(byteCount: 48, alignment: 1) { room in
+            var writer = ByteWriter(room)
+            KnowledgeNote.write(handled: dot, tenure: tenure(of: group), into: &writer)
+            return body(UnsafeRawBufferPointer(room)[in: 0 ..< writer.count])
+        }
+    }
+
+    @inline(__always)
+    private func tenure(of group: Group) -> UInt64 { tenures.isEmpty ? 0 : tenures[group.partition] ?? 0 }
 
     /// Nothing is known of a partition any more, whatever records may say of it. The changes are to be applied with
     /// whatever else makes it so. O(`replicas`).

@@ -53,17 +53,29 @@ struct KnowledgeNote: Equatable {
     @inline(__always)
     private func write(_ number: UInt8, _ key: ByteBuffer?, _ dots: [Dot], into out: inout ByteBuffer) {
         out.write(atMost: 20 + (key?.readableBytes ?? 0) + ByteWriter.mostDotSize * dots.count) {
-            if tenure != 0 {
-                $0.byte(5)
-                $0.integer(tenure)
-            }
-            $0.byte(number)
+            Self.begin(number, tenure: tenure, in: &$0)
             if let key {
                 $0.varint(UInt64(key.readableBytes))
                 $0.raw(key)
             }
             for dot in dots { $0.dot(dot) }
         }
+    }
+
+    /// The bytes of `.handled([dot])`, at most 37.
+    @inline(__always)
+    static func write(handled dot: Dot, tenure: UInt64, into writer: inout ByteWriter) {
+        begin(1, tenure: tenure, in: &writer)
+        writer.dot(dot)
+    }
+
+    @inline(__always)
+    private static func begin(_ number: UInt8, tenure: UInt64, in writer: inout ByteWriter) {
+        if tenure != 0 {
+            writer.byte(5)
+            writer.integer(tenure)
+        }
+        writer.byte(number)
     }
 
     /// Nil where the bytes are no note: the record's checksum was right, so another version wrote it.

@@ -14,9 +14,9 @@ struct UnindexedEvents {
     /// To index more would keep requests waiting.
     var isFull: Bool { events.count >= 2_048 || keys.writerIndex >= 128 << 10 }
 
-    mutating func add(_ dot: Dot, of key: ByteBuffer, in group: Group) {
-        events.append((group, dot, keys.writerIndex ..< keys.writerIndex + key.readableBytes))
-        keys.write(atMost: key.readableBytes) { $0.raw(key) }
+    mutating func add(_ dot: Dot, of key: UnsafeRawBufferPointer, in group: Group) {
+        events.append((group, dot, keys.writerIndex ..< keys.writerIndex + key.count))
+        keys.write(atMost: key.count) { $0.raw(key) }
     }
 
     /// Hands all on in their order, and forgets them.

@@ -22,6 +22,9 @@ public struct Counters: Equatable, Sendable {
     public var endings = 0
     /// What was asked of other owners so that an update could be performed.
     public var demands = 0
+    /// Puts and updates that were plain; messages with several such writes of other coordinators.
+    public var plainWrites = 0
+    public var storeBatches = 0
     /// Failures by code, of requests that this node carried.
     public var failures: [ErrorCode: Int] = [:]
     /// Failures whose outcome is unknown.
@@ -117,7 +120,7 @@ public struct Counters: Equatable, Sendable {
             ("repeated_updates", repeatedUpdates), ("updates_behind", updatesBehind),
             ("updates_catching_up", updatesCatchingUp),
             ("updates_elsewhere", updatesElsewhere), ("folds", folds), ("endings", endings), ("demands", demands),
-            ("unknown", unknown),
+            ("plain_writes", plainWrites), ("store_batches", storeBatches), ("unknown", unknown),
             ("events_taken", eventsTaken), ("events_lacking", eventsLacking), ("events_differing", eventsDiffering),
             ("wholes_sent", wholesSent),
             ("forwarded", forwarded),

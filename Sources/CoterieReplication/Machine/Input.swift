@@ -57,6 +57,14 @@ public enum Input: Equatable, Sendable {
     case tickEnded
     /// Finish what is under way, refuse what is new, then say `stopped`.
     case stop
+
+    /// Whether it is a client's request, through whichever door or node.
+    public var isRequest: Bool {
+        switch self {
+        case .client, .connection(.request, _), .peer(.request, _): true
+        default: false
+        }
+    }
 }
 
 /// The timers of a node: each is set again by its own firing or by what needs it.

@@ -12,6 +12,9 @@ enum AwaitingBarrier {
     case ownWrite(UInt64)
     /// An acknowledgement for another coordinator.
     case store(exchange: UInt64, to: MemberNumber, isPatient: Bool)
+    /// Both of these, of the plain writes of a batch.
+    case ownWrites([UInt64])
+    case stores([UInt64], to: MemberNumber, isPatient: Bool)
     /// The start nonce is durable: dots may be minted.
     case started
     /// This member's acquaintance is durable.
@@ -41,6 +44,14 @@ enum AwaitingBarrier {
     indirect case handedOver(HandoverDone)
     /// The last one, before the process goes.
     case stopped
+
+    /// How many things it is.
+    fileprivate var count: Int {
+        switch self {
+        case .ownWrites(let all), .stores(let all, _, _): all.count
+        default: 1
+        }
+    }
 }
 
 /// What waits, by how safe it wants to be.
@@ -59,7 +70,7 @@ struct Barriers {
         let isPatient: Bool
         let strength: BarrierStrength
         let exchange: UInt64
-        var others: [UInt64] = []
+        var others: [UInt64]
     }
 
     /// Since the last tick's end, for the next barrier.
@@ -86,15 +97,18 @@ struct Barriers {
     }
 
     fileprivate mutating func note(
-        _ exchange: UInt64, of coordinator: MemberNumber, isPatient: Bool, _ strength: BarrierStrength
+        _ exchanges: some Collection<UInt64>, of coordinator: MemberNumber, isPatient: Bool, _ strength: BarrierStrength
     ) {
         let last = safe.lastIndex {
             $0.coordinator == coordinator && $0.isPatient == isPatient && $0.strength == strength
         }
         if let last {
-            safe[last].others.append(exchange)
-        } else {
-            safe.append(Safe(coordinator: coordinator, isPatient: isPatient, strength: strength, exchange: exchange))
+            safe[last].others.append(contentsOf: exchanges)
+        } else if let first = exchanges.first {
+            safe.append(
+                Safe(
+                    coordinator: coordinator, isPatient: isPatient, strength: strength, exchange: first,
+                    others: Array(exchanges.dropFirst())))
         }
     }
 
@@ -102,7 +116,7 @@ struct Barriers {
 
     /// How many answers and other things wait for the disk, and since when the first.
     var underWay: (count: Int, since: Instant)? {
-        taken.values.map(\.since).min().map { (taken.values.reduce(0) { $0 + $1.waiting.count }, $0) }
+        taken.values.map(\.since).min().map { (taken.values.flatMap(\.waiting).reduce(0) { $0 + $1.count }, $0) }
     }
 
     fileprivate mutating func endPatience() {
@@ -136,6 +150,7 @@ extension NodeMachine {
             takeBarrier(.written, barriers.forWritten, now)
             barriers.forWritten.removeAll(keepingCapacity: true)
         }
+        if !barriers.patient.isEmpty { engine.putOffWriting() }
         engine.tickEnded()
         while let work = engine.nextWork() { effects.append(.disk(work)) }
         lookAtDisk(now)
@@ -223,7 +238,11 @@ extension NodeMachine {
         case .ownWrite(let slot):
             acknowledged(slot, by: me, strength == .durable ? .durable : .stored, now, &effects)
         case .store(let exchange, let coordinator, let isPatient):
-            barriers.note(exchange, of: coordinator, isPatient: isPatient, strength)
+            barriers.note(CollectionOfOne(exchange), of: coordinator, isPatient: isPatient, strength)
+        case .ownWrites(let slots):
+            for slot in slots { acknowledged(slot, by: me, strength == .durable ? .durable : .stored, now, &effects) }
+        case .stores(let exchanges, let coordinator, let isPatient):
+            barriers.note(exchanges, of: coordinator, isPatient: isPatient, strength)
         case .started:
             takeRecordedRound()
             reportRound(&effects)
@@ -300,6 +319,11 @@ extension NodeMachine {
         case .store(let exchange, let coordinator, _):
             let reply = StoreReply(exchange: exchange, epoch: layout.epoch, status: .refused(failure.code))
             answer(reply, to: coordinator, &effects)
+        case .ownWrites(let slots): for slot in slots { failed(.ownWrite(slot), failure, now, &effects) }
+        case .stores(let exchanges, let coordinator, let isPatient):
+            for exchange in exchanges {
+                failed(.store(exchange: exchange, to: coordinator, isPatient: isPatient), failure, now, &effects)
+            }
         case .change(let token):
             reply(
                 .failed(Failure(failure.code, "the change could not be stored: \(failure)", outcome: .unknown)),

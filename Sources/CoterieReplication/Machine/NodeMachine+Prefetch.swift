@@ -5,24 +5,25 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
 import CoterieWire
+import NIOCore
 
 extension NodeMachine {
     /// A request for this key is about to come. O(bytes of the key).
-    public func expect(_ key: consuming ObjectKey, isWrite: Bool) {
+    public func expect(_ key: borrowing ObjectKey, isWrite: Bool) {
         guard let type = layout.typeIndex(of: key) else { return }
         let group = layout.group(for: key, n: layout.bucketTypes[type].n)
-        if layout.isOwner(me, of: group) { expected.append(Access(group, key.bytes, isWrite: isWrite)) }
+        if layout.isOwner(me, of: group) { expect(key, in: group, isWrite: isWrite) }
     }
 
     /// This input is about to come. O(its keys).
     public func expect(_ input: borrowing Input) {
         switch input {
-        case .peer(.store(let store), _): expected.append(Access(store.group, store.key.bytes, isWrite: true))
+        case .peer(.store(let store), _): expect(store.key, in: store.group, isWrite: true)
         case .peer(.confirm(let confirm), _):
             for asked in confirm.keys {
                 guard let type = layout.typeIndex(of: asked.key) else { continue }
                 let group = Group(partition: asked.partition, n: UInt8(layout.bucketTypes[type].n))
-                expected.append(Access(group, asked.key.bytes, isWrite: false))
+                expect(asked.key, in: group, isWrite: false)
             }
         case .peer(.request(let request), _): expect(request.request.key, isWrite: request.request.operation.isWrite)
         case .connection(.request(let request), _):
@@ -31,11 +32,31 @@ extension NodeMachine {
         }
     }
 
+    @inline(__always)
+    private func expect(_ key: borrowing ObjectKey, in group: Group, isWrite: Bool) {
+        let start = expectedKeys.count
+        key.bytes.withUnsafeReadableBytes { expectedKeys.append(contentsOf: $0) }
+        expected.append(Access(group, start ..< expectedKeys.count, isWrite: isWrite))
+    }
+
     /// Asks for the memory of all that is expected, and forgets it.
     public func prefetch() {
         guard !expected.isEmpty else { return }
         // A read by itself has nothing to do meanwhile.
-        if expected.count > 1 || expected[0].isWrite { engine.prefetch(expected) }
+        if expected.count > 1 || expected[0].isWrite {
+            expectedKeys.withUnsafeBytes { engine.prefetch(expected, in: $0) }
+        }
+        expected.removeAll(keepingCapacity: true)
+        expectedKeys.removeAll(keepingCapacity: true)
+    }
+
+    /// The same of the next few writes of a batch, which has too many for the caches.
+    func prefetch(_ writes: [PackedWrites.Write], from first: Int, n: UInt8, in bytes: UnsafeRawBufferPointer) {
+        prefetch()
+        for place in first ..< min(first + Prefetch.keysAtOnce, writes.count) {
+            expected.append(Access(Group(partition: writes[place].partition, n: n), writes[place].key, isWrite: true))
+        }
+        engine.prefetch(expected, in: bytes)
         expected.removeAll(keepingCapacity: true)
     }
 }

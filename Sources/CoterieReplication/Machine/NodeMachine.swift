@@ -103,7 +103,8 @@ public final class NodeMachine {
     var hasNewTimeout = false
     /// Some member is suspect or dead: what it says is looked at.
     var someAreDoubtful = false
-    var requests: SlotTable<Coordination>
+    var requests: RequestTable
+    var plain = PlainWrites()
     /// Slots of requests that wait for owners to be connected.
     var parked: [UInt64] = []
     /// Requests that are answered and kept for late answers.
@@ -129,6 +130,7 @@ public final class NodeMachine {
     var spareEvents: [StorageEvent] = []
     /// What the next inputs will look at, until it is prefetched.
     var expected: [Access] = []
+    var expectedKeys: [UInt8] = []
     var hints: HintTable
     var hintLoads = HintLoads()
     var deliveries: [MemberNumber: HintDelivery] = [:]
@@ -228,7 +230,7 @@ public final class NodeMachine {
         if let objection = birth.types.objection(to: birth.layout) { preconditionFailure(objection) }
         me = birth.member
         nonce = birth.nonce
-        requests = SlotTable(life: birth.nonce)
+        requests = RequestTable(life: birth.nonce)
         confirmations = Confirmations(life: birth.nonce)
         exchanges = ExchangeState(life: birth.nonce)
         scrub = ScrubState(life: birth.nonce)
@@ -279,9 +281,13 @@ public final class NodeMachine {
     /// Requests that wait for their answer.
     public var underWay: Int { requests.count - lingering.count + confirmations.waiting }
 
+    /// `counters.plainWrites`, without a copy of the others.
+    public var plainWrites: Int { counters.plainWrites }
+
     /// Takes one input; appends what it wants done.
     public func handle(_ input: Input, at now: Now, into effects: inout Effects) {
         let now = clocks.bounded(now)
+        if !plain.open.isEmpty, !input.isRequest { sendBatches(&effects) }
         switch input {
         case .start: start(now, &effects)
         case .client(let token, let request):
@@ -319,6 +325,7 @@ public final class NodeMachine {
         if someAreDoubtful { hasSpoken(member, now) }
         switch message {
         case .store(let store): receive(store, from: member, now, &effects)
+        case .storeBatch(let batch): receive(batch, from: member, now, &effects)
         case .storeReply(let reply):
             hasAnswered(member, now)
             receive(reply, from: member, now, &effects)

@@ -35,6 +35,8 @@ struct PropertiesTable {
         return out
     }
 
+    var isEmpty: Bool { byBucket.isEmpty }
+
     /// All overrides, in order of their buckets.
     var updates: [PropertiesUpdate] { byBucket.values.sorted { $0.bucket.isOrderedBefore($1.bucket) } }
 

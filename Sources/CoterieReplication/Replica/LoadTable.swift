@@ -82,6 +82,8 @@ struct LoadTable {
     /// How many are of markers or notes that are to go.
     private(set) var reclaims = 0
 
+    var isEmpty: Bool { entries.isEmpty }
+
     mutating func insert(_ awaited: AwaitedLoad, _ group: Group, _ key: ObjectKey, _ ticket: LoadTicket) {
         entries[ticket] = Entry(awaited: awaited, group: group, key: key, epoch: epoch)
         tickets[key, default: []].append(ticket)

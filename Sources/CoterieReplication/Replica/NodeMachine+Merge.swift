@@ -30,6 +30,7 @@ extension NodeMachine {
             refuseOld(store, member, &effects)
             return
         }
+        if takePlainly(store) { return acknowledge(store, to: member, &effects) }
         merge(store, over: load(store.group, store.key, &effects), member, now, &effects)
     }
 

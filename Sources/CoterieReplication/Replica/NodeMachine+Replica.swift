@@ -90,7 +90,7 @@ extension NodeMachine {
     /// Events are handled. Those that were taken back once are not to be taken back again at the next start.
     @inline(__always)
     func noteReturn(of dots: [Dot], in group: Group) {
-        guard knowledge.hasTakenBack(anyOf: dots, in: group) else { return }
+        guard dots.contains(where: { knowledge.hasTakenBack($0, in: group) }) else { return }
         // Where that fails they are, which costs no more than to ask for them.
         try? engine.apply(Batch(metadata: knowledge.losses(in: group)))
     }

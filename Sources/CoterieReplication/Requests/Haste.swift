@@ -20,22 +20,48 @@ struct Haste {
     let sparesSuccessor: Bool
 
     /// `handedOver`: the place of the slot that has a successor. O(owners²).
-    init(_ machine: borrowing WriteMachine, handedOver: Int?, at me: MemberNumber, sparesNone: Bool) {
-        let asked = machine.quorum.asked
-        let sparesNone = sparesNone || asked.most >= machine.owners.count || asked.quorum * 2 <= asked.n
+    init(_ owners: [MemberNumber], _ asked: AskedQuorum, handedOver: Int?, at me: MemberNumber, sparesNone: Bool) {
+        let sparesNone = sparesNone || asked.most >= owners.count || asked.quorum * 2 <= asked.n
         let spared = sparesNone ? nil : handedOver
         sparesSuccessor = spared != nil
         guard !sparesNone else { return }
-        let wanted = spared.map { machine.owners[$0] == me } == true ? asked.most : asked.most - 1
+        let wanted = spared.map { owners[$0] == me } == true ? asked.most : asked.most - 1
         // Those whose numbers follow its own, round the ring: each member is counted on by as many as every other.
-        func distance(_ place: Int) -> UInt32 { machine.owners[place].rawValue &- me.rawValue }
-        func isCandidate(_ place: Int) -> Bool { place != spared && machine.owners[place] != me }
-        for place in machine.owners.indices where isCandidate(place) {
-            let nearer = machine.owners.indices.count { isCandidate($0) && distance($0) < distance(place) }
+        func distance(_ place: Int) -> UInt32 { owners[place].rawValue &- me.rawValue }
+        func isCandidate(_ place: Int) -> Bool { place != spared && owners[place] != me }
+        for place in owners.indices where isCandidate(place) {
+            let nearer = owners.indices.count { isCandidate($0) && distance($0) < distance(place) }
             if nearer < wanted { countedOn |= 1 << place }
         }
     }
 
     /// Whether the owner at this place, which is another node, may take its time.
     func spares(_ place: Int) -> Bool { countedOn != 0 && countedOn & 1 << place == 0 }
+}
+
+extension NodeMachine {
+    /// Whether writes may count on each of the others among these.
+    func areQuick(_ owners: [MemberNumber], _ now: Now) -> Bool {
+        owners.allSatisfy { $0 == me || peers[$0]?.isQuick(at: now.monotonic) ?? false }
+    }
+
+    /// Whether a write counts on all owners, whatever it asks.
+    func sparesNone(areAllQuick: Bool, _ now: Now) -> Bool {
+        spansZones || !areAllQuick || !ownPace.isQuick(at: now.monotonic)
+    }
+
+    /// A write that spared some owner has its quorum: who of the others has held it up? `hasAnswered` is asked of their places.
+    func notePace(
+        of owners: [MemberNumber], countedOn: UInt32, asked: Instant, _ now: Now, hasAnswered: (Int) -> Bool
+    ) {
+        for place in owners.indices {
+            let (owner, hasAnswered) = (owners[place], hasAnswered(place))
+            if owner == me {
+                ownPace.wasCountedOn(from: asked, to: now.monotonic, hasAnswered: hasAnswered)
+            } else if countedOn & 1 << place != 0 {
+                peers[owner]?.pace.wasCountedOn(from: asked, to: now.monotonic, hasAnswered: hasAnswered)
+                if !hasAnswered { owesAnswer(owner, now) }
+            }
+        }
+    }
 }

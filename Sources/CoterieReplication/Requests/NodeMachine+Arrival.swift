@@ -17,6 +17,9 @@ extension NodeMachine {
         let plan: RequestPlan
         do {
             try checkPatience(timeLeft, now)
+            if request.operation.isWrite, writePlainly(request, for: target, timeLeft: timeLeft, now, &effects) {
+                return
+            }
             plan = try self.plan(request)
         } catch {
             let reply = refuse(target, error, now, &effects)
@@ -114,7 +117,7 @@ extension NodeMachine {
             options: options, epoch: layout.epoch)
     }
 
-    private func checkSizes(_ request: ClientRequest) throws(Failure) {
+    func checkSizes(_ request: ClientRequest) throws(Failure) {
         let bytes = request.key.bytes.readableBytes
         let most = limits.maxTypeBytes + limits.maxBucketBytes + limits.maxKeyBytes
         // Only a key near the limits is taken apart.
@@ -168,6 +171,7 @@ extension NodeMachine {
     func dispatch(
         _ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
+        if !plain.open.isEmpty { sendBatches(&effects) }
         if park(coordination, slot, now) { return }
         if !coordination.request.operation.isWrite {
             startRead(coordination, slot, coordination.plan.options, .answer, now, &effects)
@@ -182,7 +186,7 @@ extension NodeMachine {
         }
     }
 
-    private func count(_ operation: Operation) {
+    func count(_ operation: Operation) {
         switch operation {
         case .get: counters.gets += 1
         case .put: counters.puts += 1
@@ -213,11 +217,18 @@ extension NodeMachine {
         precondition(!coordination.isAnswered, "a request is answered once")
         coordination.isAnswered = true
         if coordination.isInDoubt { result = result.inDoubt }
-        let operation = coordination.request.operation
-        if coordination.target != .none { count(result.failure, of: operation, after: receipt.duration) }
+        answer(coordination.target, coordination.request.operation, result, receipt, &effects)
+    }
+
+    @inline(__always)
+    func answer(
+        _ target: ReplyTarget, _ operation: Operation, _ result: consuming ClientResult, _ receipt: consuming Receipt,
+        _ effects: inout Effects
+    ) {
+        if target != .none { count(result.failure, of: operation, after: receipt.duration) }
         let reply = ClientReply(result: result, receipt: receipt)
-        if operation.isWrite, let id = coordination.target.requestID { remembered.finish(id, with: reply) }
-        deliver(reply, to: coordination.target, &effects)
+        if operation.isWrite, let id = target.requestID { remembered.finish(id, with: reply) }
+        deliver(reply, to: target, &effects)
     }
 
     /// What a client has got. What a node does of its own accord is background work, which would else yield to itself.

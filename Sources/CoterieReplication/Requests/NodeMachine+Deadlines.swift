@@ -105,6 +105,8 @@ extension NodeMachine {
             if store.exchange != 0, !hintIsUnsent(store.exchange, to: member, now) {
                 acknowledged(store.exchange, by: member, .failed, now, &effects)
             }
+        case .storeBatch(let batch):
+            for write in batch.writes.list { acknowledged(write.exchange, by: member, .failed, now, &effects) }
         case .fetch(let fetch):
             readAnswered(fetch.exchange, by: member, .failed(.insufficientReplicas), now, &effects)
         case .confirm(let confirm): unsent(confirm, to: member, now, &effects)

@@ -94,8 +94,13 @@ extension NodeMachine {
     /// that those that are long answered by then cost one timer together.
     func whenToLook(_ coordination: Coordination, from start: Instant? = nil) -> Instant? {
         guard !fallbacks(for: coordination.plan.group, coordination.plan.options).isEmpty else { return nil }
-        let instant = coarse((start ?? coordination.started) + settings.hintAfter)
-        return instant < coordination.deadline ? instant : nil
+        return whenToLook(from: start ?? coordination.started, before: coordination.deadline)
+    }
+
+    /// The same where somebody may.
+    func whenToLook(from start: Instant, before deadline: Instant) -> Instant? {
+        let instant = coarse(start + settings.hintAfter)
+        return instant < deadline ? instant : nil
     }
 
     /// A share of the request's time is over: fallbacks stand in for owners that are silent.

@@ -137,12 +137,12 @@ extension NodeMachine {
             quorum: WriteQuorum(asked: options.asked, durableOwnersOnly: options.durableOwnersOnly))
         if let target { machine.standIn(me, for: target) }
         var verdict = Verdict.waiting
-        let areAllQuick = machine.owners.allSatisfy { $0 == me || peers[$0]?.isQuick(at: now.monotonic) ?? false }
+        let areAllQuick = areQuick(machine.owners, now)
         var isUpdate = false
         if case .update = coordination.request.operation { isUpdate = true }
         let haste = Haste(
-            machine, handedOver: underWay?.place, at: me,
-            sparesNone: spansZones || !areAllQuick || !ownPace.isQuick(at: now.monotonic))
+            machine.owners, options.asked, handedOver: underWay?.place, at: me,
+            sparesNone: sparesNone(areAllQuick: areAllQuick, now))
         // For an owner that the write does not count on it waits once: an update there, all else on its way.
         func message(isPatient: Bool) -> Message {
             .store(
@@ -226,7 +226,10 @@ extension NodeMachine {
     func acknowledged(
         _ slot: UInt64, by member: MemberNumber, _ answer: Responder.Answer, _ now: Now, _ effects: inout Effects
     ) {
-        guard let coordination = requests.take(slot) else { return }
+        guard !acknowledgedPlainly(slot, by: member, answer, now, &effects), let coordination = requests.take(slot)
+        else {
+            return
+        }
         guard case .writing(let machine) = coordination.phase else {
             requests.put(coordination, at: slot)
             return
@@ -255,7 +258,11 @@ extension NodeMachine {
         case .waiting: requests.put(coordination, at: slot)
         case .enough where mustAskAgain(machine): askAgain(machine, of: coordination, slot, now, &effects)
         case .enough:
-            if machine.countedOn != 0 { notePace(of: machine, asked: coordination.asked ?? now.monotonic, now) }
+            if machine.countedOn != 0 {
+                notePace(
+                    of: machine.owners, countedOn: machine.countedOn, asked: coordination.asked ?? now.monotonic, now,
+                    hasAnswered: machine.hasAnswered)
+            }
             answer(coordination, result(of: coordination, machine), receipt(coordination, machine, now), &effects)
             end(slot, coordination)
         case .failed where machine.hasPutOffHints:
@@ -264,19 +271,6 @@ extension NodeMachine {
         case .failed:
             let failure = Failure(.insufficientReplicas, machine.quorum.shortfall, outcome: .unknown)
             fail(machine, of: coordination, slot, failure, now, &effects)
-        }
-    }
-
-    /// A write that spared some owner has its quorum: who of the others has held it up?
-    private func notePace(of machine: WriteMachine, asked: Instant, _ now: Now) {
-        for place in machine.owners.indices {
-            let (owner, hasAnswered) = (machine.owners[place], machine.hasAnswered(place))
-            if owner == me {
-                ownPace.wasCountedOn(from: asked, to: now.monotonic, hasAnswered: hasAnswered)
-            } else if machine.countedOn & 1 << place != 0 {
-                peers[owner]?.pace.wasCountedOn(from: asked, to: now.monotonic, hasAnswered: hasAnswered)
-                if !hasAnswered { owesAnswer(owner, now) }
-            }
         }
     }
 

@@ -235,6 +235,27 @@ extension ObjectStore: StorageEngine {
         replaced(group, key)
     }
 
+    func put(
+        _ value: UnsafeRawBufferPointer, note: UnsafeRawBufferPointer, _ group: Group, _ key: UnsafeRawBufferPointer
+    ) throws(StorageFailure) {
+        guard mayHaveLarge(in: group) else { return try engine.put(value, note: note, group, key) }
+        try put(ByteBuffer(copying: value), note: ByteBuffer(copying: note), group, ByteBuffer(copying: key))
+    }
+
+    /// Not at a large object.
+    func look(_ group: Group, _ key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer?) -> Void) {
+        if mayHaveLarge(in: group) {
+            let key = ByteBuffer(copying: key)
+            guard known[group, key] == nil, patchNumbers(group, key).isEmpty else { return }
+        }
+        engine.look(group, key, body)
+    }
+
+    @inline(__always)
+    private func mayHaveLarge(in group: Group) -> Bool {
+        !known.isEmpty || !readings.isEmpty || Self.patches(of: group, in: engine) != nil
+    }
+
     private func replaced(_ group: Group, _ key: ByteBuffer) {
         if !known.isEmpty { forget(group, key) }
         readings.changed(key, group)
@@ -257,7 +278,7 @@ extension ObjectStore: StorageEngine {
         engine.readAhead(of: ticket, keys, bytes: bytes)
     }
 
-    func prefetch(_ accesses: [Access]) { engine.prefetch(accesses) }
+    func prefetch(_ accesses: [Access], in keys: UnsafeRawBufferPointer) { engine.prefetch(accesses, in: keys) }
 
     func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
         engine.keys(in: group, from: start, limit: limit)
@@ -276,6 +297,7 @@ extension ObjectStore: StorageEngine {
     func metadata(_ name: String) -> ByteBuffer? { engine.metadata(name) }
     var metadataNames: [String] { engine.metadataNames }
     func barrier(_ strength: BarrierStrength) -> BarrierTicket { engine.barrier(strength) }
+    func putOffWriting() { engine.putOffWriting() }
     func nextWork() -> DiskWork? { engine.nextWork() }
 
     func complete(_ completion: DiskCompletion, into events: inout [StorageEvent]) {

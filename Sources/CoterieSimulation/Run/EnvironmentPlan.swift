@@ -48,6 +48,8 @@ public struct ProcessPlan: Hashable, Sendable {
     public var drift: Int64 = 50
     /// What handling one input costs, in nanoseconds: inputs that come meanwhile share the next tick.
     public var inputCost: Int64 = 2_000
+    /// So long after an input a node that has nothing to do begins its tick: inputs that come meanwhile share it.
+    public var wake = TimeSpan.zero
     /// Nodes start within this time.
     public var startWithin = TimeSpan.milliseconds(20)
 

@@ -20,6 +20,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     // Requests.
     case forwarded, replayed, digestHit, confirmedRead, hedgedRead, readRepair, repairSkipped, siblings, manySiblings,
         discardedSibling
+    case plainWrite, storeBatch
     case markerRead, projectedRead, projectionMismatch, deltaRead, repeatedRead
     case unknownOutcome, overloaded, timeout, insufficientReplicas, preconditionFailed, tooManySiblings, ownerLost
     case notInSync, shuttingDown, gracefulStop, expired
@@ -112,6 +113,8 @@ extension ProbeCounts {
     mutating func reach(counters: Counters, since old: Counters) {
         reach(.forwarded, times: counters.forwarded - old.forwarded)
         reach(.replayed, times: counters.replayed - old.replayed)
+        reach(.plainWrite, times: counters.plainWrites - old.plainWrites)
+        reach(.storeBatch, times: counters.storeBatches - old.storeBatches)
         reach(.digestHit, times: counters.digestHits - old.digestHits)
         reach(.confirmedRead, times: counters.confirmedReads - old.confirmedReads)
         reach(.projectedRead, times: counters.projectedReads - old.projectedReads)

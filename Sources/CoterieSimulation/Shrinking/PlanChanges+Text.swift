@@ -68,7 +68,7 @@ extension PlanChanges: CustomStringConvertible {
             ("nodes", \.nodes, 1 ... 9), ("replicas", \.replicas, 1 ... 9), ("partitions", \.partitions, 1 ... 1_024),
             ("operations", \.operations, 1 ... 10_000_000), ("clients", \.clients, 1 ... 100),
             ("sessions", \.sessions, 1 ... 1_000), ("keys", \.keys, 1 ... 100_000), ("doors", \.doors, 0 ... 1_000),
-            ("faults", \.faults, 0 ... 10_000_000),
+            ("faults", \.faults, 0 ... 10_000_000), ("wake", \.wake, 0 ... 10_000),
         ]
     }
 

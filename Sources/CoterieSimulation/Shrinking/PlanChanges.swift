@@ -46,6 +46,8 @@ public struct PlanChanges: Hashable, Sendable {
     public var keys: Int?
     /// Of 1000 sessions so many ask a node's door.
     public var doors: Int?
+    /// `ProcessPlan.wake` in microseconds.
+    public var wake: Int?
     /// Only the first so many faults happen.
     public var faults: Int?
     /// These faults do not happen, by their number from 0 on.
@@ -84,6 +86,7 @@ extension RunPlan {
         if let mix = changes.mix { plan.workload.mix.keep(mix) }
         if let types = changes.types { plan.workload.bucketTypes.removeAll { !types.contains($0) } }
         for part in PlanChanges.Part.allCases where changes.usual.contains(part) { plan.makeUsual(part) }
+        if let wake = changes.wake { plan.process.wake = .microseconds(Int64(wake)) }
         plan.fitTypes()
         plan.fitLosses()
         return plan

@@ -20,6 +20,7 @@ extension Message {
         case .store(let store):
             "#\(store.exchange) \(store.key) \(Self.object(store.object))"
                 + (store.event.map { " event \($0.run) after \($0.previous)" } ?? " repair")
+        case .storeBatch(let batch): batch.stores.map { Message.store($0).line }.joined(separator: "; ")
         case .storeReply(let reply): "#\(reply.exchange) \(reply.status)"
         case .fetch(let fetch): "#\(fetch.exchange) \(fetch.key)"
         case .fetchReply(let reply):

@@ -172,8 +172,9 @@ extension World {
     }
 
     /// Has what came handled: now where the processor is free, else when it is.
-    func settle(_ node: SimulatedNode) {
+    func settle(_ node: SimulatedNode, isAwake: Bool = false) {
         guard node.state == .up, !node.inbox.isEmpty, !node.isTickScheduled, !node.isTicking else { return }
+        if !isAwake, node.busyUntil <= now { node.busyUntil = now + plan.process.wake.nanoseconds }
         if node.busyUntil <= now {
             tick(node)
         } else {
@@ -189,7 +190,7 @@ extension World {
     func tickIsDue(_ node: SimulatedNode) {
         guard node.isTickScheduled, node.busyUntil <= now else { return }
         node.isTickScheduled = false
-        settle(node)
+        settle(node, isAwake: true)
     }
 
     /// One tick of the event loop: all inputs, then the tick's end, then every connection is flushed once.
@@ -333,6 +334,7 @@ extension Input {
     fileprivate var weight: Int {
         switch self {
         case .peer(.confirm(let confirm), _): confirm.keys.count
+        case .peer(.storeBatch(let batch), _): batch.writes.list.count
         case .peer(.storeReply(let reply), _): 1 + reply.others.count
         default: 1
         }

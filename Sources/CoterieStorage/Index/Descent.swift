@@ -2,7 +2,6 @@
 // they wait for that memory side by side.
 
 import CoteriePrimitives
-import NIOCore
 
 /// How far the look-up of one key has been prefetched. Its places are guesses, but always of something that is there.
 struct Descent {
@@ -11,8 +10,8 @@ struct Descent {
         case branches, heads, reference, slots, cell
     }
 
-    /// Which of the accesses it is for.
-    let access: Int
+    /// See `Access.key`.
+    let key: Range<Int>
     /// Among the groups that have an index.
     let group: Int
     var branch = 0
@@ -22,21 +21,19 @@ struct Descent {
 extension GroupIndex {
     /// Of an index that has keys.
     @inline(__always)
-    func prefetch(_ level: Descent.Level, of key: ByteBuffer, _ descent: inout Descent) {
+    func prefetch(_ level: Descent.Level, of key: UnsafeRawBufferPointer, _ descent: inout Descent) {
         switch level {
         case .branches:
             heads.prefetch()
             branches.prefetch(bytes: MemoryLayout<Branch>.stride)
         case .heads:
-            descent.branch = key.withUnsafeReadableBytes { heads.likelyPlace(for: $0) }
+            descent.branch = heads.likelyPlace(for: key)
             branches[descent.branch].prefetchHeads()
         case .reference:
-            descent.page = key.withUnsafeReadableBytes { branches[descent.branch].prefetchReference(for: $0) }
+            descent.page = branches[descent.branch].prefetchReference(for: key)
         case .slots: branches[descent.branch].prefetchSlots(of: descent.page)
         case .cell:
-            branches[descent.branch].pages[descent.page].bytes.withUnsafeBytes { page in
-                key.withUnsafeReadableBytes { PageView(page).prefetchCell(of: $0) }
-            }
+            branches[descent.branch].pages[descent.page].bytes.withUnsafeBytes { PageView($0).prefetchCell(of: key) }
         }
     }
 }

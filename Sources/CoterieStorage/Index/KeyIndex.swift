@@ -36,17 +36,17 @@ struct KeyIndex: Sendable {
 
     /// The way to the key of an access, to be prefetched; nil where its group has no keys.
     @inline(__always)
-    func descent(to access: Int, in group: Group) -> Descent? {
+    func descent(to key: Range<Int>, in group: Group) -> Descent? {
         guard let place = place(of: group), indexes[place].keys.count > 0 else { return nil }
-        return Descent(access: access, group: place)
+        return Descent(key: key, group: place)
     }
 
     /// Of `find` and `set`: one level of each descent, after those above it. Nothing may have changed since they began.
     @inline(__always)
-    func prefetch(_ level: Descent.Level, of descents: inout [Descent], to accesses: [Access]) {
+    func prefetch(_ level: Descent.Level, of descents: inout [Descent], in keys: UnsafeRawBufferPointer) {
         for place in descents.indices {
             var descent = descents[place]
-            indexes[descent.group].keys.prefetch(level, of: accesses[descent.access].key, &descent)
+            indexes[descent.group].keys.prefetch(level, of: keys[in: descent.key], &descent)
             descents[place] = descent
         }
     }

@@ -58,8 +58,15 @@ struct PageView {
         }
         let suffix = key.part(prefixLength, key.count &- prefixLength)
         let head = Self.head(of: suffix)
+        guard count > 0 else { return (0, false) }
+        // Mostly no other key has the head: that is found without a branch that could be guessed wrong.
+        let last = (0 ..< count).lastPlace { self.head(at: $0) > head }
+        let found = self.head(at: last)
+        guard found == head else { return (found < head ? last &+ 1 : last, false) }
+        let order = compareBytes(self.suffix(at: last), suffix)
+        guard order > 0 else { return (order == 0 ? last : last &+ 1, order == 0) }
         var low = 0
-        var high = count
+        var high = last
         while low < high {
             let middle = (low &+ high) &>> 1
             let other = self.head(at: middle)

@@ -27,8 +27,18 @@ extension LogEngine {
     }
 
     public func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
+        var failure: StorageFailure?
+        Self.withBytes(value, note, key) { value, note, key in
+            do throws(StorageFailure) { try put(value, note: note, group, key) } catch { failure = error }
+        }
+        if let failure { throw failure }
+    }
+
+    public func put(
+        _ value: UnsafeRawBufferPointer, note: UnsafeRawBufferPointer, _ group: Group, _ key: UnsafeRawBufferPointer
+    ) throws(StorageFailure) {
         try checkWritable()
-        let bytes = try settings.limits.recordBytes(key: key, note: note, valueBytes: value.readableBytes)
+        let bytes = try settings.limits.recordBytes(key: key.count, note: note.count, value: value.count)
         try settings.limits.check(changeBytes: bytes)
         makeRoom(for: bytes)
         write(value, note: note, group, key, flags: RecordHead.first | RecordHead.last)
@@ -59,20 +69,28 @@ extension LogEngine {
 
     private func write(_ change: Change, flags: UInt8) {
         switch change.action {
-        case .put(let value): write(value, note: change.note, change.group, change.key, flags: flags)
+        case .put(let value):
+            Self.withBytes(value, change.note, change.key) { write($0, note: $1, change.group, $2, flags: flags) }
         case .remove: writeRemoval(note: change.note, change.group, change.key, flags: flags)
         }
     }
 
-    private func write(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer, flags: UInt8) {
-        key.withUnsafeReadableBytes { key in
-            note.withUnsafeReadableBytes { note in
-                value.withUnsafeReadableBytes { value in
-                    let location = append(.put, flags, group, key, note, value)
-                    counters.acceptedBytes += key.count + value.count
-                    setLive(group, key, location)
-                }
-            }
+    private func write(
+        _ value: UnsafeRawBufferPointer, note: UnsafeRawBufferPointer, _ group: Group, _ key: UnsafeRawBufferPointer,
+        flags: UInt8
+    ) {
+        let location = append(.put, flags, group, key, note, value)
+        counters.acceptedBytes += key.count + value.count
+        setLive(group, key, location)
+    }
+
+    @inline(__always)
+    private static func withBytes(
+        _ value: ByteBuffer, _ note: ByteBuffer, _ key: ByteBuffer,
+        _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Void
+    ) {
+        value.withUnsafeReadableBytes { value in
+            note.withUnsafeReadableBytes { note in key.withUnsafeReadableBytes { body(value, note, $0) } }
         }
     }
 
@@ -134,9 +152,7 @@ extension LogEngine {
 extension StorageLimits {
     /// What one change takes in the log; throws where a part of it exceeds a limit.
     @inline(__always)
-    fileprivate func recordBytes(key: ByteBuffer, note: ByteBuffer, valueBytes value: Int) throws(StorageFailure) -> Int
-    {
-        let (key, note) = (key.readableBytes, note.readableBytes)
+    fileprivate func recordBytes(key: Int, note: Int, value: Int) throws(StorageFailure) -> Int {
         guard key <= maxKeyBytes else { throw .keyTooLarge(bytes: key, limit: maxKeyBytes) }
         guard note <= Self.maxNoteBytes else { throw .valueTooLarge(bytes: note, limit: Self.maxNoteBytes) }
         guard value <= maxValueBytes else { throw .valueTooLarge(bytes: value, limit: maxValueBytes) }
@@ -157,7 +173,8 @@ extension Batch {
         for place in changes.indices {
             var value = 0
             if case .put(let bytes) = changes[place].action { value = bytes.readableBytes }
-            total += try limits.recordBytes(key: changes[place].key, note: changes[place].note, valueBytes: value)
+            total += try limits.recordBytes(
+                key: changes[place].key.readableBytes, note: changes[place].note.readableBytes, value: value)
         }
         try limits.check(changeBytes: total)
         // Metadata is the node's own, and no caller's: only the format bounds it.

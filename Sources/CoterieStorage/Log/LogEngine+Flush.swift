@@ -56,6 +56,10 @@ struct FlushState {
     /// With a full disk: write again what has failed.
     var wantsProbe = false
     var refusals = 0
+    /// See `StorageEngine.putOffWriting`.
+    var isPutOff = false
+    /// More bytes do not wait for that.
+    static let mostPutOff = 256 << 10
 }
 
 extension LogEngine {
@@ -64,9 +68,12 @@ extension LogEngine {
         flushes.nextTicket += 1
         flushes.waiting.append(FlushState.Barrier(ticket: ticket, strength: strength, end: queue.appliedEnd))
         if strength == .written { flushes.hasWrittenBarriers = true }
+        flushes.isPutOff = false
         mayHaveWork = true
         return ticket
     }
+
+    public func putOffWriting() { flushes.isPutOff = true }
 
     /// With a full disk: asks for writing to be tried again. The answer is `StorageEvent.writableChanged`, or nothing
     /// while the disk is still full. Does nothing in other states.
@@ -87,6 +94,11 @@ extension LogEngine {
         guard case .none = flushes.inFlight else { return nil }
         switch writability {
         case .writable:
+            if flushes.isPutOff, flushes.waiting.isEmpty, !flushes.wantsDurability,
+                queue.waitingBytes < FlushState.mostPutOff
+            {
+                return nil
+            }
             if flushes.hasWrittenBarriers {
                 if flushes.isFsyncing, queue.hasSeals { return nil }
                 let written = takeWaiting { $0.strength == .written }

@@ -42,6 +42,15 @@ extension LogEngine {
         return read(group, key, passesMemory: false)
     }
 
+    public func look(_ group: Group, _ key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer?) -> Void) {
+        if queue.recent.look(at: key, in: group, body) { return }
+        guard let location = index.find(group, key) else { return body(nil) }
+        // What is wrong with a record is for `get` to tell.
+        (queue.bytes(at: location) ?? readFromCache(location))?.withUnsafeReadableBytes { raw in
+            if case .whole(let record) = location.verify(raw, of: key, in: group) { body(record.value(in: raw)) }
+        }
+    }
+
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { read(group, key, passesMemory: true) }
 
     private func read(_ group: Group, _ key: ByteBuffer, passesMemory: Bool) -> ReadResult {
@@ -121,11 +130,11 @@ extension LogEngine {
             return take(bytes.withUnsafeReadableBytes(ByteBuffer.init(copying:)), as: wanted)
         }
         if !loads.ahead.isEmpty, let bytes = loads.ahead[location] { return take(bytes, as: wanted) }
-        guard
-            let bytes = disk.readNow(
-                file(of: location.segment), at: UInt64(location.offset), count: Int(location.length))
-        else { return nil }
-        return take(bytes, as: wanted)
+        return readFromCache(location).map { take($0, as: wanted) }
+    }
+
+    private func readFromCache(_ location: Location) -> ByteBuffer? {
+        disk.readNow(file(of: location.segment), at: UInt64(location.offset), count: Int(location.length))
     }
 
     /// Most work is on the segment of the work before.
@@ -168,24 +177,30 @@ extension LogEngine {
 }
 
 extension WantedRecord {
+    fileprivate func verify(_ raw: UnsafeRawBufferPointer) -> Location.Verdict {
+        key.withUnsafeReadableBytes { location.verify(raw, of: $0, in: group) }
+    }
+}
+
+extension Location {
     fileprivate enum Verdict {
         case whole(ParsedRecord)
         case fault(String)
     }
 
-    /// Whether the bytes are this very record.
-    fileprivate func verify(_ raw: UnsafeRawBufferPointer) -> Verdict {
-        guard raw.count == Int(location.length) else {
-            return .fault("the file ends \(Int(location.length) - raw.count) bytes before the record")
+    /// Whether the bytes are the very record that lies here, and the key's.
+    fileprivate func verify(_ raw: UnsafeRawBufferPointer, of key: UnsafeRawBufferPointer, in group: Group) -> Verdict {
+        guard raw.count == Int(length) else {
+            return .fault("the file ends \(Int(length) - raw.count) bytes before the record")
         }
-        let reader = RecordReader(segment: location.segment, base: Int(location.offset))
+        let reader = RecordReader(segment: segment, base: Int(offset))
         guard case .record(let record) = reader.parse(raw, at: 0), record.end == raw.count else {
             return .fault("the record's head does not match its checksum")
         }
-        guard record.head.kind == .put, key.withUnsafeReadableBytes({ record.isOf($0, in: group, raw) }) else {
+        guard record.head.kind == .put, record.isOf(key, in: group, raw) else {
             return .fault("the index points at another key's record")
         }
-        guard record.head.bodyChecksum == location.checksum else {
+        guard record.head.bodyChecksum == checksum else {
             return .fault("the record is another one than was stored: an earlier one of its key")
         }
         guard record.bodyIsIntact(in: raw) else { return .fault("the record's value does not match its checksum") }

@@ -4,7 +4,6 @@
 // prefetching: Chen, Ailamaki, Gibbons and Mowry, "Improving hash join performance through prefetching", 2004.)
 
 import CoteriePrimitives
-import NIOCore
 
 /// The steps of a look-up by hash whose memory is asked for ahead.
 enum PrefetchStep {
@@ -15,25 +14,20 @@ enum PrefetchStep {
 }
 
 extension LogEngine {
-    public func prefetch(_ accesses: [Access]) {
-        for place in accesses.indices { prefetch(.way, of: accesses[place]) }
-        for place in accesses.indices {
-            let isRecent = prefetch(.target, of: accesses[place])
-            guard accesses[place].isWrite || !isRecent else { continue }
-            if let descent = index.descent(to: place, in: accesses[place].group) { descents.append(descent) }
+    public func prefetch(_ accesses: [Access], in keys: UnsafeRawBufferPointer) {
+        for access in accesses { _ = queue.recent.prefetch(.way, of: keys[in: access.key], in: access.group) }
+        for access in accesses {
+            let isRecent = queue.recent.prefetch(.target, of: keys[in: access.key], in: access.group)
+            guard access.isWrite || !isRecent else { continue }
+            if let descent = index.descent(to: access.key, in: access.group) { descents.append(descent) }
         }
         guard !descents.isEmpty else { return }
         // One by one: each is compiled for its level.
-        index.prefetch(.branches, of: &descents, to: accesses)
-        index.prefetch(.heads, of: &descents, to: accesses)
-        index.prefetch(.reference, of: &descents, to: accesses)
-        index.prefetch(.slots, of: &descents, to: accesses)
-        index.prefetch(.cell, of: &descents, to: accesses)
+        index.prefetch(.branches, of: &descents, in: keys)
+        index.prefetch(.heads, of: &descents, in: keys)
+        index.prefetch(.reference, of: &descents, in: keys)
+        index.prefetch(.slots, of: &descents, in: keys)
+        index.prefetch(.cell, of: &descents, in: keys)
         descents.removeAll(keepingCapacity: true)
-    }
-
-    @inline(__always) @discardableResult
-    private func prefetch(_ step: PrefetchStep, of access: borrowing Access) -> Bool {
-        access.key.withUnsafeReadableBytes { [group = access.group] in queue.recent.prefetch(step, of: $0, in: group) }
     }
 }

@@ -16,8 +16,8 @@ struct RecentRecords: ~Copyable {
     private static let bytesPerPlace = 128
     /// Places that a key may have: half a line of the processor's cache.
     private static let ways = 4
-    /// Bytes of a record that are prefetched. How long it is stands in the record itself; the processor follows a longer one by itself.
-    private static let prefetched = 320
+    /// Bytes of a record that are prefetched at most: the processor follows a longer one by itself.
+    private static let mostPrefetched = 320
 
     private let capacity: Int
     /// Without memory before the first record, as `table`.
@@ -28,6 +28,8 @@ struct RecentRecords: ~Copyable {
     /// Sets of `ways` places, the newest put first. No two of a set have one tag, so a key has one place at most.
     private var table: [Put] = []
     private var copies = ReusedBuffer()
+    /// How long a record is stands in the record itself: it is taken to be as long as the longer ones of late.
+    private var prefetched = 0
 
     /// A put's position, and a tag of 12 bits of its key's hash, by which most others are told apart without a look at them.
     private struct Put {
@@ -67,6 +69,7 @@ struct RecentRecords: ~Copyable {
         table[first] = Put(hash, at: end)
         ring.withVeryUnsafeMutableBytes { [start = end - lap] in $0.write(record, at: start) }
         end += record.count
+        prefetched = max(min(record.count, Self.mostPrefetched), prefetched - 1)
     }
 
     /// The value of a key; nil where it is not found here. O(its bytes).
@@ -75,7 +78,17 @@ struct RecentRecords: ~Copyable {
         copy(of: key, in: group) { record, raw in record.value(in: raw) }
     }
 
-    /// The same with head, key and note, as the log has it.
+    /// Shows it to `body` where it lies; false where it is not found here.
+    @inline(__always)
+    func look(at key: UnsafeRawBufferPointer, in group: Group, _ body: (UnsafeRawBufferPointer?) -> Void) -> Bool {
+        ring.withVeryUnsafeBytes { raw in
+            guard let record = find(key, in: group, raw) else { return false }
+            body(record.value(in: raw))
+            return true
+        }
+    }
+
+    /// As `value` with head, key and note, as the log has it.
     mutating func record(of key: ByteBuffer, in group: Group) -> ByteBuffer? {
         copy(of: key, in: group) { record, raw in raw.part(record.start, record.head.length) }
     }
@@ -89,16 +102,21 @@ struct RecentRecords: ~Copyable {
     private mutating func copy(
         of key: ByteBuffer, in group: Group, _ part: (ParsedRecord, UnsafeRawBufferPointer) -> UnsafeRawBufferPointer
     ) -> ByteBuffer? {
-        guard !table.isEmpty else { return nil }
-        return key.withUnsafeReadableBytes { key in
-            guard let start = start(of: Self.hash(group, key)) else { return nil }
-            return ring.withVeryUnsafeBytes { raw in
-                let record = ParsedRecord(head: RecordHead(.put, in: raw, at: start), start: start)
-                guard record.isOf(key, in: group, raw), record.bodyIsIntact(in: raw) else { return nil }
+        key.withUnsafeReadableBytes { key in
+            ring.withVeryUnsafeBytes { raw in
+                guard let record = find(key, in: group, raw) else { return nil }
                 let part = part(record, raw)
                 return copies.next(atMost: part.count) { $0.raw(part) }
             }
         }
+    }
+
+    /// `raw`: the ring.
+    @inline(__always)
+    private func find(_ key: UnsafeRawBufferPointer, in group: Group, _ raw: UnsafeRawBufferPointer) -> ParsedRecord? {
+        guard !table.isEmpty, let start = start(of: Self.hash(group, key)) else { return nil }
+        let record = ParsedRecord(head: RecordHead(.put, in: raw, at: start), start: start)
+        return record.isOf(key, in: group, raw) && record.bodyIsIntact(in: raw) ? record : nil
     }
 
     /// Of `value`. False: that will find nothing.
@@ -110,7 +128,7 @@ struct RecentRecords: ~Copyable {
         case .way: table.withUnsafeBytes { $0.prefetch(at: first(of: hash) * MemoryLayout<Put>.stride) }
         case .target:
             guard let start = start(of: hash) else { return false }
-            ring.withVeryUnsafeBytes { $0.prefetch(at: start, count: Self.prefetched) }
+            ring.withVeryUnsafeBytes { $0.prefetch(at: start, count: prefetched + 63) }
         }
         return true
     }

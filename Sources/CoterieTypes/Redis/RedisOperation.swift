@@ -110,10 +110,13 @@ extension RedisOperation: Canonical {
         func begin(_ kind: UInt8) { out.write(atMost: 1) { $0.byte(kind) } }
         switch self {
         case .assign(let value, let lifetime, let condition):
-            begin(1)
-            out.write(atMost: 1) { $0.byte(condition.rawValue) }
-            lifetime.append(to: &out)
-            out.writeLengthPrefixed(value)
+            out.write(atMost: 22 + value.readableBytes) {
+                $0.byte(1)
+                $0.byte(condition.rawValue)
+                $0.varint(lifetime.number)
+                $0.varint(UInt64(value.readableBytes))
+                $0.raw(value)
+            }
         case .append(let value):
             begin(2)
             out.writeLengthPrefixed(value)
@@ -154,6 +157,21 @@ extension RedisOperation: Canonical {
             begin(13)
             out.writeInteger(rule.rawValue)
             operation.append(to: &out)
+        }
+    }
+
+    /// Value and end of an encoded `assign` that has no condition and keeps no lifetime; nil of all other bytes.
+    @inline(__always)
+    static func assignment(in bytes: UnsafeRawBufferPointer) -> (value: UnsafeRawBufferPointer, until: WallTime?)? {
+        var place = 2
+        guard bytes.count > place, bytes[0] == 1, bytes[1] == Condition.none.rawValue,
+            let lifetime = bytes.shortestVarint(at: &place).flatMap({ Lifetime(number: $0) }),
+            let value = bytes.lengthPrefixed(at: &place), place == bytes.count
+        else { return nil }
+        switch lifetime {
+        case .forEver: return (value, nil)
+        case .until(let end): return (value, end)
+        case .kept: return nil
         }
     }
 
@@ -206,22 +224,31 @@ extension RedisOperation: Canonical {
 
 extension RedisOperation.Lifetime: Canonical {
     /// 0: for ever, 1: kept, else the end and one more.
-    public func append(to out: inout ByteBuffer) {
+    fileprivate var number: UInt64 {
         switch self {
-        case .forEver: out.writeVarint(0)
-        case .kept: out.writeVarint(1)
-        case .until(let end): out.writeVarint(end.asEnd + 1)
+        case .forEver: 0
+        case .kept: 1
+        case .until(let end): end.asEnd + 1
         }
     }
 
-    public init(from reader: inout TypeReader) throws(TypeFault) {
-        switch try reader.varint("end") {
+    fileprivate init?(number: UInt64) {
+        switch number {
         case 0: self = .forEver
         case 1: self = .kept
-        case let end:
-            guard let end = Int64(exactly: end - 1) else { throw reader.fault("an end beyond all time") }
+        default:
+            guard let end = Int64(exactly: number - 1) else { return nil }
             self = .until(WallTime(milliseconds: end))
         }
+    }
+
+    public func append(to out: inout ByteBuffer) { out.writeVarint(number) }
+
+    public init(from reader: inout TypeReader) throws(TypeFault) {
+        guard let lifetime = Self(number: try reader.varint("end")) else {
+            throw reader.fault("an end beyond all time")
+        }
+        self = lifetime
     }
 }
 

@@ -23,7 +23,7 @@ struct SoleString {
     }
 
     @inline(__always)
-    private init?(_ payload: UnsafeRawBufferPointer) {
+    fileprivate init?(_ payload: UnsafeRawBufferPointer) {
         guard payload.count >= start, payload[0] == 1 else { return nil }
         time = HybridTime(rawValue: payload.loadUnaligned(fromByteOffset: 2, as: UInt64.self).bigEndian)
         if payload[1] == RedisEntry.plainKind { return }
@@ -62,5 +62,28 @@ extension RedisUnion {
         }
         let time = HybridTime.next(at: occasion.now, after: sole?.time)
         return TypeChange(drops: object.liveDots, payloads: [RedisEntry.string(value, at: time, until: until)])
+    }
+}
+
+extension RedisUnion: Assigning {
+    package static func entry(plain payload: UnsafeRawBufferPointer) -> PlainEntry? {
+        SoleString(payload).map { PlainEntry(end: $0.until) }
+    }
+
+    package static func isAssignment(_ operation: UnsafeRawBufferPointer) -> Bool {
+        RedisOperation.assignment(in: operation) != nil
+    }
+
+    package static func assign(
+        _ operation: UnsafeRawBufferPointer, over payload: UnsafeRawBufferPointer?, at now: WallTime,
+        into writer: inout ByteWriter
+    ) -> Bool {
+        let sole = payload.flatMap { SoleString($0) }
+        guard sole != nil || payload == nil, let (value, until) = RedisOperation.assignment(in: operation) else {
+            return false
+        }
+        RedisEntry.beginString(at: .next(at: now, after: sole?.time), until: until, in: &writer)
+        writer.raw(value)
+        return true
     }
 }

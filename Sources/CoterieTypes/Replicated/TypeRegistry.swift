@@ -17,6 +17,7 @@ public final class AnyReplicatedType: Sendable {
     public let ending: ByteBuffer?
     package let labelling: any Labelling.Type
     package let projecting: (any Projecting.Type)?
+    package let assigning: (any Assigning.Type)?
     private let inParts: (any SettlingInParts.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
     private let applying: @Sendable (ByteBuffer, CausalObject, Occasion) throws(TypeFault) -> TypeChange
@@ -39,6 +40,7 @@ public final class AnyReplicatedType: Sendable {
         folds = type.folds
         labelling = type
         projecting = type as? any Projecting.Type
+        assigning = type as? any Assigning.Type
         inParts = type as? any SettlingInParts.Type
         let what = "an operation of the type \(type.name)"
         inspecting = { (bytes) throws(TypeFault) in T.traits(of: try T.Operation(decoding: bytes, as: what)) }

@@ -77,6 +77,8 @@ final class TestCluster {
     var socketBytes = 0
     /// Lets a test look at, change or swallow what is sent.
     var onSend: ((Message, MemberNumber, MemberNumber) -> Bool)?
+    /// Else it sees the writes of a batch one by one.
+    var showsBatches = false
 
     init(
         nodes count: Int = 3, replicas: Int = 3, zones: Int = 1, seed: UInt64 = 1,
@@ -337,6 +339,9 @@ final class TestCluster {
 
     private func send(_ message: Message, from: MemberNumber, to: MemberNumber) {
         if decidesByHand, message.isOfTheChain { return }
+        if onSend != nil, !showsBatches, case .storeBatch(let batch) = message {
+            return batch.stores.forEach { send(.store($0), from: from, to: to) }
+        }
         if let onSend, !onSend(message, from, to) { return }
         let pair = Pair(from, to)
         guard links[pair] == true else {
