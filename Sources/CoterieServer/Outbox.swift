@@ -60,8 +60,9 @@ final class Outbox<Item: Parcel>: @unchecked Sendable {
         // Those that come meanwhile belong to the next tick, and to the same turn: no socket is read between the two.
         var left = items.count
         while left > 0, eventLoop.now < end {
-            items.removeFirst().deliver()
-            left -= 1
+            // Most take less time than a look at the clock.
+            for _ in 0 ..< min(left, 4) { items.removeFirst().deliver() }
+            left -= min(left, 4)
         }
         isSet = !items.isEmpty
         if left > 0 {

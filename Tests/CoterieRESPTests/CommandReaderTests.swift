@@ -61,6 +61,35 @@ import Testing
         #expect(throws: ProtocolFault.self) { try read(String(repeating: "a", count: CommandReader.maxLine + 1)) }
     }
 
+    /// Whatever is cut off or damaged, and whatever the limits are.
+    @Test(arguments: ["*3\r\n$3\r\nsEt\r\n$1\r\nk\r\n$2\r\n\r\n\r\n", "*2\r\n$3\r\nGET\r\n$3\r\nkey\r\n"])
+    func aUsualCommandIsReadAsAnyOther(_ text: String) throws {
+        func isUsual(_ bytes: [UInt8], maxBytes: Int = 100, maxArguments: Int = 3) throws -> Bool {
+            var reader = CommandReader(maxBytes: maxBytes, maxArguments: maxArguments)
+            reader.receive(ByteBuffer(bytes: bytes))
+            var other = reader
+            guard let (key, value) = reader.nextUsual(key: ByteBuffer.init(copying:)) else {
+                #expect(reader.waiting == bytes.count)
+                return false
+            }
+            let words = try #require(try other.next())
+            #expect(Word(words[0]) == (value == nil ? "GET" : "SET") && reader.waiting == other.waiting)
+            #expect(Array(words.dropFirst()) == [key, value].compactMap(\.self))
+            return true
+        }
+        let whole = Array(text.utf8)
+        #expect(try isUsual(whole) && isUsual(whole + whole))
+        for place in whole.indices {
+            #expect(try !isUsual(Array(whole[..<place])))
+            _ = try isUsual(whole, maxBytes: place, maxArguments: 1 + place % 3)
+            for byte in UInt8.min ... .max {
+                var damaged = whole + whole
+                damaged[place] = byte
+                _ = try isUsual(damaged)
+            }
+        }
+    }
+
     /// Damaged commands are read, refused or waited for.
     @Test func nothingTraps() {
         var random = SeededGenerator(seed: 6379)

@@ -7,9 +7,10 @@ import CoterieWire
 import NIOCore
 
 extension RESPClient {
-    func get(_ arguments: Arguments) throws(RESPError) -> Step {
-        .ask(reading(arguments.key ?? Self.key(arguments[1])), then: answerString)
-    }
+    func get(_ arguments: Arguments) throws(RESPError) -> Step { get(arguments.key ?? Self.key(arguments[1])) }
+
+    @inline(__always)
+    func get(_ key: ObjectKey) -> Step { .ask(reading(key), then: answerString) }
 
     static func string(in reply: ClientReply, of node: any RESPNode) throws(RESPError) -> RESPValue {
         if let usual = usualString(in: reply, of: node) { return usual }
@@ -36,15 +37,17 @@ extension RESPClient {
         }
     }
 
+    @inline(__always)
+    func set(_ key: ObjectKey, _ value: ByteBuffer) -> Step {
+        .write(writing(key, .assign(value))) { (reply) throws(RESPError) in
+            try Self.checkWritten(reply)
+            return .answer(.ok)
+        }
+    }
+
     func set(_ arguments: Arguments) throws(RESPError) -> Step {
         let value = arguments[2]
-        guard arguments.count > 3 else {
-            let request = writing(arguments.key ?? Self.key(arguments[1]), .assign(value))
-            return .write(request) { (reply) throws(RESPError) in
-                try Self.checkWritten(reply)
-                return .answer(.ok)
-            }
-        }
+        guard arguments.count > 3 else { return set(arguments.key ?? Self.key(arguments[1]), value) }
         let options = try SetOptions(arguments, from: 3, now: node.now)
         if options.condition == .none, !options.returnsOld {
             return write(arguments[1], .assign(value, options.lifetime)) { _ in .ok }

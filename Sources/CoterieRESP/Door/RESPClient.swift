@@ -186,6 +186,7 @@ final class RESPClient: @unchecked Sendable {
         writing(Self.key(name), operation, seen: seen, returnsObject: returnsObject)
     }
 
+    @inline(__always)
     func writing(
         _ key: consuming ObjectKey, _ operation: RedisOperation, seen: VersionVector? = nil, returnsObject: Bool = false
     ) -> ClientRequest {

@@ -179,6 +179,14 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
             case .command(let command, let arguments, let reach):
                 guard answers.admits(reach) else { return ahead.prepend(.command(command, arguments, reach)) }
                 begin(command, arguments, reach)
+            case .usual(let key, let value):
+                let reach = Reach.key(KeyMark(key), isWrite: value != nil)
+                guard answers.admits(reach) else { return ahead.prepend(.usual(key, value: value)) }
+                client.door.commands.add(1, ordering: .relaxed)
+                let ticket = answers.begin(reach, client.version)
+                if let value { perform(client.set(key, value), ticket) } else { perform(client.get(key), ticket) }
+                // To read the clock takes a tenth of the time of most.
+                guard ticket.isMultiple(of: 4) else { continue }
             }
             if eventLoop.now >= end { return rest() }
         }
@@ -209,6 +217,11 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         let waiting = reader.waiting
         guard waiting > 0, ahead.isEmpty else { return }
         while !isEnding, ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
+            if let (key, value) = reader.nextUsual(key: { ObjectKey(in: RESPClient.bucket, key: $0) }) {
+                roster.expect(ExpectedKey(key: key, isWrite: value != nil))
+                ahead.append(.usual(key, value: value))
+                continue
+            }
             do throws(ProtocolFault) {
                 guard let words = try reader.next() else { break }
                 ahead.append(Turn(words, roster))

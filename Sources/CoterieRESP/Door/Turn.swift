@@ -1,10 +1,13 @@
 // What a client's words come to, before anything is done about them.
 
+import CoteriePrimitives
 import NIOCore
 
 /// One command of a pipeline, read and waiting for its turn.
 enum Turn: ~Copyable {
     case command(Command, Arguments, Reach)
+    /// `GET` of the key, or `SET` of it to a value without options.
+    case usual(ObjectKey, value: ByteBuffer?)
     /// It is answered with this.
     case refusal(RESPError)
     /// And nothing behind it is looked at.

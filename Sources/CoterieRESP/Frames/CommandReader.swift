@@ -76,14 +76,34 @@ package struct CommandReader: Sendable {
                         arguments.append(slice)
                     }
                 }
-                buffer.moveReaderIndex(forwardBy: length)
-                // Nothing is held that is read: the channel uses its buffer again.
-                if buffer.readableBytes == 0 { buffer = ByteBuffer() }
+                pass(length)
                 if arguments.isEmpty { continue }
                 return arguments
             }
         }
         return nil
+    }
+
+    /// Takes the next command where it is a whole `GET key` or `SET key value`, as most are: `next` would give the same words. Else
+    /// nothing is taken.
+    /// - Parameter key: is shown the second word where it lies.
+    @inline(__always)
+    mutating func nextUsual<Key>(key: (UnsafeRawBufferPointer) -> Key) -> (key: Key, value: ByteBuffer?)? {
+        guard begun == nil, needed == 1 else { return nil }
+        var scan = ArrayScan(maxBytes: maxBytes, maxArguments: maxArguments)
+        let found = buffer.withUnsafeReadableBytes { bytes in
+            scan.usual(bytes).map { (key(bytes[in: $0.key]), $0.value) }
+        }
+        guard let (key, place) = consume found else { return nil }
+        let value = place.flatMap { buffer.getSlice(at: buffer.readerIndex + $0.lowerBound, length: $0.count) }
+        pass(scan.position)
+        return (key, value)
+    }
+
+    private mutating func pass(_ length: Int) {
+        buffer.moveReaderIndex(forwardBy: length)
+        // Nothing is held that is read: the channel uses its buffer again.
+        if buffer.readableBytes == 0 { buffer = ByteBuffer() }
     }
 
     private mutating func readLine() throws(ProtocolFault) -> ByteBuffer? {
@@ -111,7 +131,7 @@ private struct ArrayScan {
 
     let maxBytes: Int
     let maxArguments: Int
-    private var position = 0
+    private(set) var position = 0
     /// Words to come; nil: their number has not come.
     private var left: Int?
 
@@ -148,6 +168,30 @@ private struct ArrayScan {
             left = rest - 1
         }
         return .whole(position)
+    }
+
+    /// See `CommandReader.nextUsual`. Of a scan that has not begun; where it gives nil, it is of no further use.
+    @inline(__always)
+    mutating func usual(_ bytes: UnsafeRawBufferPointer) -> (key: Range<Int>, value: Range<Int>?)? {
+        guard bytes.count > 16, maxArguments >= 3 else { return nil }
+        // `*2`, `$3` and `GET`, or `*3`, `$3` and `SET`, each on a line; the name in capitals.
+        let head = bytes.loadUnaligned(as: UInt64.self).bigEndian
+        let name = bytes.loadUnaligned(fromByteOffset: 8, as: UInt64.self).bigEndian >> 24 & 0xdf_dfdf_ffff
+        let isSet = (head, name) == (0x2a33_0d0a_2433_0d0a, 0x53_4554_0d0a)
+        guard isSet || (head, name) == (0x2a32_0d0a_2433_0d0a, 0x47_4554_0d0a) else { return nil }
+        position = 13
+        guard let key = word(bytes) else { return nil }
+        return isSet ? word(bytes).map { (key, $0) } : (key, nil)
+    }
+
+    /// Nil where it is not whole, or anything is wrong.
+    @inline(__always)
+    private mutating func word(_ bytes: UnsafeRawBufferPointer) -> Range<Int>? {
+        guard position < bytes.count, bytes[position] == UInt8(ascii: "$"), let length = number(bytes), length >= 0,
+            length <= maxBytes - position, length + 2 <= bytes.count - position
+        else { return nil }
+        defer { position += length + 2 }
+        return position ..< position + length
     }
 
     /// A number between a sign and the end of its line; nil where the line has no end yet, or no number.
