@@ -140,20 +140,23 @@ extension CausalObject {
         return CausalObject(context: context, siblings: siblings)
     }
 
-    /// Of most objects; see `ByteCursor.soleHead`.
+    /// Most objects have one sibling, the last event of its replica: its head is three bytes or a few more, and needs one look.
+    /// Nil, and nothing read, where it is otherwise or anything is wrong.
     private static func soleSibling(
         at cursor: inout ByteCursor, _ context: VersionVector, of buffer: ByteBuffer
     ) -> Sibling? {
         var ahead = cursor
-        guard let (entry, length) = ahead.soleHead(among: context.count),
-            let payload = buffer.getSlice(at: buffer.readerIndex + ahead.position, length: length)
+        guard let count = try? ahead.byte(.siblingCount), count == 1, let entry = try? ahead.byte(.siblingEntry),
+            Int(entry) < min(context.count, 0x80), let distance = try? ahead.byte(.siblingDistance), distance == 0,
+            let length = try? ahead.varint(.payloadLength), length <= UInt64(ahead.remaining),
+            let payload = buffer.getSlice(at: buffer.readerIndex + ahead.position, length: Int(length))
         else { return nil }
-        ahead.skip(length)
+        ahead.skip(Int(length))
         cursor = ahead
-        return Sibling(dot: context.dot(at: entry), payload: payload)
+        return Sibling(dot: context.dot(at: Int(entry)), payload: payload)
     }
 
-    static func context(from cursor: inout ByteCursor) throws(EncodingFault) -> VersionVector {
+    private static func context(from cursor: inout ByteCursor) throws(EncodingFault) -> VersionVector {
         _ = try cursor.version(newest: formatVersion)
         return try cursor.vector()
     }

@@ -29,7 +29,8 @@ package struct SoleObject {
             return
         }
         var cursor = ByteCursor(encoded)
-        guard let context = try? CausalObject.context(from: &cursor) else { return nil }
+        guard (try? cursor.version(newest: CausalObject.formatVersion)) != nil, let context = try? cursor.vector()
+        else { return nil }
         if let (entry, length) = cursor.soleHead(among: context.count) {
             guard length == cursor.remaining else { return nil }
             dot = context.dot(at: entry)
