@@ -100,7 +100,7 @@ extension CausalObject {
     /// Context and live dots of an encoded object, its payloads neither sliced nor touched.
     public static func peekContextAndDots(_ encoded: ByteBuffer) throws(ObjectCodecError) -> CausalSummary {
         try encoded.parse { (cursor) throws(EncodingFault) in
-            let context = try context(from: &cursor)
+            let context = try cursor.objectContext()
             let count = try headCount(at: &cursor, context)
             var dots: [Dot] = []
             dots.reserveCapacity(count)
@@ -112,7 +112,7 @@ extension CausalObject {
     /// The digest of an encoded object, without building it.
     public static func digest(ofEncoded encoded: ByteBuffer) throws(ObjectCodecError) -> UInt64 {
         try encoded.parse { (cursor) throws(EncodingFault) in
-            let context = try context(from: &cursor)
+            let context = try cursor.objectContext()
             var sum = CausalDigest.hash(context)
             let count = try headCount(at: &cursor, context)
             try readHeads(count, at: &cursor, context) { (dot, _, _) in sum ^= CausalDigest.hash(liveDot: dot) }
@@ -123,8 +123,13 @@ extension CausalObject {
     private static func object(
         from cursor: inout ByteCursor, of buffer: ByteBuffer
     ) throws(EncodingFault) -> CausalObject {
-        let context = try context(from: &cursor)
-        if let sibling = Self.soleSibling(at: &cursor, context, of: buffer) {
+        let context = try cursor.objectContext()
+        if let (entry, length) = cursor.soleHead(among: context.count) {
+            guard let payload = buffer.getSlice(at: buffer.readerIndex + cursor.position, length: length) else {
+                throw .truncated(.payload, offset: cursor.position)
+            }
+            cursor.skip(length)
+            let sibling = Sibling(dot: context.dot(at: entry), payload: payload)
             return CausalObject(context: context, sole: sibling)
         }
         let count = try headCount(at: &cursor, context)
@@ -138,27 +143,6 @@ extension CausalObject {
             siblings.append(Sibling(dot: dot, payload: payload))
         }
         return CausalObject(context: context, siblings: siblings)
-    }
-
-    /// Most objects have one sibling, the last event of its replica: its head is three bytes or a few more, and needs one look.
-    /// Nil, and nothing read, where it is otherwise or anything is wrong.
-    private static func soleSibling(
-        at cursor: inout ByteCursor, _ context: VersionVector, of buffer: ByteBuffer
-    ) -> Sibling? {
-        var ahead = cursor
-        guard let count = try? ahead.byte(.siblingCount), count == 1, let entry = try? ahead.byte(.siblingEntry),
-            Int(entry) < min(context.count, 0x80), let distance = try? ahead.byte(.siblingDistance), distance == 0,
-            let length = try? ahead.varint(.payloadLength), length <= UInt64(ahead.remaining),
-            let payload = buffer.getSlice(at: buffer.readerIndex + ahead.position, length: Int(length))
-        else { return nil }
-        ahead.skip(Int(length))
-        cursor = ahead
-        return Sibling(dot: context.dot(at: Int(entry)), payload: payload)
-    }
-
-    private static func context(from cursor: inout ByteCursor) throws(EncodingFault) -> VersionVector {
-        _ = try cursor.version(newest: formatVersion)
-        return try cursor.vector()
     }
 }
 

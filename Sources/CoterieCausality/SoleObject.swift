@@ -29,8 +29,7 @@ package struct SoleObject {
             return
         }
         var cursor = ByteCursor(encoded)
-        guard (try? cursor.version(newest: CausalObject.formatVersion)) != nil, let context = try? cursor.vector()
-        else { return nil }
+        guard let context = try? cursor.objectContext() else { return nil }
         if let (entry, length) = cursor.soleHead(among: context.count) {
             guard length == cursor.remaining else { return nil }
             dot = context.dot(at: entry)
@@ -39,7 +38,7 @@ package struct SoleObject {
             dot = nil
         }
         self.context = context
-        payload = UnsafeRawBufferPointer(rebasing: encoded[cursor.position...])
+        payload = encoded[in: cursor.position ..< encoded.count]
     }
 
     /// `encode` writes no more bytes.
@@ -60,6 +59,13 @@ package struct SoleObject {
 }
 
 extension ByteCursor {
+    /// What every object begins with.
+    @inline(__always)
+    mutating func objectContext() throws(EncodingFault) -> VersionVector {
+        _ = try version(newest: CausalObject.formatVersion)
+        return try vector()
+    }
+
     /// The count of siblings and the head of the only one, where that is the last event of its replica: three bytes and a length, which
     /// need one look. Nil, and nothing read, where it is otherwise or anything is wrong.
     @inline(__always)

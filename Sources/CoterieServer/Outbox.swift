@@ -52,23 +52,19 @@ final class Outbox<Item: Parcel>: @unchecked Sendable {
         handOver()
     }
 
-    /// So long items are handed over at once: a large value takes its receiver milliseconds.
-    private static var turn: TimeAmount { .milliseconds(10) }
-
-    private func handOver(until end: NIODeadline? = nil) {
-        let end = end ?? eventLoop.now + Self.turn
-        // Those that come meanwhile belong to the next tick, and to the same turn: no socket is read between the two.
+    private func handOver(within begun: TimeSlice? = nil) {
+        var slice = begun ?? TimeSlice(on: eventLoop)
+        // Those that come meanwhile belong to the next tick, and to the same slice: no socket is read between the two.
         var left = items.count
-        while left > 0, eventLoop.now < end {
-            // Most take less time than a look at the clock.
-            for _ in 0 ..< min(left, 4) { items.removeFirst().deliver() }
-            left -= min(left, 4)
+        while left > 0, !slice.isOver(lookingEvery: 4) {
+            items.removeFirst().deliver()
+            left -= 1
         }
         isSet = !items.isEmpty
         if left > 0 {
             later.runLater { self.handOver() }
         } else if isSet {
-            eventLoop.execute { self.handOver(until: end) }
+            eventLoop.execute { [slice] in self.handOver(within: slice) }
         }
     }
 }

@@ -329,7 +329,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     private func decodeFrames() {
         guard let owner else { return }
-        let end = pauseBytes.map { _ in tick.eventLoop.now + YieldQueue.clientsTurn }
+        var slice = pauseBytes.map { _ in TimeSlice(on: tick.eventLoop) }
         while isOpen, !isPaused {
             let message: Message
             do {
@@ -341,7 +341,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             }
             traffic.framesIn += 1
             owner.connection(self, received: message)
-            if let end, traffic.framesIn.isMultiple(of: 8), tick.eventLoop.now >= end { rest() }
+            if slice?.isOver(lookingEvery: 8) == true { rest() }
         }
     }
 

@@ -14,9 +14,6 @@ public final class YieldQueue: @unchecked Sendable {
     /// What jobs have taken since the last pause.
     private var used = TimeAmount.zero
 
-    /// So long the requests of one connection are begun before it rests. Those for large keys take milliseconds each: with a pipeline of
-    /// them one client would stop the node.
-    public static let clientsTurn = TimeAmount.milliseconds(10)
     private static let turn = TimeAmount.milliseconds(1)
     private static let pause = TimeAmount.microseconds(50)
 

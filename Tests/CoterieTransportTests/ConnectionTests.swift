@@ -94,7 +94,7 @@ struct ConnectionTests {
         connection.raiseLimits(maxFrameBytes: 1 << 20, maxBacklogBytes: 10_000, pauseBytes: isClient ? 4_000 : nil)
         let loop = channel.embeddedEventLoop
         owner.respond = { connection, message in
-            if message.sequence == 0 { loop.advanceTime(by: YieldQueue.clientsTurn) }
+            if message.sequence == 0 { loop.advanceTime(by: TimeSlice.length) }
             _ = connection.send(.answer(message.sequence ?? 0))
         }
         try channel.writeInbound(frames((0 ..< 50).map { .get($0) }))

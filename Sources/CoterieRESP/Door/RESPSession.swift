@@ -164,7 +164,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         guard !isResting, !ahead.isEmpty || reader.waiting > 0 else { return }
         // Nothing is sent in here: it stays writable.
         guard let eventLoop = context?.eventLoop, context?.channel.isWritable == true else { return }
-        let end = eventLoop.now + YieldQueue.clientsTurn
+        var slice = TimeSlice(on: eventLoop)
         while answers.count < window.size {
             if ahead.isEmpty {
                 readAhead()
@@ -185,10 +185,10 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
                 client.door.commands.add(1, ordering: .relaxed)
                 let ticket = answers.begin(reach, client.version)
                 if let value { perform(client.set(key, value), ticket) } else { perform(client.get(key), ticket) }
-                // To read the clock takes a tenth of the time of most.
-                guard ticket.isMultiple(of: 4) else { continue }
+                if slice.isOver(lookingEvery: 4) { return rest() }
+                continue
             }
-            if eventLoop.now >= end { return rest() }
+            if slice.isOver { return rest() }
         }
     }
 

@@ -86,7 +86,8 @@ extension NodeMachine {
                     over: existing?.name, now, &effects)
             }
             barriers.await(
-                .store(exchange: store.exchange, to: member, isPatient: false), strength(forcedDurable: store.durable))
+                .stores(Exchanges(store.exchange), to: member, isPatient: false), strength(forcedDurable: store.durable)
+            )
         } catch {
             refuse(store, error.code, member, &effects)
         }

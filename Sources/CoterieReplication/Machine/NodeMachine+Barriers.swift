@@ -8,13 +8,10 @@ import CoterieWire
 
 /// What waits for a barrier. Acknowledgements are many, and copied with each step: what is larger is boxed.
 enum AwaitingBarrier {
-    /// The coordinator's own acknowledgement of a write that it carries.
-    case ownWrite(UInt64)
-    /// An acknowledgement for another coordinator.
-    case store(exchange: UInt64, to: MemberNumber, isPatient: Bool)
-    /// Both of these, of the plain writes of a batch.
-    case ownWrites([UInt64])
-    case stores([UInt64], to: MemberNumber, isPatient: Bool)
+    /// The coordinator's own acknowledgements of writes that it carries.
+    case ownWrites(Exchanges)
+    /// Acknowledgements for another coordinator.
+    case stores(Exchanges, to: MemberNumber, isPatient: Bool)
     /// The start nonce is durable: dots may be minted.
     case started
     /// This member's acquaintance is durable.
@@ -69,8 +66,7 @@ struct Barriers {
         let coordinator: MemberNumber
         let isPatient: Bool
         let strength: BarrierStrength
-        let exchange: UInt64
-        var others: [UInt64]
+        var exchanges: Exchanges
     }
 
     /// Since the last tick's end, for the next barrier.
@@ -97,18 +93,15 @@ struct Barriers {
     }
 
     fileprivate mutating func note(
-        _ exchanges: some Collection<UInt64>, of coordinator: MemberNumber, isPatient: Bool, _ strength: BarrierStrength
+        _ exchanges: Exchanges, of coordinator: MemberNumber, isPatient: Bool, _ strength: BarrierStrength
     ) {
         let last = safe.lastIndex {
             $0.coordinator == coordinator && $0.isPatient == isPatient && $0.strength == strength
         }
         if let last {
-            safe[last].others.append(contentsOf: exchanges)
-        } else if let first = exchanges.first {
-            safe.append(
-                Safe(
-                    coordinator: coordinator, isPatient: isPatient, strength: strength, exchange: first,
-                    others: Array(exchanges.dropFirst())))
+            safe[last].exchanges.append(exchanges)
+        } else {
+            safe.append(Safe(coordinator: coordinator, isPatient: isPatient, strength: strength, exchanges: exchanges))
         }
     }
 
@@ -116,7 +109,7 @@ struct Barriers {
 
     /// How many answers and other things wait for the disk, and since when the first.
     var underWay: (count: Int, since: Instant)? {
-        taken.values.map(\.since).min().map { (taken.values.flatMap(\.waiting).reduce(0) { $0 + $1.count }, $0) }
+        taken.values.map(\.since).min().map { (taken.values.lazy.flatMap(\.waiting).reduce(0) { $0 + $1.count }, $0) }
     }
 
     fileprivate mutating func endPatience() {
@@ -235,12 +228,8 @@ extension NodeMachine {
         _ waiting: AwaitingBarrier, _ strength: BarrierStrength, _ now: Now, _ effects: inout Effects
     ) {
         switch waiting {
-        case .ownWrite(let slot):
-            acknowledged(slot, by: me, strength == .durable ? .durable : .stored, now, &effects)
-        case .store(let exchange, let coordinator, let isPatient):
-            barriers.note(CollectionOfOne(exchange), of: coordinator, isPatient: isPatient, strength)
         case .ownWrites(let slots):
-            for slot in slots { acknowledged(slot, by: me, strength == .durable ? .durable : .stored, now, &effects) }
+            slots.visit { acknowledged($0, by: me, strength == .durable ? .durable : .stored, now, &effects) }
         case .stores(let exchanges, let coordinator, let isPatient):
             barriers.note(exchanges, of: coordinator, isPatient: isPatient, strength)
         case .started:
@@ -285,12 +274,13 @@ extension NodeMachine {
     private func acknowledgeSafe(_ effects: inout Effects) {
         for safe in barriers.safe {
             var reply = StoreReply(
-                exchange: safe.exchange, epoch: layout.epoch, status: .stored(durable: safe.strength == .durable))
+                exchange: safe.exchanges.first, epoch: layout.epoch, status: .stored(durable: safe.strength == .durable)
+            )
             if peers[safe.coordinator]?.version ?? 1 >= 2 {
-                reply.others = safe.others
+                reply.others = safe.exchanges.others
                 answer(reply, to: safe.coordinator, patiently: safe.isPatient, &effects)
             } else {
-                for exchange in [safe.exchange] + safe.others {
+                safe.exchanges.visit { exchange in
                     reply.exchange = exchange
                     answer(reply, to: safe.coordinator, patiently: safe.isPatient, &effects)
                 }
@@ -315,14 +305,11 @@ extension NodeMachine {
         _ waiting: AwaitingBarrier, _ failure: StorageFailure, _ now: Now, _ effects: inout Effects
     ) {
         switch waiting {
-        case .ownWrite(let slot): acknowledged(slot, by: me, .failed, now, &effects)
-        case .store(let exchange, let coordinator, _):
-            let reply = StoreReply(exchange: exchange, epoch: layout.epoch, status: .refused(failure.code))
-            answer(reply, to: coordinator, &effects)
-        case .ownWrites(let slots): for slot in slots { failed(.ownWrite(slot), failure, now, &effects) }
-        case .stores(let exchanges, let coordinator, let isPatient):
-            for exchange in exchanges {
-                failed(.store(exchange: exchange, to: coordinator, isPatient: isPatient), failure, now, &effects)
+        case .ownWrites(let slots): slots.visit { acknowledged($0, by: me, .failed, now, &effects) }
+        case .stores(let exchanges, let coordinator, _):
+            exchanges.visit {
+                let reply = StoreReply(exchange: $0, epoch: layout.epoch, status: .refused(failure.code))
+                answer(reply, to: coordinator, &effects)
             }
         case .change(let token):
             reply(

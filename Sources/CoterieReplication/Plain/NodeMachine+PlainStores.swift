@@ -24,21 +24,20 @@ extension NodeMachine {
         counters.storeBatches += 1
         let list = batch.writes.list
         let isInTime = batch.epoch == layout.epoch && !refuses(batch.round)
-        var taken: [UInt64] = []
-        taken.reserveCapacity(list.count)
+        var taken: Exchanges?
         batch.writes.bytes.withUnsafeReadableBytes { bytes in
             for place in list.indices {
                 if place.isMultiple(of: Prefetch.keysAtOnce) { prefetch(list, from: place, n: batch.n, in: bytes) }
                 let write = list[place]
                 let group = Group(partition: write.partition, n: batch.n)
                 if isInTime, takePlainly(bytes[in: write.object], write.event, group, bytes[in: write.key]) {
-                    taken.append(write.exchange)
+                    taken.append(write.exchange, of: list.count)
                 } else {
                     receive(batch.store(write), from: member, now, &effects)
                 }
             }
         }
-        guard !taken.isEmpty else { return }
+        guard let taken else { return }
         counters.stores += taken.count
         barriers.await(
             .stores(taken, to: member, isPatient: batch.isPatient), strength(forcedDurable: batch.durable),

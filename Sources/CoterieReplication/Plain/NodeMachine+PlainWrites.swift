@@ -40,6 +40,7 @@ extension NodeMachine {
         else { return false }
         let group = layout.group(for: request.key, n: layout.bucketTypes[type].n)
         guard layout.isOwner(me, of: group), layout.handover(in: group) == nil,
+            !someAreDoubtful || areWell(layout.preferenceList(for: group).primaries),
             !rules[type].isTyped || !arrears.contains(group.partition, at: now.monotonic),
             let assignment = assignment(of: request, rules[type], in: group, now),
             let batch = batch(for: request, of: type, in: group, now, &effects)
@@ -143,7 +144,7 @@ extension NodeMachine {
     @inline(never)
     private func openBatch(for request: ClientRequest, of type: Int, in group: Group, _ now: Now) -> WriteBatch? {
         guard !isReadOnly, !disk.reads.isStalled, limits.warnSiblings > 0, let plan = try? plan(request),
-            !plan.options.returnBody, plan.owners.allSatisfy({ $0 == me || isWell($0) })
+            !plan.options.returnBody, areWell(plan.owners)
         else { return nil }
         let haste = Haste(
             plan.owners, plan.options.asked, handedOver: nil, at: me,
@@ -154,6 +155,8 @@ extension NodeMachine {
         plain.open.append(batch)
         return batch
     }
+
+    private func areWell(_ owners: [MemberNumber]) -> Bool { owners.allSatisfy { $0 == me || isWell($0) } }
 
     /// The open batches leave, and wait for the own barrier.
     func sendBatches(_ effects: inout Effects) {
@@ -176,7 +179,9 @@ extension NodeMachine {
                     for write in batch.packed.list { send(.store(message.store(write))) }
                 }
             }
-            barriers.await(.ownWrites(batch.packed.list.map(\.exchange)), strength(forcedDurable: durable))
+            var slots = Exchanges(batch.packed.list[0].exchange)
+            for write in batch.packed.list.dropFirst() { slots.append(write.exchange, of: batch.writes.count) }
+            barriers.await(.ownWrites(slots), strength(forcedDurable: durable))
             plain.lastSize = (batch.writes.count, batch.packed.bytes.readableBytes + 256)
         }
         plain.open.removeAll(keepingCapacity: true)

@@ -204,7 +204,7 @@ extension NodeMachine {
         guard store.exchange != 0 else { return }
         if service == .serving {
             acknowledge(
-                .store(exchange: store.exchange, to: member, isPatient: store.isPatient), of: store.group,
+                .stores(Exchanges(store.exchange), to: member, isPatient: store.isPatient), of: store.group,
                 strength(forcedDurable: store.durable), isPatient: store.mayPutOffFsync && fsyncPatience > .zero)
         } else {
             // It has it, and counts in nothing until it is refilled.

@@ -184,7 +184,7 @@ extension NodeMachine {
             }
         }
         coordination.phase = .writing(machine)
-        acknowledge(.ownWrite(slot), of: group, strength(forcedDurable: durable))
+        acknowledge(.ownWrites(Exchanges(slot)), of: group, strength(forcedDurable: durable))
         progress(coordination, machine, verdict, slot, now, &effects)
     }
 

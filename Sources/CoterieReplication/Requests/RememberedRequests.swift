@@ -27,7 +27,7 @@ struct RememberedRequests {
     private var pieces: [[Entry]] = []
     private static let pieceCount = 256
     private var begun = 0
-    private var origins = Origins()
+    private var origins: [UInt64: Origin] = [:]
     /// Those that were answered with an object, the oldest first, and how many more bytes they may take.
     private var objects: Deque<(id: RequestID, bytes: Int)> = []
     private var room: Int
@@ -42,9 +42,7 @@ struct RememberedRequests {
         place(of: id).map { pieces[$0 / Self.pieceCount][$0 % Self.pieceCount].memory }
     }
 
-    private func place(of id: RequestID) -> Int? {
-        origins.index(of: id.origin).flatMap { origins.all[$0].place(of: id.sequence) }
-    }
+    private func place(of id: RequestID) -> Int? { origins[id.origin]?.place(of: id.sequence) }
 
     /// Remembers a request that begins. Amortised O(1) where its origin's requests come nearly in order.
     mutating func begin(_ id: RequestID, slot: UInt64) { remember(id, .underWay(slot)) }
@@ -87,42 +85,20 @@ struct RememberedRequests {
         let (piece, index) = (place / Self.pieceCount, place % Self.pieceCount)
         if begun >= limit {
             let oldest = pieces[piece][index].id
-            if let origin = origins.index(of: oldest.origin) { origins.all[origin].forget(oldest.sequence) }
+            origins[oldest.origin]?.forget(oldest.sequence)
         } else if index == 0 {
             pieces.append([])
             pieces[piece].reserveCapacity(min(Self.pieceCount, limit))
         }
         begun += 1
-        let origin = origins.meet(id.origin)
-        origins.all[origin].add(id.sequence, at: place)
+        origins[id.origin, default: Origin()].add(id.sequence, at: place)
         return place
     }
 
     /// Whether a request that is not remembered may have been carried and fallen out since: then it must not be carried
     /// again. An origin counts its requests upwards, so what is above all that fell out has not been here.
     func mayHaveForgotten(_ id: RequestID) -> Bool {
-        origins.index(of: id.origin).flatMap { origins.all[$0].forgotten }.map { id.sequence <= $0 } ?? false
-    }
-}
-
-/// The senders. A write looks its own up six times, and the next one is mostly of the same: to hash a number that a stranger has chosen takes
-/// longer than all else here.
-private struct Origins {
-    var all: [Origin] = []
-    private var indices: [UInt64: Int] = [:]
-    private var last: (origin: UInt64, index: Int)?
-
-    func index(of origin: UInt64) -> Int? { last?.origin == origin ? last?.index : indices[origin] }
-
-    /// Its index, which is a new one where it had none.
-    mutating func meet(_ origin: UInt64) -> Int {
-        let index = index(of: origin) ?? all.count
-        if index == all.count {
-            indices[origin] = index
-            all.append(Origin())
-        }
-        last = (origin, index)
-        return index
+        origins[id.origin]?.forgotten.map { id.sequence <= $0 } ?? false
     }
 }
 

@@ -133,9 +133,9 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
 
     private func beginFrames() {
         guard !isResting, held != nil || frames.waiting > 0, let eventLoop = context?.eventLoop else { return }
-        let end = eventLoop.now + YieldQueue.clientsTurn
+        let slice = TimeSlice(on: eventLoop)
         while let context, context.channel.isWritable, answers.count < window.size, let frame = nextFrame() {
-            guard eventLoop.now < end else { return rest(before: frame) }
+            if slice.isOver { return rest(before: frame) }
             let key = RiakProtocol.key(of: frame)
             guard answers.admits(key) else {
                 held = frame

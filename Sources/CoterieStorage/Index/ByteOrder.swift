@@ -1,5 +1,7 @@
 // Little-endian access to raw bytes: what index pages and records are built of.
 
+import CoteriePrimitives
+
 extension UnsafeRawBufferPointer {
     /// The little-endian integer at `offset`; traps outside of the bytes.
     @inline(__always)
@@ -10,7 +12,7 @@ extension UnsafeRawBufferPointer {
     /// `count` bytes from `offset`; traps outside of the bytes.
     @inline(__always)
     func part(_ offset: Int, _ count: Int) -> UnsafeRawBufferPointer {
-        UnsafeRawBufferPointer(rebasing: self[offset ..< offset + count])
+        self[in: offset ..< offset + count]
     }
 }
 
