@@ -26,9 +26,12 @@ class Target:
 
 
 @contextlib.contextmanager
-def redis_server():
+def redis_server(log_in=None):
+    """`log_in`: a folder. It then answers a write when that is fsynced there, and never rewrites its log."""
     port = free_port()
-    arguments = ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"]
+    arguments = ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", ""]
+    if log_in:
+        arguments += ["--dir", log_in, "--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0"]
     process = subprocess.Popen(arguments, stdout=subprocess.DEVNULL)
     try:
         await_port(port, process)

@@ -75,7 +75,8 @@ def beside_redis(options, scratch):
         strings, native, values = Bench(options, three("strings"), "redis"), Bench(options, three("native")), three("values")
         runs += through_doors([strings, native] + [Bench(options, values, door) for door in ("riak", "http")])
         report["loads"] = in_turn(runs, options)
-        report["atHalf"] = at_half(report["loads"], Bench(options, redis, "redis"), strings, options)
+        plain, fsyncing = (Bench(options, one, "redis") for one in (redis, stack.enter_context(redis_server(log_in=scratch))))
+        report["atHalf"] = at_half(report["loads"], strings, plain, fsyncing, options)
         return report
 
 
@@ -132,8 +133,11 @@ def summary(results):
     }
 
 
-def at_half(loads, redis, nodes, options):
-    """An open loop at half of what one node has answered of each load. Redis at the same rate shows what the machine adds."""
+def at_half(loads, nodes, redis, fsyncing, options):
+    """An open loop at half of what one node has answered of each load.
+
+    Redis at the same rate shows what the machine adds, and one that fsyncs its only copy what the disk adds.
+    """
     redis.run("get", "--keys", KEYS)
     rows = []
     for load in loads:
@@ -144,10 +148,11 @@ def at_half(loads, redis, nodes, options):
         # As many arrive together as did at the highest rate: one by one they would be another load, and cost several times as much.
         shape = ["--connections", CLIENTS, "--pipeline", load["pipeline"], "--burst", load["pipeline"]]
         flags = [WORKLOADS[load["command"]], *loaded(*shape, "--rate", rate)]
-        p99s = [(nodes.run(*flags, "--node", "n1")["p99"], redis.run(*flags)["p99"]) for _ in range(options.rounds)]
+        peers = {"ofRedis": redis} | ({"ofRedisThatFsyncs": fsyncing} if load["command"] == "SET" else {})
+        runs = [partial(nodes.run, *flags, "--node", "n1")] + [partial(peer.run, *flags) for peer in peers.values()]
+        ours, *theirs = zip(*([run()["p99"] for run in runs] for _ in range(options.rounds)))
         row = {"command": load["command"], "pipeline": load["pipeline"], "perSecond": rate}
-        ours, theirs = zip(*p99s)
-        rows.append(row | {"p99Milliseconds": median(ours), "rounds": ours, "ofRedis": median(theirs)})
+        rows.append(row | {"p99Milliseconds": median(ours), "rounds": ours} | dict(zip(peers, map(median, theirs))))
     return rows
 
 

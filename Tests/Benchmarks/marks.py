@@ -24,7 +24,8 @@ def marks(report):
         against = ratios(rates[command, pipeline, ONE_NODE], rates[command, pipeline, REDIS])
         at_least(f"{name(command, pipeline)}, against Redis", against, "×", least, aim)
     for row in report.get("atHalf", []):
-        load = f"{name(row['command'], row['pipeline'])}, {row['perSecond']:,}/s (Redis: {row['ofRedis']:.1f} ms)"
+        fsyncing = f"; with fsync {row['ofRedisThatFsyncs']:.1f}" if "ofRedisThatFsyncs" in row else ""
+        load = f"{name(row['command'], row['pipeline'])}, {row['perSecond']:,}/s (Redis: {row['ofRedis']:.1f} ms{fsyncing})"
         at_most(f"p99 at half of {load}", row["rounds"], "ms", 3, 1)
     for (command, pipeline, target), native in rates.items():
         if target == "door native":
