@@ -57,25 +57,3 @@ package struct SoleObject {
         writer.raw(payload)
     }
 }
-
-extension ByteCursor {
-    /// What every object begins with.
-    @inline(__always)
-    mutating func objectContext() throws(EncodingFault) -> VersionVector {
-        _ = try version(newest: CausalObject.formatVersion)
-        return try vector()
-    }
-
-    /// The count of siblings and the head of the only one, where that is the last event of its replica: three bytes and a length, which
-    /// need one look. Nil, and nothing read, where it is otherwise or anything is wrong.
-    @inline(__always)
-    mutating func soleHead(among entries: Int) -> (entry: Int, length: Int)? {
-        var ahead = self
-        guard let count = try? ahead.byte(.siblingCount), count == 1, let entry = try? ahead.byte(.siblingEntry),
-            Int(entry) < min(entries, 0x80), let distance = try? ahead.byte(.siblingDistance), distance == 0,
-            let length = try? ahead.varint(.payloadLength), length <= UInt64(ahead.remaining)
-        else { return nil }
-        self = ahead
-        return (Int(entry), Int(length))
-    }
-}
