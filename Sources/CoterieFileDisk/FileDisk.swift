@@ -100,7 +100,10 @@ extension FileDisk {
             throw diskError(path(file), number)
         }
         extent.wasAppended(bytes.readableBytes)
-        table.withLock { [extent] in $0.extents[file] = extent }
+        table.withLock { [extent] in
+            $0.extents[file] = extent
+            $0.appendedBytes += bytes.readableBytes
+        }
     }
 
     private static let zeros = ByteBuffer(repeating: 0, count: Int(FileExtent.block))
@@ -131,6 +134,7 @@ extension FileDisk {
         guard retrying({ coterie_data_sync(open.number) }) == 0 else { throw Self.io(diskError(path(file))) }
         let isNew = table.withLock {
             $0.extents[file]?.wasFsynced()
+            $0.lastFsync = .now()
             return $0.newNames.remove(file) != nil
         }
         if isNew { try fsyncDirectory() }
@@ -182,21 +186,35 @@ extension FileDisk {
 
     public func rename(_ file: String, to target: String) throws(DiskError) {
         giveBackRoom(of: file)
+        var replaced = try? existing(target)
         table.withLock {
             $0.forget(file)
             $0.forget(target)
         }
         guard renameat(directoryDescriptor, file, directoryDescriptor, target) == 0 else { throw diskError(path(file)) }
         try fsyncDirectory()
+        free(&replaced)
     }
 
     public func remove(_ file: String) throws(DiskError) {
+        var removed = try? existing(file)
         table.withLock { $0.forget(file) }
         guard unlinkat(directoryDescriptor, file, 0) == 0 else {
             if errno == ENOENT { return }
             throw diskError(path(file))
         }
         try fsyncDirectory()
+        free(&removed)
+    }
+
+    /// Of a file whose name is durably gone. One that is being read is left to its reader. It takes its time while others
+    /// fsync, but no longer than they take to append an eighth of it: whoever removes must keep pace with them.
+    private func free(_ file: inout OpenFile?) {
+        guard isKnownUniquelyReferenced(&file) else { return }
+        let before = table.withLock { $0.appendedBytes }
+        file?.dwindle { size in
+            table.withLock { .now() < $0.lastFsync + .milliseconds(50) && $0.appendedBytes - before < size / 8 }
+        }
     }
 
     /// Cuts a file back to what was appended. Durably, if it could: the file may get the name of one that has no room ahead.
@@ -215,7 +233,7 @@ extension FileDisk {
         guard retrying({ systemFsync(directoryDescriptor) }) == 0 else { throw Self.io(diskError(directory)) }
     }
 
-    private func existing(_ file: String) throws(DiskError) -> OpenFile {
+    func existing(_ file: String) throws(DiskError) -> OpenFile {
         let (known, generation) = table.withLock { ($0.find(file), $0.generation) }
         if let known { return known }
         let number = openFile(directoryDescriptor, file, O_RDWR)
@@ -240,18 +258,6 @@ extension FileDisk {
     }
 }
 
-/// An open file; closed with the last reference.
-final class OpenFile: Sendable {
-    let number: Int32
-
-    init(_ number: Int32) {
-        self.number = number
-        coterie_skip_access_times(number)
-    }
-
-    deinit { close(number) }
-}
-
 /// Open files by name, the least recently used given up first.
 struct DescriptorTable {
     private var open: [String: (file: OpenFile, used: UInt64)] = [:]
@@ -263,6 +269,9 @@ struct DescriptorTable {
     var newNames: Set<String> = []
     /// Of files that were appended to, and neither truncated, renamed nor removed since. Each has one writer at a time.
     var extents: [String: FileExtent] = [:]
+    /// Of all files.
+    var appendedBytes = 0
+    var lastFsync = NIODeadline.distantPast
 
     init(limit: Int) { self.limit = limit }
 

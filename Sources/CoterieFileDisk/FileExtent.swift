@@ -12,7 +12,9 @@
 struct FileExtent {
     /// Bytes. An append of more makes large pieces by itself, and gains nothing by room ahead.
     static let block: UInt64 = 64 << 10
-    private static let blocksAheadOfFsyncs: UInt64 = 8
+
+    /// For some sixteen appends of that length: the fsync that takes the zeros along is slower by a tenth of a millisecond for each block.
+    private static func blocksAheadOfFsyncs(of count: Int) -> UInt64 { min(2 + 16 * UInt64(count) / block, 8) }
 
     /// Behind the last byte appended.
     private(set) var end: UInt64
@@ -33,7 +35,7 @@ struct FileExtent {
         guard next > size, count <= Self.block else { return nil }
         let start = (next - 1) / Self.block * Self.block
         if isFsyncedEachTime, unsyncedAppends == 0 {
-            return max(start, size) ..< start + Self.blocksAheadOfFsyncs * Self.block
+            return max(start, size) ..< start + Self.blocksAheadOfFsyncs(of: count) * Self.block
         }
         // Not a block that is begun already; nor the first, so that small files stay so.
         return start >= size && start > 0 ? start ..< start + Self.block : nil

@@ -34,6 +34,7 @@ final class DiskLanes: @unchecked Sendable {
     /// An append has once waited while an fsync was under way.
     private var waitsForSyncs = false
     private var trustsDiskFrom = NIODeadline.distantPast
+    private var pace = CheckpointPace()
     private var readAround: ReadAround
     private let memory: FreeMemory
 
@@ -53,6 +54,7 @@ final class DiskLanes: @unchecked Sendable {
         guard writing == 0, !(isSyncing && waitsForSyncs), work.isShortAppend else { return nil }
         let began = NIODeadline.now()
         guard began >= trustsDiskFrom else { return nil }
+        pace.note(work, at: began)
         let waits = coterie_thread_waits()
         let completion = work.perform(on: disk)
         let ended = NIODeadline.now()
@@ -91,12 +93,18 @@ final class DiskLanes: @unchecked Sendable {
         let (disk, eventLoop, lane) = (disk, eventLoop, work.lane)
         let writes = !work.onlyReads
         if writes { count(lane, 1) }
+        let began = eventLoop.now
+        pace.note(work, at: began)
         pool(of: work.lane).submit { state in
             guard state == .active else { return }
             let completion = work.perform(on: disk)
             eventLoop.execute {
                 if writes { self.count(lane, -1) }
-                done(completion)
+                guard lane == .background, writes, let pause = self.pace.pause(afterPieceFrom: began, to: eventLoop.now)
+                else {
+                    return done(completion)
+                }
+                eventLoop.scheduleTask(in: pause) { done(completion) }
             }
         }
     }
