@@ -42,6 +42,8 @@ public struct ReplicationSettings: Hashable, Sendable {
 
     /// How often owners tell each other what they have handled, and look for what they lack.
     public var exchangeInterval = TimeSpan.milliseconds(1_000)
+    /// They tell it sooner where so many events have become durable; 1 or more.
+    public var exchangeEvents = 16_384
     /// How many groups ask for what they lack at once.
     public var pullsAtOnce = 8
     /// About how many bytes of events are indexed that another owner may lack: 24 and its key for each. Beyond, the largest
@@ -122,6 +124,7 @@ public struct ReplicationSettings: Hashable, Sendable {
         if foldedEntries < 1 { return "foldedEntries must be 1 or more, not \(foldedEntries)" }
         if markersRemembered < 1 { return "markersRemembered must be 1 or more, not \(markersRemembered)" }
         if endingsRemembered < 1 { return "endingsRemembered must be 1 or more, not \(endingsRemembered)" }
+        if exchangeEvents < 1 { return "exchangeEvents must be 1 or more, not \(exchangeEvents)" }
         if maxIndexBytes < 0 { return "maxIndexBytes must be 0 or more, not \(maxIndexBytes)" }
         if maxDiskBacklogBytes < 1 { return "maxDiskBacklogBytes must be 1 or more, not \(maxDiskBacklogBytes)" }
         if pullsAtOnce < 1 { return "pullsAtOnce must be 1 or more, not \(pullsAtOnce)" }

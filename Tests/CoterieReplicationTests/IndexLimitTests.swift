@@ -37,6 +37,16 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true]) func busyOwnersForgetBeforeTheTickWhatAllHave(isOneAway: Bool) throws {
+        let cluster = try cluster(room: 1 << 20) { ($0.exchangeEvents, $0.exchangeInterval) = (20, .seconds(3_600)) }
+        if isOneAway { cluster.kill(3) }
+        for i in 0 ..< 210 {
+            #expect(cluster.call(1, put("k\(i)", "v")).isStored)
+            cluster.pass(.milliseconds(50))
+        }
+        for node in 1 ... 2 { #expect(cluster.status(node).exchange.indexedEvents == (isOneAway ? 210 : 10)) }
+    }
+
     @Test func whatNobodyElseHasIsNotForgotten() throws {
         let cluster = try cluster(room: 0)
         for node in 2 ... 3 { cluster.kill(node) }

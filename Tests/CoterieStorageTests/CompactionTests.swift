@@ -394,7 +394,8 @@ import Testing
     }
 
     /// Else one bad sector would keep all removals in newer segments for ever.
-    @Test func anUnreadableSectorTakesNoMoreWithItThanItsRecords() throws {
+    /// With many more keys the segment is read whole.
+    @Test(arguments: [0, 5_000]) func anUnreadableSectorTakesNoMoreWithItThanItsRecords(moreKeys: Int) throws {
         let disk = SimulatedDisk(seed: 1)
         var settings = LogEngine.Settings.tiny
         settings.segmentBytes = 64 << 10
@@ -404,6 +405,7 @@ import Testing
         // So long that many a record's head crosses the end of a page.
         func name(_ number: Int) -> String { "k\(number)" + String(repeating: "-", count: 40) }
         for number in 0 ..< 100 { try engine.commit([put(name(number), value)], on: disk) }
+        try engine.commit((0 ..< moreKeys).map { put("more\($0)", "") }, on: disk)
         let bad = 20_480 ..< 24_576
         func settle() {
             var events: [StorageEvent] = []

@@ -34,6 +34,35 @@ import Testing
         keys.withUnsafeReadableBytes { engine.prefetch(accesses, in: $0) }
     }
 
+    /// Others come first, and pages are split, joined and emptied before an announced write comes.
+    @Test(arguments: 1 ... 5 as ClosedRange<UInt64>) func aWriteChangesItsOwnKeyWhateverWasAnnounced(seed: UInt64)
+        throws
+    {
+        var settings = LogEngine.Settings.still
+        settings.recentBytes = 0
+        let engine = try LogEngine.open(disk: SimulatedDisk(seed: 1), settings: settings)
+        var random = SeededGenerator(seed: seed)
+        var model: [String: String] = [:]
+        let names = (0 ..< 30).map { "\(10 + $0)" + String(repeating: "x", count: 998) }
+        let keys = bytes(names.joined())
+        for round in 0 ..< 200 {
+            let announced = (0 ..< 8).map { _ in random.below(names.count) }
+            let accesses = announced.map { Access(group(0), 1_000 * $0 ..< 1_000 * ($0 + 1), isWrite: true) }
+            keys.withUnsafeReadableBytes { engine.prefetch(accesses, in: $0) }
+            for name in names where round % 50 == 49 || random.chance(1, in: 10) {
+                try engine.apply(Batch([remove(name)]))
+                model[name] = nil
+            }
+            for number in announced {
+                let name = names[random.chance(1, in: 4) ? random.below(names.count) : number]
+                try engine.apply(Batch([put(name, "\(round)")]))
+                model[name] = "\(round)"
+            }
+            try #require(names.map { engine.text($0) } == names.map { model[$0] })
+        }
+        engine.checkInvariants()
+    }
+
     /// A wrong guess would only be slow, and nothing else would tell.
     @Test(arguments: [["bucket"], ["carts of the shop", "orders of the shop", "sessions"]])
     func aDescentEndsAtTheKeysPage(buckets: [String]) throws {
@@ -45,12 +74,15 @@ import Testing
         let location = Location(segment: 1, offset: 2, length: 3, checksum: 4)
         for key in keys { _ = key.withUnsafeReadableBytes { index.set($0, location) } }
         #expect(index.branches.count > 1)
+        var found = 0
         for key in keys {
-            var descent = Descent(key: 0 ..< 0, group: 0)
+            var descent = Descent(key: 0 ..< 0, group: 0, isWrite: true)
             for level in [Descent.Level.branches, .heads, .reference, .slots, .cell] {
                 key.withUnsafeReadableBytes { index.prefetch(level, of: $0, &descent) }
             }
             try #require(key.withUnsafeReadableBytes { index.place(of: $0)! } == (descent.branch, descent.page))
+            if key.withUnsafeReadableBytes({ index.has($0, at: descent) }) { found += 1 }
         }
+        #expect(found > keys.count * 9 / 10, "but for keys that share their head, it ends at the key itself")
     }
 }

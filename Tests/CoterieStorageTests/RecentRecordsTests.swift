@@ -130,6 +130,21 @@ import Testing
         #expect(try LogEngine.open(disk: disk, settings: settings).text("k99") == "value")
     }
 
+    @Test func aKeyThatIsWrittenOftenPushesNoOtherOut() throws {
+        let disk = SimulatedDisk(seed: 1)
+        var settings = LogEngine.Settings.still
+        settings.recentBytes = 4_000
+        let engine = try LogEngine.open(disk: disk, settings: settings)
+        // It grows beyond its room several times, each time with a neighbour behind it.
+        for number in 0 ..< 500 {
+            let value = String(repeating: "x", count: number / 10)
+            try engine.commit([put("hot", value), put("k\(number / 100)", "cold")], on: disk)
+            let before = disk.operations.reads
+            #expect(engine.text("hot") == value && (0 ... number / 100).allSatisfy { engine.text("k\($0)") == "cold" })
+            try #require(disk.operations.reads == before)
+        }
+    }
+
     @Test func anIndexThatPointsAtAnotherKeysRecordGivesNoAnswerFromMemoryEither() throws {
         let disk = SimulatedDisk(seed: 1)
         let engine = try LogEngine.open(disk: disk, settings: .still)

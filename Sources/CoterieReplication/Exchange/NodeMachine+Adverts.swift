@@ -36,6 +36,24 @@ extension NodeMachine {
         exchanges.giveUp(olderThan: settings.repairTimeout, at: now.monotonic)
         // Repairs ask for no barrier of their own, and only what is durable is told.
         if knowledge.hasJournal { barriers.await(.told, .durable) }
+        advertiseGrown(&effects)
+        lookForLacking(now, &effects)
+        tendFolds(now)
+        tendMarkers(now, &effects)
+        watchExchange(now)
+    }
+
+    /// Events have become durable. After very many the tick is not waited for: indexes would have megabytes by then, which each
+    /// checkpoint has to write while requests wait.
+    func advertiseIfBusy(_ effects: inout Effects) {
+        guard knowledge.journalStart - exchanges.advertisedUpTo >= settings.exchangeEvents, service == .serving,
+            !isStopping
+        else { return }
+        advertiseGrown(&effects)
+    }
+
+    private func advertiseGrown(_ effects: inout Effects) {
+        exchanges.advertisedUpTo = knowledge.journalStart
         let grown = knowledge.unadvertised
         for group in grown { knowledge.update(group) { $0.isUnadvertised = false } }
         advertise(grown, &effects)
@@ -43,10 +61,6 @@ extension NodeMachine {
         if !grown.isEmpty {
             counters.forgottenEarly += knowledge.limitIndexes(to: settings.maxIndexBytes, others: otherOwners)
         }
-        lookForLacking(now, &effects)
-        tendFolds(now)
-        tendMarkers(now, &effects)
-        watchExchange(now)
     }
 
     /// A peer is connected, or under this version now: it hears all that counts only there.

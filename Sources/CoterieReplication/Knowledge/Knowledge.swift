@@ -34,7 +34,7 @@ public final class Knowledge {
     private var unindexed = UnindexedEvents()
     /// Handled and not durable, in the order of the log; the first one's position.
     private var journal: [(group: Group, dot: Dot)] = []
-    private var journalStart: UInt64 = 0
+    private(set) var journalStart: UInt64 = 0
     /// What replayed records say, by tenure, until it is known which one counts.
     private var replayed: [UInt64: ReplayedNotes] = [:]
     /// Of partitions that were taken over, or lost.

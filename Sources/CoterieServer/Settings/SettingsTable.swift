@@ -138,6 +138,9 @@ public enum SettingsTable {
             "replication.exchangeInterval", \.replication.exchangeInterval, .milliseconds(10) ... .seconds(3_600),
             "How often owners tell each other what they have handled, and look for what they lack."),
         .count(
+            "replication.exchangeEvents", \.replication.exchangeEvents, 1 ... 1 << 30,
+            "After so many writes an owner tells what it has handled without waiting for exchangeInterval."),
+        .count(
             "replication.pullsAtOnce", \.replication.pullsAtOnce, 1 ... 1_024,
             "How many groups ask for what they lack at once."),
         .size(

@@ -50,6 +50,7 @@ extension RunPlan {
                 replication.maxLingeringBytes = 500
                 replication.endingsRemembered = 1
             }
+            if indexes.chance(1, in: 4) { replication.exchangeEvents = indexes.weighted([1: 1, 8: 1]) }
         }
         var ends = draws.split()
         awaitsRest = ends.chance(1, in: 8)

@@ -3,7 +3,7 @@
 
 import CoteriePrimitives
 
-/// How far the look-up of one key has been prefetched. Its places are guesses, but always of something that is there.
+/// How far the look-up of one key has been prefetched. Its places are guesses, but of something that is there until the index changes.
 struct Descent {
     /// What is asked for, in this order. Each level reads what the one before has asked for.
     enum Level {
@@ -14,11 +14,22 @@ struct Descent {
     let key: Range<Int>
     /// Among the groups that have an index.
     let group: Int
+    let isWrite: Bool
     var branch = 0
     var page = 0
+    var slot = 0
 }
 
 extension GroupIndex {
+    /// Whether the key is where a descent has ended, whatever has changed since.
+    @inline(__always)
+    func has(_ key: UnsafeRawBufferPointer, at descent: Descent) -> Bool {
+        guard descent.branch < branches.count, descent.page < branches[descent.branch].count else { return false }
+        return branches[descent.branch].pages[descent.page].bytes.withUnsafeBytes {
+            descent.slot < PageView($0).count && PageView($0).compareKey(at: descent.slot, with: key) == 0
+        }
+    }
+
     /// Of an index that has keys.
     @inline(__always)
     func prefetch(_ level: Descent.Level, of key: UnsafeRawBufferPointer, _ descent: inout Descent) {
@@ -33,7 +44,9 @@ extension GroupIndex {
             descent.page = branches[descent.branch].prefetchReference(for: key)
         case .slots: branches[descent.branch].prefetchSlots(of: descent.page)
         case .cell:
-            branches[descent.branch].pages[descent.page].bytes.withUnsafeBytes { PageView($0).prefetchCell(of: key) }
+            descent.slot = branches[descent.branch].pages[descent.page].bytes.withUnsafeBytes {
+                PageView($0).prefetchCell(of: key)
+            }
         }
     }
 }

@@ -40,8 +40,11 @@ struct GroupIndex: Sendable {
         }
     }
 
-    /// Inserts or replaces; returns what was there. O(log keys).
-    mutating func set(_ key: UnsafeRawBufferPointer, _ location: Location) -> Location? {
+    /// Inserts or replaces; returns what was there. O(log keys), and O(1) where a descent has found the key.
+    mutating func set(_ key: UnsafeRawBufferPointer, _ location: Location, after descent: Descent? = nil) -> Location? {
+        if let descent, has(key, at: descent) {
+            return replace(descent.branch, descent.page, descent.slot, by: location)
+        }
         guard let (branch, page) = place(of: key) else {
             var first = Page(room: Page.overheadPerKey + key.count)
             first.insert(key, location, at: 0)
@@ -49,16 +52,19 @@ struct GroupIndex: Sendable {
             return nil
         }
         let (index, found) = branches[branch].pages[page].search(key)
-        if found {
-            return branches[branch].update(page, movesFirstKey: false) { page in
-                let old = page.location(at: index)
-                page.setLocation(location, at: index)
-                return old
-            }.result
-        }
+        if found { return replace(branch, page, index, by: location) }
         change(branch, movesFirstKey: page == 0 && index == 0) { $0.insert(key, location, at: (branch, page, index)) }
         count += 1
         return nil
+    }
+
+    @inline(__always)
+    private mutating func replace(_ branch: Int, _ page: Int, _ index: Int, by location: Location) -> Location {
+        branches[branch].update(page, movesFirstKey: false) { page in
+            let old = page.location(at: index)
+            page.setLocation(location, at: index)
+            return old
+        }.result
     }
 
     /// Removes; returns what was there. O(log keys).

@@ -12,6 +12,9 @@ struct KeyIndex: Sendable {
     private(set) var count = 0
     /// Of the keys of all groups and the records that they point at.
     private(set) var digest = ContentDigest()
+    /// Of the accesses that are expected, and the first that no write has passed.
+    private var descents: [Descent] = []
+    private var nextDescent = 0
 
     init() {}
 
@@ -34,16 +37,43 @@ struct KeyIndex: Sendable {
         return indexes[place].keys.find(key)
     }
 
-    /// The way to the key of an access, to be prefetched; nil where its group has no keys.
-    @inline(__always)
-    func descent(to key: Range<Int>, in group: Group) -> Descent? {
-        guard let place = place(of: group), indexes[place].keys.count > 0 else { return nil }
-        return Descent(key: key, group: place)
+    /// Forgets the accesses that were expected.
+    mutating func expectNothing() {
+        descents.removeAll(keepingCapacity: true)
+        nextDescent = 0
     }
 
-    /// Of `find` and `set`: one level of each descent, after those above it. Nothing may have changed since they began.
     @inline(__always)
-    func prefetch(_ level: Descent.Level, of descents: inout [Descent], in keys: UnsafeRawBufferPointer) {
+    mutating func expect(_ access: Access) {
+        guard let place = place(of: access.group), indexes[place].keys.count > 0 else { return }
+        descents.append(Descent(key: access.key, group: place, isWrite: access.isWrite))
+    }
+
+    /// Of `find` and `set`, for all that is expected. Nothing may have changed since `expectNothing`.
+    @inline(__always)
+    mutating func prefetch(in keys: UnsafeRawBufferPointer) {
+        guard !descents.isEmpty else { return }
+        // One by one: each is compiled for its level.
+        prefetch(.branches, in: keys)
+        prefetch(.heads, in: keys)
+        prefetch(.reference, in: keys)
+        prefetch(.slots, in: keys)
+        prefetch(.cell, in: keys)
+    }
+
+    /// That of the next write which is expected in a group: writes mostly come as they were announced.
+    @inline(__always)
+    private mutating func takeDescent(in group: Int) -> Descent? {
+        while nextDescent < descents.count {
+            let descent = descents[nextDescent]
+            nextDescent += 1
+            if descent.isWrite, descent.group == group { return descent }
+        }
+        return nil
+    }
+
+    @inline(__always)
+    private mutating func prefetch(_ level: Descent.Level, in keys: UnsafeRawBufferPointer) {
         for place in descents.indices {
             var descent = descents[place]
             indexes[descent.group].keys.prefetch(level, of: keys[in: descent.key], &descent)
@@ -53,7 +83,8 @@ struct KeyIndex: Sendable {
 
     mutating func set(_ group: Group, _ key: UnsafeRawBufferPointer, _ location: Location) -> Location? {
         let place = makePlace(for: group)
-        let old = indexes[place].keys.set(key, location)
+        let descent = takeDescent(in: place)
+        let old = indexes[place].keys.set(key, location, after: descent)
         if old == nil { count += 1 }
         change(place, key, from: old, to: location)
         return old
@@ -94,6 +125,15 @@ struct KeyIndex: Sendable {
     func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
         guard let place = place(of: group) else { return [] }
         return indexes[place].keys.keys(from: start, limit: limit)
+    }
+
+    /// O(keys of the group).
+    func visitLocations(in group: Group, _ body: (Location) -> Void) {
+        guard let place = place(of: group) else { return }
+        indexes[place].keys.forEach(from: UnsafeRawBufferPointer(start: nil, count: 0)) { _, _, location in
+            body(location)
+            return true
+        }
     }
 
     /// The groups that hold a key, in order, each with a snapshot of its index: a copy that later changes do not reach.

@@ -83,14 +83,16 @@ struct PageView {
         return (low, false)
     }
 
-    /// Of `search`. Neither prefix nor cells are read: the key is taken to be the last one with its head.
+    /// Of `search`. Neither prefix nor cells are read: the key is taken to be the last one with its head. Returns its index.
     @inline(__always)
-    func prefetchCell(of key: UnsafeRawBufferPointer) {
+    func prefetchCell(of key: UnsafeRawBufferPointer) -> Int {
         raw.prefetch(at: raw.count &- prefixLength, count: prefixLength)
         raw.prefetch(at: raw.count &- 1)
-        guard key.count >= prefixLength else { return }
+        guard key.count >= prefixLength else { return 0 }
         let head = Self.head(of: key.part(prefixLength, key.count &- prefixLength))
-        raw.prefetch(at: cell(at: (0 ..< count).lastPlace { self.head(at: $0) > head }), count: 128)
+        let index = (0 ..< count).lastPlace { self.head(at: $0) > head }
+        raw.prefetch(at: cell(at: index), count: 128)
+        return index
     }
 
     @inline(__always)

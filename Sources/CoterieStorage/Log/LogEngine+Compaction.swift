@@ -6,7 +6,7 @@
 // segment is there. Removals: L6. What cannot be read is not copied: while keys point at it the segment stays, so that
 // they go on being `.corrupt` and never become absent or older.
 //
-// Budget: one step reads at most `compactionStepBytes`; steps spend a credit that grows with what callers store; and
+// Budget: one step reads `compactionStepBytes`, and one record more at most; steps spend a credit that grows with what callers store; and
 // the next step waits until the copies of the one before are written. Nothing is saved up while no segment is worth it:
 // with credit for a whole one compaction would take the event loop for most of a second, and requests would wait.
 //
@@ -28,6 +28,21 @@ struct CompactionState {
         var isUnreadable = false
         /// Where a long read has failed: it is read page by page.
         var failedAt: Int?
+        /// Where only these are read.
+        var survivors: Survivors?
+
+        var isSearching: Bool { survivors?.areFound == false }
+
+        /// The first offset from this one on at which a record may be alive.
+        mutating func skippingDead(from offset: Int, in segment: Segment) -> Int {
+            survivors == nil ? offset : survivors?.next(from: offset)?.lowerBound ?? segment.length
+        }
+
+        /// Goes on there with the next step.
+        mutating func move(to next: Int, in segment: Segment, stepBytes: Int) {
+            offset = skippingDead(from: next, in: segment)
+            count = survivors?.next(from: offset)?.count ?? stepBytes
+        }
     }
     var run: Run?
     var workID: UInt64?
@@ -101,21 +116,33 @@ extension LogEngine {
         if compaction.run == nil, compaction.mayHaveCandidate {
             compaction.mayHaveCandidate = false
             drainDeadSegments()
-            if let number = compactionCandidate {
-                compaction.run = CompactionState.Run(
-                    segment: number, offset: LogFormat.segmentHeaderLength, count: settings.compactionStepBytes)
-            }
+            if let number = compactionCandidate, let segment = segments[number] { beginCompaction(of: segment) }
         }
         guard let run = compaction.run, compaction.readCredit > 0, queue.writtenEnd >= run.copiesEnd,
             let segment = segments[run.segment]
         else { return nil }
+        // The search goes on when this has come back: requests have their turn in between.
+        if run.isSearching { return compactionWork([]) }
         guard run.offset < segment.length else {
             finishCompaction(of: segment, run)
             return nextCompactionWork()
         }
         let count = min(run.count, segment.length - run.offset)
         compaction.spend(count)
-        let work = makeWork(.background, [.read(file: segment.file, offset: UInt64(run.offset), count: count)])
+        return compactionWork([.read(file: segment.file, offset: UInt64(run.offset), count: count)])
+    }
+
+    private func beginCompaction(of segment: Segment) {
+        let step = settings.compactionStepBytes
+        compaction.run = CompactionState.Run(
+            segment: segment.number, offset: LogFormat.segmentHeaderLength, count: step)
+        // The index does not know of removals (L6).
+        guard segment.removalBytes == 0 || segment.number == segments.oldest else { return }
+        compaction.run?.survivors = Survivors(of: segment, index, metadata: metadataRecords, stepBytes: step)
+    }
+
+    private func compactionWork(_ steps: [DiskWork.Step]) -> DiskWork {
+        let work = makeWork(.background, steps)
         compaction.workID = work.id
         return work
     }
@@ -169,31 +196,32 @@ extension LogEngine {
         return small.count >= settings.smallSegmentLimit ? small.first : nil
     }
 
-    func completeCompactionRead(_ completion: DiskCompletion, into events: inout [StorageEvent]) {
+    func completeCompactionStep(_ completion: DiskCompletion, into events: inout [StorageEvent]) {
         compaction.workID = nil
-        guard var run = compaction.run, let segment = segments[run.segment] else { return }
+        guard let segment = compaction.run.flatMap({ segments[$0.segment] }), var run = compaction.run.take() else {
+            return
+        }
+        defer { compaction.run = run }
         switch completion.outcome {
+        case _ where run.isSearching:
+            compaction.spend(run.survivors?.search(index) ?? 0)
+            if !run.isSearching { run.move(to: run.offset, in: segment, stepBytes: settings.compactionStepBytes) }
         case .failed(let error):
             if run.failedAt == run.offset {
                 let reason = "compaction cannot read the segment: \(error)"
                 report(RecordFault(file: segment.file, offset: UInt64(run.offset), reason: reason), into: &events)
                 run.isUnreadable = true
-                run.offset += Self.restOfPage(at: run.offset)
-                run.count = settings.compactionStepBytes
+                let behind = run.offset + Self.restOfPage(at: run.offset)
+                run.move(to: behind, in: segment, stepBytes: settings.compactionStepBytes)
             } else {
                 run.failedAt = run.offset
                 run.count = Self.restOfPage(at: run.offset)
             }
-            compaction.run = run
         case .done(let parts):
-            guard writability == .writable else {
-                // What was read is read again once writing is possible.
-                compaction.run = run
-                return
-            }
+            // What was read is read again once writing is possible.
+            guard writability == .writable else { return }
             copyLive(from: parts.first ?? ByteBuffer(), segment, &run, into: &events)
             run.copiesEnd = queue.appliedEnd
-            compaction.run = run
         }
     }
 
@@ -218,7 +246,7 @@ extension LogEngine {
                             reason: "compaction found a record whose value does not match its checksum")
                         report(fault, into: &events)
                     }
-                    place = record.end
+                    place = run.skippingDead(from: run.offset + record.end, in: segment) - run.offset
                     continue
                 case .incomplete(let length) where !isLastPart:
                     if place == 0 { wanted = length }
@@ -247,8 +275,11 @@ extension LogEngine {
             run.isUnreadable = true
             place = segment.length - run.offset
         }
-        run.offset += place
-        run.count = wanted
+        if place == 0 {
+            run.count = wanted
+        } else {
+            run.move(to: run.offset + place, in: segment, stepBytes: settings.compactionStepBytes)
+        }
     }
 
     /// Bytes: a bad sector takes no more with it than its page.

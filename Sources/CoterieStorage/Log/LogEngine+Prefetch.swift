@@ -16,18 +16,11 @@ enum PrefetchStep {
 extension LogEngine {
     public func prefetch(_ accesses: [Access], in keys: UnsafeRawBufferPointer) {
         for access in accesses { _ = queue.recent.prefetch(.way, of: keys[in: access.key], in: access.group) }
+        index.expectNothing()
         for access in accesses {
             let isRecent = queue.recent.prefetch(.target, of: keys[in: access.key], in: access.group)
-            guard access.isWrite || !isRecent else { continue }
-            if let descent = index.descent(to: access.key, in: access.group) { descents.append(descent) }
+            if access.isWrite || !isRecent { index.expect(access) }
         }
-        guard !descents.isEmpty else { return }
-        // One by one: each is compiled for its level.
-        index.prefetch(.branches, of: &descents, in: keys)
-        index.prefetch(.heads, of: &descents, in: keys)
-        index.prefetch(.reference, of: &descents, in: keys)
-        index.prefetch(.slots, of: &descents, in: keys)
-        index.prefetch(.cell, of: &descents, in: keys)
-        descents.removeAll(keepingCapacity: true)
+        index.prefetch(in: keys)
     }
 }

@@ -39,8 +39,6 @@ public final class LogEngine: StorageEngine {
     var queue: WriteQueue
     var flushes = FlushState()
     var loads = LoadState()
-    /// Empty but while accesses are prefetched; kept for its memory.
-    var descents: [Descent] = []
     var compaction = CompactionState()
     var checkpoint: CheckpointState
     var counters = StorageStatistics()
@@ -127,7 +125,7 @@ public final class LogEngine: StorageEngine {
         } else if checkpoint.workID == completion.id {
             completeCheckpointWork(completion, into: &events)
         } else if compaction.workID == completion.id {
-            completeCompactionRead(completion, into: &events)
+            completeCompactionStep(completion, into: &events)
         } else {
             preconditionFailure("work \(completion.id) was never handed out, or completed before")
         }

@@ -7,7 +7,7 @@
 import CoteriePrimitives
 import NIOCore
 
-/// Small puts, each until `capacity` bytes of others have come behind it. They are found by their keys' hash. That walks past the
+/// Small puts, each until the ring of `capacity` bytes has come round to it. They are found by their keys' hash. That walks past the
 /// index, whose pages are seldom in the processor's caches.
 struct RecentRecords: ~Copyable {
     /// Longer records are read from the disk: there the call does not matter.
@@ -57,19 +57,38 @@ struct RecentRecords: ~Copyable {
         }
         let hash = Self.hash(head.group, key)
         let (first, former) = (first(of: hash), place(of: hash))
-        guard head.kind == .put, record.count <= min(Self.longest, capacity) else {
+        let room = Self.room(for: record.count)
+        guard head.kind == .put, room <= min(Self.longest, capacity) else {
             if let former { table[former] = Put() }
             return
         }
-        if end + record.count > lap + capacity {
+        prefetched = max(min(record.count, Self.mostPrefetched), prefetched - 1)
+        if let former, overwrite(table[former], with: record) { return }
+        if end + room > lap + capacity {
             lap += capacity
             end = lap
         }
         for place in (first ..< (former ?? first + Self.ways - 1)).reversed() { table[place + 1] = table[place] }
         table[first] = Put(hash, at: end)
         ring.withVeryUnsafeMutableBytes { [start = end - lap] in $0.write(record, at: start) }
-        end += record.count
-        prefetched = max(min(record.count, Self.mostPrefetched), prefetched - 1)
+        end += room
+    }
+
+    /// What a record takes of the ring: the next of its key is often a byte longer.
+    @inline(__always)
+    private static func room(for length: Int) -> Int { (length + 15) & ~15 }
+
+    /// A record takes the room of the one that it replaces, so that keys which are written often push no others out. False where it does
+    /// not fit there, or the ring will soon come round to it.
+    @inline(__always)
+    private mutating func overwrite(_ former: Put, with record: UnsafeRawBufferPointer) -> Bool {
+        guard former.position + capacity - capacity / 8 >= end else { return false }
+        return ring.withVeryUnsafeMutableBytes { [start = start(of: former)] raw in
+            let length = RecordHead(.put, in: UnsafeRawBufferPointer(raw), at: start).length
+            guard record.count <= Self.room(for: length) else { return false }
+            raw.write(record, at: start)
+            return true
+        }
     }
 
     /// The value of a key; nil where it is not found here. O(its bytes).
@@ -136,11 +155,12 @@ struct RecentRecords: ~Copyable {
     /// Where in the ring the put lies whose key has this hash, if it is still there.
     @inline(__always)
     private func start(of hash: UInt64) -> Int? {
-        guard let place = place(of: hash) else { return nil }
-        let position = table[place].position
-        guard position + capacity >= end else { return nil }
-        return position >= lap ? position - lap : position + capacity - lap
+        guard let place = place(of: hash), table[place].position + capacity >= end else { return nil }
+        return start(of: table[place])
     }
+
+    @inline(__always)
+    private func start(of put: Put) -> Int { put.position >= lap ? put.position - lap : put.position + capacity - lap }
 
     @inline(__always)
     private static func hash(_ group: Group, _ key: UnsafeRawBufferPointer) -> UInt64 {

@@ -51,7 +51,7 @@ extension LogEngine {
         /// compaction on the event loop: the default of 128 KiB takes a fraction of a millisecond.
         public var compactionStepBytes = 128 << 10
         /// The budget of compaction: bytes it may read for each byte that callers store. Default 4; at
-        /// `compactionDeadPercent` = 50 it needs 2 to keep pace. Besides it may read four steps a second (`tidyUp`).
+        /// `compactionDeadPercent` = 50 it needs 2 to 3 to keep pace. Besides it may read four steps a second (`tidyUp`).
         public var compactionReadShare = 4
         /// Small sealed segments (below an eighth of `segmentBytes`; each start of a process leaves one) are joined
         /// when there are this many. Default 8.
