@@ -76,6 +76,8 @@ void coterie_thread_waits_its_turn(bool waits) {
 #endif
 }
 
+void coterie_sleep(int64_t nanoseconds) { nanosleep(&(struct timespec){.tv_nsec = (long)nanoseconds}, NULL); }
+
 int64_t coterie_wall_clock(void) {
     struct timespec time;
     clock_gettime(CLOCK_REALTIME, &time);

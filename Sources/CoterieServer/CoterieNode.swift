@@ -93,6 +93,7 @@ public final class CoterieNode: Sendable {
         let core = NodeCore(
             eventLoop: eventLoop, member: member, machine: machine, network: network, lanes: lanes,
             limits: settings.limits, seeds: settings.joining?.seeds ?? [],
+            commitDelay: settings.replication.durability == .fsync ? settings.commitDelay : .zero,
             spans: RequestSpans(settings.activeTracer, node: member.name), logger: logger)
         core.whenDismissed = { [self] in Task { await self.stop() } }
         let doors = BinaryDoors(before: core, settings: settings, logger: logger)

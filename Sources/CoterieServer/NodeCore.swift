@@ -1,8 +1,8 @@
 // The shell around the machine: one exhaustive switch over effects, on one event loop.
 //
 // Bytes come in, a burst of frames is decoded, the machine runs in place, and at the end of the tick the disk's work is
-// handed out and every connection that was written to is flushed once. A tick that grows long is ended early. Nothing
-// here decides anything.
+// handed out and every connection that was written to is flushed once. A tick that grows long is ended early, and
+// one of nothing but writes may be ended later (`CommitDelay`). Nothing here decides what is done, only when.
 
 import CCoterieSystem
 import CoterieMembership
@@ -47,6 +47,10 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// That of the last input, where it was a plain write: eight in a row share a look at the clock, which takes a tenth of one.
     private var keptTime: Now?
     private var turns = TakingTurns()
+    private var commit: CommitDelay
+    private var commitTimer: Scheduled<Void>?
+    /// What was to be sent while writes were gathered, in its order.
+    private var held: [(message: Message, member: MemberNumber, patiently: Bool)] = []
     /// Who waits for an answer. (In a generic table a bare function would be wrapped at each step.)
     private struct Asker {
         let done: @Sendable (ClientReply) -> Void
@@ -74,7 +78,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     init(
         eventLoop: any EventLoop, member: Member, machine: NodeMachine, network: Network, lanes: DiskLanes,
-        limits: Limits, seeds: [Endpoint], spans: RequestSpans?, logger: Logger
+        limits: Limits, seeds: [Endpoint], commitDelay: TimeSpan, spans: RequestSpans?, logger: Logger
     ) {
         self.eventLoop = eventLoop
         self.member = member
@@ -84,6 +88,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         listingPatience = limits.defaultTimeout.timeAmount
         longWork = YieldQueue(on: eventLoop)
         self.seeds = seeds
+        commit = CommitDelay(longest: commitDelay)
         self.spans = spans
         self.logger = logger
         outbox = Outbox(on: eventLoop)
@@ -277,7 +282,15 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     func tickEnded() {
-        feed(.tickEnded)
+        if !arrived.isEmpty { handleArrived() }
+        if commit.isGathering, instant < commit.due {
+            keptTime = nil
+            if commitTimer == nil { setCommitTimer(commit.due) }
+        } else {
+            commitTimer.take()?.cancel()
+            feed(.tickEnded)
+        }
+        if let tick, commit.maySleep(at: tick.last, underWay: machine.underWay) { sleepUntilCommit() }
         if let tick, let waits = turns.change(at: tick.last, isAlone: !machine.layout.sharesHost(member)) {
             coterie_thread_waits_its_turn(waits)
         }
@@ -288,6 +301,38 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     func learn(_ reply: LayoutReply, from member: MemberNumber) {
         feed(.peer(.layoutReply(reply), from: member))
         network.touch()
+    }
+
+    // MARK: Gathering writes
+
+    private func setCommitTimer(_ instant: Instant) {
+        commitTimer?.cancel()
+        commitTimer = eventLoop.assumeIsolated().scheduleTask(deadline: NIODeadline(instant)) { [unowned self] in
+            commitTimer = nil
+            network.touch()
+        }
+    }
+
+    /// Blocks the event loop, which SwiftNIO would wake for each request: that takes more than the request, here and at its sender.
+    /// - Parameter tasks: so many in a row come first. Answers pass the outbox and their door before they are sent.
+    private func sleepUntilCommit(behind tasks: Int = 3) {
+        guard tasks == 0 else { return eventLoop.execute { self.sleepUntilCommit(behind: tasks - 1) } }
+        let began = instant
+        guard commit.maySleep(at: began, underWay: machine.underWay) else { return }
+        coterie_sleep((commit.due - began).nanoseconds)
+        // A timer that is due would fire before what has come meanwhile is read.
+        if commitTimer != nil { setCommitTimer(instant + .microseconds(50)) }
+    }
+
+    private func noteForCommit(_ input: borrowing Input, hasMinted: Bool, at now: Instant) {
+        switch input {
+        case .client, .connection(.request, _): if hasMinted { commit.gather() } else { commit.hurry() }
+        case .peer(.storeReply, _), .disk: break
+        case .tickEnded: commit.tickEnded(at: now, underWay: machine.underWay)
+        default: commit.hurry()
+        }
+        guard !held.isEmpty, !commit.isGathering else { return }
+        for one in exchange(&held, with: []) { send(one.message, to: one.member, patiently: one.patiently) }
     }
 
     // MARK: Inputs and effects
@@ -345,8 +390,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         let now = keptTime.take().flatMap { input.isRequest ? $0 : nil } ?? now
         tick = (tick?.began ?? now.monotonic, now.monotonic)
         turns.inputs += 1
-        let plainWrites = machine.plainWrites
+        let (ownWrites, plainWrites) = (machine.ownWrites, machine.plainWrites)
         machine.handle(input, at: now, into: &effects)
+        noteForCommit(input, hasMinted: machine.ownWrites != ownWrites, at: now.monotonic)
         if machine.plainWrites != plainWrites, !plainWrites.isMultiple(of: 8) { keptTime = now }
         while let effect = effects.next() { perform(effect) }
     }
@@ -392,13 +438,13 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     private func send(_ message: Message, to member: MemberNumber, patiently: Bool = false) {
+        guard !commit.isGathering else { return held.append((message, member, patiently)) }
         if !network.send(message, to: member, patiently: patiently) { following.append(.unsent(message, to: member)) }
     }
 
     private func set(_ name: TimerName, _ instant: Instant) {
         timers.removeValue(forKey: name)?.cancel()
-        let deadline = NIODeadline.uptimeNanoseconds(UInt64(max(0, instant.nanoseconds)))
-        timers[name] = eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { [unowned self] in
+        timers[name] = eventLoop.assumeIsolated().scheduleTask(deadline: NIODeadline(instant)) { [unowned self] in
             if name == .background { longWork.run { [self] in fire(name) } } else { fire(name) }
         }
     }
@@ -414,6 +460,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         inquiry.end()
         for timer in timers.values { timer.cancel() }
         timers = [:]
+        commitTimer.take()?.cancel()
     }
 
     private func log(_ note: Note) {
@@ -490,4 +537,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         case .clockIsRight: logger.notice("this node's clock is that of most others again")
         }
     }
+}
+
+extension NIODeadline {
+    fileprivate init(_ instant: Instant) { self = .uptimeNanoseconds(UInt64(max(0, instant.nanoseconds))) }
 }

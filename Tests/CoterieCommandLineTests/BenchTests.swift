@@ -129,6 +129,20 @@ struct BenchTests {
         }
     }
 
+    /// With so long a delay the debug build is fast enough for writes to wait for each other.
+    @Test func writesThatWaitForEachOtherAreAnsweredAndOutliveTheirNode() async throws {
+        try await Scratch.withCluster(["--commit-delay", "5ms"]) { scratch in
+            let common = "--door redis --keys 200 --no-preload --blind --connections 40"
+            for (count, loop) in [(8_000, ""), (3_000, "--rate 1500")] {
+                let puts = try await bench("\(common) --node n1 --workload put --count \(count) \(loop)", in: scratch)
+                #expect(puts.outcomes.ok == count && puts.errors.isEmpty, "\(puts)")
+            }
+            #expect(try await Binary.run(["local", "kill", "n1"], in: scratch).status == 0)
+            let gets = try await bench("\(common) --node n3 --workload get --count 2000", in: scratch)
+            #expect(gets.outcomes.ok == 2_000 && gets.outcomes.notFound == 0, "\(gets)")
+        }
+    }
+
     @Test func aDoorThatIsNotThereIsNamed() async throws {
         try await Scratch.withCluster(nodes: 1) { scratch in
             let member = try scratch.cluster().members[0]

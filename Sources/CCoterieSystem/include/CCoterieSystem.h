@@ -31,6 +31,9 @@ int64_t coterie_thread_waits(void);
 /// where the system has no such policy, and to a thread that has another one than these two.
 void coterie_thread_waits_its_turn(bool waits);
 
+/// Blocks the calling thread for so many nanoseconds, below a second, or until a signal comes.
+void coterie_sleep(int64_t nanoseconds);
+
 /// The time of day, in milliseconds since 1970.
 int64_t coterie_wall_clock(void);
 

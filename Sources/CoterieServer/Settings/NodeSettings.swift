@@ -35,6 +35,9 @@ public struct NodeSettings: Sendable {
     public var readThreads = 2
     /// While many reads wait for the disk and memory is free, the log is read into it in blocks of so many bytes, up to 64 MiB; 0: never.
     public var readAroundBytes = 2 << 20
+    /// While a node is asked little but many writes, they wait for each other until so long after the last ones have left, up to 5 ms;
+    /// zero: never. Only where `durability` is `fsync`.
+    public var commitDelay = TimeSpan.microseconds(900)
     /// Event loops, 1 ... 64. The first decides everything and speaks with members and native clients; the others, if there are any,
     /// take over the connections of Redis' and Riak's clients.
     public var eventLoops = 1

@@ -46,6 +46,9 @@ public enum SettingsTable {
             "data", \.dataDirectory, "a directory", "Where this node keeps its data; created where it does not exist."),
         .choice("engine", \.engine, "The store: log keeps objects on disk, memory loses them when the node stops."),
         .durability("durability", \.replication.durability, "When a write is acknowledged: fsynced, or before."),
+        .span(
+            "commitDelay", \.commitDelay, .zero ... .milliseconds(5),
+            "While a node is asked little but many writes, they wait up to so long to share an fsync; 0s: never."),
         .count(
             "eventLoops", \.eventLoops, 1 ... 64,
             "Threads that serve: one decides, further ones take over the connections of Redis' and Riak's clients."),
