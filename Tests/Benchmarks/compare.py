@@ -61,10 +61,10 @@ def tell(step):
 
 
 def beside_redis(options, scratch):
-    with contextlib.ExitStack() as stack:
+    with contextlib.ExitStack() as stack, contextlib.ExitStack() as closed_loops:
 
-        def three(name):
-            return stack.enter_context(cluster(options.coterie, f"{scratch}/{name}", nodes=3))
+        def three(name, until=closed_loops):
+            return until.enter_context(cluster(options.coterie, f"{scratch}/{name}", nodes=3))
 
         redis, nodes = stack.enter_context(redis_server()), three("three")
         report = {"idleBytes": median(map(resident_bytes, nodes.pids))}
@@ -72,9 +72,11 @@ def beside_redis(options, scratch):
         if options.quick:
             return report | {"loads": in_turn(runs, options)}
         # Clusters of their own, so that each has as many keys, and the two that are compared meet only what they wrote themselves.
-        strings, native, values = Bench(options, three("strings"), "redis"), Bench(options, three("native")), three("values")
+        strings, native, values = Bench(options, three("strings", stack), "redis"), Bench(options, three("native")), three("values")
         runs += through_doors([strings, native] + [Bench(options, values, door) for door in ("riak", "http")])
         report["loads"] = in_turn(runs, options)
+        # Half a minute after their last write those nine nodes would compact their logs, beside the open loops.
+        closed_loops.close()
         plain, fsyncing = (Bench(options, one, "redis") for one in (redis, stack.enter_context(redis_server(log_in=scratch))))
         report["atHalf"] = at_half(report["loads"], strings, plain, fsyncing, options)
         return report
