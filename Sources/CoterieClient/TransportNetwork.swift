@@ -43,9 +43,7 @@ final class TransportNetwork: ClientNetwork {
 
     var now: Now {
         // The wall clock decides nothing in a client.
-        Now(
-            monotonic: Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds)),
-            wall: WallTime(milliseconds: 0))
+        Now(monotonic: Instant(.now()), wall: WallTime(milliseconds: 0))
     }
 
     func connect(_ endpoint: Endpoint, _ hello: Hello, _ receiver: LinkReceiver) -> any ClientLink {
@@ -58,8 +56,7 @@ final class TransportNetwork: ClientNetwork {
     func flush() { tick.endEarly() }
 
     func schedule(at instant: Instant, _ body: @escaping () -> Void) -> Scheduled<Void> {
-        let deadline = NIODeadline.uptimeNanoseconds(UInt64(max(0, instant.nanoseconds)))
-        return eventLoop.assumeIsolated().scheduleTask(deadline: deadline, body)
+        eventLoop.assumeIsolated().scheduleTask(deadline: instant.deadline, body)
     }
 }
 

@@ -30,6 +30,9 @@ public final class FileDisk: Disk {
     /// The file whose lock says that the directory is in use; it holds the process's number as text.
     public static let lockFile = "lock"
 
+    /// For so long after a write of the log more are expected, and work in the background makes pauses for them.
+    package static let busyAfterWrite = TimeAmount.milliseconds(50)
+
     public let directory: String
     private let directoryDescriptor: Int32
     let lockDescriptor: Int32
@@ -207,14 +210,11 @@ extension FileDisk {
         free(&removed)
     }
 
-    /// Of a file whose name is durably gone. One that is being read is left to its reader. It takes its time while others
-    /// fsync, but no longer than they take to append an eighth of it: whoever removes must keep pace with them.
+    /// Of a file whose name is durably gone. One that is being read is left to its reader.
     private func free(_ file: inout OpenFile?) {
         guard isKnownUniquelyReferenced(&file) else { return }
         let before = table.withLock { $0.appendedBytes }
-        file?.dwindle { size in
-            table.withLock { .now() < $0.lastFsync + .milliseconds(50) && $0.appendedBytes - before < size / 8 }
-        }
+        file?.dwindle { size in table.withLock { $0.mayFreeSlowly(size, since: before, at: .now()) } }
     }
 
     /// Cuts a file back to what was appended. Durably, if it could: the file may get the name of one that has no room ahead.
@@ -274,6 +274,13 @@ struct DescriptorTable {
     var lastFsync = NIODeadline.distantPast
 
     init(limit: Int) { self.limit = limit }
+
+    /// A file takes its time while others fsync, but no longer than they take to append an eighth of it: whoever removes must keep
+    /// pace with them.
+    /// - Parameter before: `appendedBytes` when it lost its name.
+    func mayFreeSlowly(_ size: Int, since before: Int, at now: NIODeadline) -> Bool {
+        now < lastFsync + FileDisk.busyAfterWrite && appendedBytes - before < size / 8
+    }
 
     mutating func find(_ name: String) -> OpenFile? {
         guard let place = open.index(forKey: name) else { return nil }

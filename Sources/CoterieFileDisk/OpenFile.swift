@@ -5,6 +5,7 @@
 // nothing of it to be seen.
 
 import CCoterieSystem
+import NIOCore
 
 #if canImport(Glibc)
     import Glibc
@@ -20,6 +21,7 @@ final class OpenFile: Sendable {
 
     /// Bytes that are freed at once.
     static let piece: off_t = 1 << 20
+    private static let pause = TimeAmount.milliseconds(2)
 
     init(_ number: Int32) {
         self.number = number
@@ -34,7 +36,7 @@ final class OpenFile: Sendable {
         guard fstat(number, &status) == 0, status.st_nlink == 0 else { return }
         for size in stride(from: (status.st_size - 1) / Self.piece * Self.piece, to: 0, by: -Int(Self.piece)) {
             guard hasTime(Int(status.st_size)), retrying({ ftruncate(number, size) }) == 0 else { return }
-            usleep(2_000)
+            coterie_sleep(Self.pause.nanoseconds)
         }
     }
 }

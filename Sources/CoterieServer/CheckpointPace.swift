@@ -1,9 +1,10 @@
-// A checkpoint that is written as fast as the disk takes it keeps the log's fsyncs waiting from its first piece to its last, and at all
-// owners together, who have logged equally much. So there are pauses between its pieces, as in PostgreSQL's spread checkpoints.
+// A checkpoint that is written as fast as the disk takes it keeps the log's fsyncs waiting from its first piece to its last.
+// So there are pauses between its pieces, as in PostgreSQL's spread checkpoints.
 //
 // What must hold: it pauses only while it has written more than twice what the log has since it began. Compaction waits for it: with
 // the next checkpoint due at the end of each, a busy log would grow for ever.
 
+import CoterieFileDisk
 import CoterieStorage
 import NIOCore
 
@@ -12,6 +13,10 @@ struct CheckpointPace {
     /// Bytes by which the one under way is ahead.
     private var lead: Int?
     private var lastLogged = NIODeadline.distantPast
+
+    /// A pause is as long as so many pieces.
+    private static let piecesInPause = 8
+    private static let longestPause = TimeAmount.milliseconds(8)
 
     /// Any work that is begun.
     mutating func note(_ work: DiskWork, at now: NIODeadline) {
@@ -25,15 +30,7 @@ struct CheckpointPace {
 
     /// After a piece; nil: none.
     func pause(afterPieceFrom began: NIODeadline, to now: NIODeadline) -> TimeAmount? {
-        guard let lead, lead > 0, began < lastLogged + .milliseconds(50) else { return nil }
-        return min(8 * (now - began), .milliseconds(8))
-    }
-}
-
-extension DiskWork {
-    fileprivate var appendedBytes: Int {
-        var count = 0
-        for case .append(let bytes, _) in steps { count += bytes.readableBytes }
-        return count
+        guard let lead, lead > 0, began < lastLogged + FileDisk.busyAfterWrite else { return nil }
+        return min(Self.piecesInPause * (now - began), Self.longestPause)
     }
 }

@@ -1,9 +1,9 @@
 // A commit costs the same for one write as for twenty: a message to each owner, their wakes, two fsyncs, the answers. On a fast disk
-// group commit finds only two or three that have come during the last fsync, so that half of a node's highest rate takes nearly all of
+// group commit finds only the few that have come during the last fsync, so that half of a node's highest rate takes nearly all of
 // its machine. Here commits keep a distance while writes come fast (Helland and others, "Group commit timers and high volume
 // transaction systems", 1987; PostgreSQL's `commit_delay`). To the machine that is a long tick.
 //
-// What must hold: no write waits beyond `longest` after the last commit, so none after a pause. Any other input ends the wait, and where
+// What must hold: no write waits beyond `longest` after the last commit, so none after a pause. Other inputs end the wait, and where
 // those are not rare there is none. Clients that wait for their answers before they write again are not waited for in vain.
 
 import CoteriePrimitives
@@ -56,7 +56,7 @@ struct CommitDelay {
     /// A client's write is minted.
     mutating func gather() { gathered += 1 }
 
-    /// Something has come that is neither that nor an acknowledgement.
+    /// Something has come that is neither that, nor an acknowledgement or an advert.
     mutating func hurry() {
         isHurried = true
         window.others += 1

@@ -91,7 +91,7 @@ final class DiskLanes: @unchecked Sendable {
 
     private func performOnThread(_ work: DiskWork, _ done: @escaping @Sendable (DiskCompletion) -> Void) {
         let (disk, eventLoop, lane) = (disk, eventLoop, work.lane)
-        let writes = !work.onlyReads
+        let writes = !work.onlyReads && !(lane == .background && work.steps.isEmpty)
         if writes { count(lane, 1) }
         let began = eventLoop.now
         pace.note(work, at: began)
@@ -141,12 +141,13 @@ extension DiskWork {
 
     /// Whether it does nothing but append a few bytes to the log.
     var isShortAppend: Bool {
-        guard lane == .write else { return false }
-        var bytes = 0
-        for step in steps {
-            guard case .append(let more, _) = step else { return false }
-            bytes += more.readableBytes
-        }
-        return bytes <= Self.shortAppendBytes
+        lane == .write && appendedBytes <= Self.shortAppendBytes
+            && steps.allSatisfy { if case .append = $0 { true } else { false } }
+    }
+
+    var appendedBytes: Int {
+        var count = 0
+        for case .append(let bytes, _) in steps { count += bytes.readableBytes }
+        return count
     }
 }

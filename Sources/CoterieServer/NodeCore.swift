@@ -307,7 +307,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     private func setCommitTimer(_ instant: Instant) {
         commitTimer?.cancel()
-        commitTimer = eventLoop.assumeIsolated().scheduleTask(deadline: NIODeadline(instant)) { [unowned self] in
+        commitTimer = eventLoop.assumeIsolated().scheduleTask(deadline: instant.deadline) { [unowned self] in
             commitTimer = nil
             network.touch()
         }
@@ -327,7 +327,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private func noteForCommit(_ input: borrowing Input, hasMinted: Bool, at now: Instant) {
         switch input {
         case .client, .connection(.request, _): if hasMinted { commit.gather() } else { commit.hurry() }
-        case .peer(.storeReply, _), .disk: break
+        case .peer(.storeReply, _), .peer(.adverts, _), .disk: break
         case .tickEnded: commit.tickEnded(at: now, underWay: machine.underWay)
         default: commit.hurry()
         }
@@ -338,7 +338,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     // MARK: Inputs and effects
 
     var now: Now {
-        let monotonic = Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds))
+        let monotonic = Instant(.now())
         // It has milliseconds: more often than that it need not be asked for.
         if monotonic - wallRead >= .milliseconds(1) {
             wall = WallTime(milliseconds: coterie_wall_clock())
@@ -444,7 +444,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     private func set(_ name: TimerName, _ instant: Instant) {
         timers.removeValue(forKey: name)?.cancel()
-        timers[name] = eventLoop.assumeIsolated().scheduleTask(deadline: NIODeadline(instant)) { [unowned self] in
+        timers[name] = eventLoop.assumeIsolated().scheduleTask(deadline: instant.deadline) { [unowned self] in
             if name == .background { longWork.run { [self] in fire(name) } } else { fire(name) }
         }
     }
@@ -537,8 +537,4 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         case .clockIsRight: logger.notice("this node's clock is that of most others again")
         }
     }
-}
-
-extension NIODeadline {
-    fileprivate init(_ instant: Instant) { self = .uptimeNanoseconds(UInt64(max(0, instant.nanoseconds))) }
 }

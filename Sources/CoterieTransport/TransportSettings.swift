@@ -72,7 +72,3 @@ public enum ConnectionSide: Hashable, Sendable {
     case accepted
     case dialled
 }
-
-extension TimeSpan {
-    package var timeAmount: TimeAmount { .nanoseconds(nanoseconds) }
-}

@@ -41,4 +41,14 @@ import Testing
         try disk.remove("a")
         withExtendedLifetime(reading) { #expect(lseek(reading.number, 0, SEEK_END) == length) }
     }
+
+    @Test func itTakesItsTimeOnlyBesideALogThatIsBusyAndNotTooFast() {
+        var table = DescriptorTable(limit: 1)
+        let now = NIODeadline.uptimeNanoseconds(1_000_000_000)
+        #expect(!table.mayFreeSlowly(800, since: 0, at: now), "nobody has fsynced")
+        (table.lastFsync, table.appendedBytes) = (now, 1_099)
+        #expect(table.mayFreeSlowly(800, since: 1_000, at: now))
+        #expect(!table.mayFreeSlowly(800, since: 999, at: now), "an eighth of it has come anew")
+        #expect(!table.mayFreeSlowly(800, since: 1_000, at: now + FileDisk.busyAfterWrite))
+    }
 }

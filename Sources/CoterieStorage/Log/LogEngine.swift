@@ -169,13 +169,7 @@ public final class LogEngine: StorageEngine {
             live[location.segment, default: (0, 0)].bytes += Int(location.length)
             live[location.segment, default: (0, 0)].records += 1
         }
-        let start = UnsafeRawBufferPointer(start: nil, count: 0)
-        for (_, keys) in index.snapshot {
-            keys.forEach(from: start) { _, _, location in
-                add(location)
-                return true
-            }
-        }
+        for group in index.groups { index.visitLocations(in: group, add) }
         for record in metadataRecords.values { add(record.location) }
         for segment in segments.all {
             let actual = live.removeValue(forKey: segment.number) ?? (0, 0)
