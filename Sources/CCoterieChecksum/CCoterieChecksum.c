@@ -64,12 +64,14 @@ FOLDING static uint32_t padded(uint32_t sum, const uint8_t *bytes, size_t count)
     return reduce(_mm_set_epi64x((int64_t)(piece >> 64), (int64_t)piece));
 }
 
-/// `count`: at least 16. The sum is not inverted, neither before nor after.
-FOLDING static uint32_t folded(uint32_t sum, const uint8_t *bytes, size_t count) {
-    const __m128i by512 = _mm_set_epi64x(0x01c6e41596, 0x0154442bd4);
-    const __m128i by128 = _mm_set_epi64x(0x00ccaa009e, 0x01751997d0);
+#define BY_128 _mm_set_epi64x(0x00ccaa009e, 0x01751997d0)
 
-    __m128i a = _mm_xor_si128(load(bytes), _mm_cvtsi32_si128((int)sum));
+/// `count`: at least 16. `sum` is added to the first 16; it is not inverted, neither before nor after.
+FOLDING static uint32_t folded(__m128i sum, const uint8_t *bytes, size_t count) {
+    const __m128i by512 = _mm_set_epi64x(0x01c6e41596, 0x0154442bd4);
+    const __m128i by128 = BY_128;
+
+    __m128i a = _mm_xor_si128(load(bytes), sum);
     size_t at = 16;
     if (count >= 64) {
         __m128i b = load(bytes + 16), c = load(bytes + 32), d = load(bytes + 48);
@@ -86,17 +88,33 @@ FOLDING static uint32_t folded(uint32_t sum, const uint8_t *bytes, size_t count)
     return reduce(a);
 }
 
-uint32_t coterie_crc32(uint32_t seed, const uint8_t *bytes, size_t count) {
-    if (count >= 4 && __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1")) {
-        return ~(count >= 16 ? folded(~seed, bytes, count) : padded(~seed, bytes, count));
-    }
-    return (uint32_t)crc32_z(seed, bytes, count);
+/// The same behind 16 more bytes.
+FOLDING static uint32_t folded_behind(uint64_t low, uint64_t high, const uint8_t *bytes, size_t count) {
+    return folded(fold(_mm_set_epi64x((int64_t)high, (int64_t)low), BY_128, _mm_setzero_si128()), bytes, count);
 }
 
-#else
-
-uint32_t coterie_crc32(uint32_t seed, const uint8_t *bytes, size_t count) {
-    return (uint32_t)crc32_z(seed, bytes, count);
-}
+static inline int can_fold(void) { return __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("sse4.1"); }
 
 #endif
+
+uint32_t coterie_crc32(uint32_t seed, const uint8_t *bytes, size_t count) {
+#if defined(__x86_64__)
+    if (count >= 4 && can_fold()) {
+        return ~(count >= 16 ? folded(_mm_cvtsi32_si128((int)~seed), bytes, count) : padded(~seed, bytes, count));
+    }
+#endif
+    return (uint32_t)crc32_z(seed, bytes, count);
+}
+
+uint32_t coterie_crc32_behind(uint32_t seed, uint64_t low, uint64_t high, const uint8_t *bytes, size_t count) {
+#if defined(__x86_64__)
+    if (count >= 16 && can_fold()) return ~folded_behind(low ^ (uint32_t)~seed, high, bytes, count);
+#endif
+#if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
+    uint64_t first[2] = {__builtin_bswap64(low), __builtin_bswap64(high)};
+#else
+    uint64_t first[2] = {low, high};
+#endif
+    seed = coterie_crc32(seed, (const uint8_t *)first, sizeof first);
+    return count == 0 ? seed : coterie_crc32(seed, bytes, count);
+}

@@ -10,6 +10,14 @@ import NIOCore
     return coterie_crc32(seed, start, bytes.count)
 }
 
+/// The same of two little-endian numbers and the bytes behind them. To sum them up where they have just been stored would wait for
+/// that memory.
+@inlinable package func crc32(_ low: UInt64, _ high: UInt64, _ bytes: UnsafeRawBufferPointer, continuing seed: UInt32)
+    -> UInt32
+{
+    coterie_crc32_behind(seed, low, high, bytes.bindMemory(to: UInt8.self).baseAddress, bytes.count)
+}
+
 extension ByteBuffer {
     /// The CRC-32 of the readable bytes.
     public func crc32() -> UInt32 {

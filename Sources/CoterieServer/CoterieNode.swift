@@ -75,6 +75,8 @@ public final class CoterieNode: Sendable {
         for note in layout.moves.isEmpty ? layout.placementNotes : [] {
             logger.warning("placement", metadata: ["note": "\(note)"])
         }
+        let phase = NodeMachine.Birth.phase(of: member.number)
+        (store.engine as? LogEngine)?.staggerCheckpoints(phase: phase)
         let lanes = DiskLanes(
             disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads,
             readAroundBytes: settings.readAroundBytes)
@@ -82,7 +84,7 @@ public final class CoterieNode: Sendable {
             NodeMachine.Birth(
                 member: member.number, nonce: nonce, layout: layout, settings: settings.replication,
                 limits: settings.limits, types: settings.types, storeIsDoubtful: store.isDoubtful,
-                knowledge: store.knowledge, phase: NodeMachine.Birth.phase(of: member.number),
+                knowledge: store.knowledge, phase: phase,
                 patience: settings.transport.patience),
             engine: store.engine)
         var transport = settings.transport

@@ -166,6 +166,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             return size > maxFrameBytes ? .tooLong(bytes: size) : .backlogFull
         }
         traffic.framesOut += 1
+        outbound.prefetchRoom()
         if outbound.readableBytes > Self.fullBytes { beginNextBuffer() }
         if patiently, settings.patience > .zero { waitForCompany() } else { markDirty() }
         if let pauseBytes, backlogBytes > pauseBytes { pauseReading() }

@@ -109,6 +109,7 @@ public struct PackedWrites: Hashable, Sendable {
             exchange: exchange, partition: partition, dot: dot, previous: previous, key: keyEnd - key.count ..< keyEnd,
             object: keyEnd + 4 ..< end)
         list.append(write)
+        bytes.prefetchRoom()
         return write
     }
 

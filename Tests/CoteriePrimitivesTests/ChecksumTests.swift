@@ -49,4 +49,17 @@ import Testing
             }
         }
     }
+
+    @Test func twoNumbersCountAsTheirBytes() {
+        var generator = SeededGenerator(seed: 16)
+        for count in 0 ... 150 {
+            let (low, high, seed) = (generator.next(), generator.next(), UInt32(truncatingIfNeeded: generator.next()))
+            let rest = (0 ..< count).map { _ in UInt8(truncatingIfNeeded: generator.next()) }
+            var whole = ByteBuffer()
+            whole.writeMultipleIntegers(low, high, endianness: .little)
+            whole.writeBytes(rest)
+            let expected = whole.withUnsafeReadableBytes { crc32($0, continuing: seed) }
+            #expect(rest.withUnsafeBytes { crc32(low, high, $0, continuing: seed) } == expected, "\(count) more bytes")
+        }
+    }
 }

@@ -321,6 +321,20 @@ import Testing
         #expect(Array(replayed.prefix(5)) == ["dot 1", "dot 2", "dot 3", "dot 4", "dot 5"])
     }
 
+    @Test(arguments: [0, 250, 750]) func aPhaseHastensTheFirstCheckpointAlone(phase: Int) throws {
+        let disk = SimulatedDisk(seed: 1)
+        var settings = LogEngine.Settings.still
+        (settings.checkpointBytes, settings.checkpointShare) = (100_000, 0)
+        let engine = try LogEngine.open(disk: disk, settings: settings)
+        engine.staggerCheckpoints(phase: phase)
+        var checkpointsAfter: [Int] = []
+        engine.beforeCheckpoint = { _ in checkpointsAfter.append(engine.counters.acceptedBytes / 10_000) }
+        defer { engine.beforeCheckpoint = nil }
+        for _ in 0 ..< 20 { try engine.commit([put("k", String(repeating: "v", count: 9_999))], on: disk) }
+        let first = try #require([0: 10, 250: 8, 750: 3][phase])
+        #expect(checkpointsAfter == [first, first + 10])
+    }
+
     @Test func aRefusedSummaryMeansNoCheckpoint() throws {
         let disk = SimulatedDisk(seed: 1)
         let engine = try LogEngine.open(disk: disk, settings: .still)

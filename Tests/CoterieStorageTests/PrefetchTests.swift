@@ -35,11 +35,11 @@ import Testing
     }
 
     /// Others come first, and pages are split, joined and emptied before an announced write comes.
-    @Test(arguments: 1 ... 5 as ClosedRange<UInt64>) func aWriteChangesItsOwnKeyWhateverWasAnnounced(seed: UInt64)
-        throws
-    {
+    /// Recent records then remember places that are another key's, or none.
+    @Test(arguments: 1 ... 5 as ClosedRange<UInt64>, [0, 20_000, 1 << 20])
+    func aWriteChangesItsOwnKeyWhateverWasAnnounced(seed: UInt64, recentBytes: Int) throws {
         var settings = LogEngine.Settings.still
-        settings.recentBytes = 0
+        settings.recentBytes = recentBytes
         let engine = try LogEngine.open(disk: SimulatedDisk(seed: 1), settings: settings)
         var random = SeededGenerator(seed: seed)
         var model: [String: String] = [:]
@@ -58,6 +58,9 @@ import Testing
                 try engine.apply(Batch([put(name, "\(round)")]))
                 model[name] = "\(round)"
             }
+            // Past the recent records, which would hide a wrong index.
+            let indexed = names.map { engine.reread(group(0), bytes($0)) }
+            try #require(indexed == names.map { model[$0].map { .found(bytes($0)) } ?? .absent })
             try #require(names.map { engine.text($0) } == names.map { model[$0] })
         }
         engine.checkInvariants()
@@ -84,5 +87,26 @@ import Testing
             if key.withUnsafeReadableBytes({ index.has($0, at: descent) }) { found += 1 }
         }
         #expect(found > keys.count * 9 / 10, "but for keys that share their head, it ends at the key itself")
+    }
+
+    /// As above, a wrong place would only be slow.
+    @Test func aRecordThatHasReplacedAnotherRemembersItsKeysPlace() throws {
+        let engine = try LogEngine.open(disk: SimulatedDisk(seed: 1), settings: .still)
+        let names = (0 ..< 3_000).map { "\($0)" + String(repeating: "x", count: 200) }
+        // The second fits the room of the first, the third does not.
+        for value in ["first", "again", String(repeating: "longer", count: 9)] {
+            for name in names { try engine.apply(Batch([put(name, value)])) }
+            let index = engine.index.snapshot[0].keys
+            for name in names {
+                try bytes(name).withUnsafeReadableBytes { key in
+                    let record = engine.queue.recent.prefetchRecord(of: key, in: group(0))
+                    let place = engine.queue.recent.place(ofRecordAt: try #require(record))
+                    var descent = Descent(key: 0 ..< 0, group: 0, isWrite: true)
+                    descent.go(to: place)
+                    try #require(index.hasPage(of: place) == (value != "first"))
+                    try #require(index.has(key, at: descent) == (value != "first"))
+                }
+            }
+        }
     }
 }

@@ -9,4 +9,7 @@
 /// count the references that it holds across the call.)
 __attribute__((pure)) uint32_t coterie_crc32(uint32_t seed, const uint8_t *bytes, size_t count);
 
+/// The same of sixteen bytes, given as two little-endian numbers, and `count` more.
+__attribute__((pure)) uint32_t coterie_crc32_behind(uint32_t seed, uint64_t low, uint64_t high, const uint8_t *bytes, size_t count);
+
 #endif

@@ -37,6 +37,18 @@ struct Branch: KeyRun, Sendable {
         return page
     }
 
+    /// Without a look at the pages.
+    @inline(__always)
+    func hasPage(_ page: Int) -> Bool { page < heads.count }
+
+    @inline(__always)
+    func prefetchReference(to page: Int) { pages.prefetch(element: page) }
+
+    @inline(__always)
+    func prefetchSlot(_ slot: Int, of page: Int) {
+        pages[page].bytes.prefetch(element: Page.headLength &+ Page.slotLength &* slot)
+    }
+
     /// As many as most pages have.
     @inline(__always)
     func prefetchSlots(of page: Int) { pages[page].bytes.prefetch(bytes: 608) }

@@ -15,9 +15,19 @@ struct Descent {
     /// Among the groups that have an index.
     let group: Int
     let isWrite: Bool
+    /// Where the key's record lies among the recent ones.
+    var recentRecord: Int?
+    /// Whether its places are those that the key had at its last write: nothing is searched then.
+    var isRemembered = false
     var branch = 0
     var page = 0
     var slot = 0
+
+    /// To a page that is there.
+    @inline(__always)
+    mutating func go(to place: IndexPlace) {
+        (branch, page, slot, isRemembered) = (place.branch, place.page, place.slot, true)
+    }
 }
 
 extension GroupIndex {
@@ -30,6 +40,12 @@ extension GroupIndex {
         }
     }
 
+    /// It reads what the level `branches` has asked for.
+    @inline(__always)
+    func hasPage(of place: IndexPlace) -> Bool {
+        place.branch < branches.count && branches[place.branch].hasPage(place.page)
+    }
+
     /// Of an index that has keys.
     @inline(__always)
     func prefetch(_ level: Descent.Level, of key: UnsafeRawBufferPointer, _ descent: inout Descent) {
@@ -37,6 +53,9 @@ extension GroupIndex {
         case .branches:
             heads.prefetch()
             branches.prefetch(bytes: MemoryLayout<Branch>.stride)
+        case .heads where descent.isRemembered: branches[descent.branch].prefetchReference(to: descent.page)
+        case .reference where descent.isRemembered: break
+        case .slots where descent.isRemembered: branches[descent.branch].prefetchSlot(descent.slot, of: descent.page)
         case .heads:
             descent.branch = heads.likelyPlace(for: key)
             branches[descent.branch].prefetchHeads()
@@ -45,7 +64,7 @@ extension GroupIndex {
         case .slots: branches[descent.branch].prefetchSlots(of: descent.page)
         case .cell:
             descent.slot = branches[descent.branch].pages[descent.page].bytes.withUnsafeBytes {
-                PageView($0).prefetchCell(of: key)
+                PageView($0).prefetchCell(of: key, likelyAt: descent.isRemembered ? descent.slot : .max)
             }
         }
     }

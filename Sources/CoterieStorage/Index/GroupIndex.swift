@@ -19,6 +19,8 @@ struct GroupIndex: Sendable {
     private(set) var count = 0
     private var pageBytes = 0
     private(set) var pages = 0
+    /// Of the key that was set last. Not known of a new one: more are likely to come, and move it.
+    private(set) var lastPlace = IndexPlace.unknown
 
     init() {}
 
@@ -45,6 +47,7 @@ struct GroupIndex: Sendable {
         if let descent, has(key, at: descent) {
             return replace(descent.branch, descent.page, descent.slot, by: location)
         }
+        lastPlace = .unknown
         guard let (branch, page) = place(of: key) else {
             var first = Page(room: Page.overheadPerKey + key.count)
             first.insert(key, location, at: 0)
@@ -60,7 +63,8 @@ struct GroupIndex: Sendable {
 
     @inline(__always)
     private mutating func replace(_ branch: Int, _ page: Int, _ index: Int, by location: Location) -> Location {
-        branches[branch].update(page, movesFirstKey: false) { page in
+        lastPlace = IndexPlace(branch: branch, page: page, slot: index)
+        return branches[branch].update(page, movesFirstKey: false) { page in
             let old = page.location(at: index)
             page.setLocation(location, at: index)
             return old

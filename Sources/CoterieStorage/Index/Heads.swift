@@ -26,7 +26,7 @@ struct Heads: Equatable, Sendable {
     static let tailLength = 56
     /// Of prefix and heads, to be known before they are fetched.
     private var prefixLength: Int32 = 0
-    private var count: Int32 = 0
+    private(set) var count: Int32 = 0
 
     init() {}
 

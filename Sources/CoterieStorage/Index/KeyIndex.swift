@@ -15,6 +15,8 @@ struct KeyIndex: Sendable {
     /// Of the accesses that are expected, and the first that no write has passed.
     private var descents: [Descent] = []
     private var nextDescent = 0
+    /// Of the key that was set last.
+    private(set) var lastPlace = IndexPlace.unknown
 
     init() {}
 
@@ -44,17 +46,23 @@ struct KeyIndex: Sendable {
     }
 
     @inline(__always)
-    mutating func expect(_ access: Access) {
+    mutating func expect(_ access: Access, recentRecord: Int?) {
         guard let place = place(of: access.group), indexes[place].keys.count > 0 else { return }
-        descents.append(Descent(key: access.key, group: place, isWrite: access.isWrite))
+        descents.append(Descent(key: access.key, group: place, isWrite: access.isWrite, recentRecord: recentRecord))
     }
 
     /// Of `find` and `set`, for all that is expected. Nothing may have changed since `expectNothing`.
+    /// - Parameter remembered: where the key of a recent record was.
     @inline(__always)
-    mutating func prefetch(in keys: UnsafeRawBufferPointer) {
+    mutating func prefetch(in keys: UnsafeRawBufferPointer, remembered: (Int) -> IndexPlace) {
         guard !descents.isEmpty else { return }
         // One by one: each is compiled for its level.
         prefetch(.branches, in: keys)
+        for place in descents.indices {
+            guard let record = descents[place].recentRecord else { continue }
+            let known = remembered(record)
+            if indexes[descents[place].group].keys.hasPage(of: known) { descents[place].go(to: known) }
+        }
         prefetch(.heads, in: keys)
         prefetch(.reference, in: keys)
         prefetch(.slots, in: keys)
@@ -85,6 +93,7 @@ struct KeyIndex: Sendable {
         let place = makePlace(for: group)
         let descent = takeDescent(in: place)
         let old = indexes[place].keys.set(key, location, after: descent)
+        lastPlace = indexes[place].keys.lastPlace
         if old == nil { count += 1 }
         change(place, key, from: old, to: location)
         return old

@@ -83,15 +83,18 @@ struct PageView {
         return (low, false)
     }
 
-    /// Of `search`. Neither prefix nor cells are read: the key is taken to be the last one with its head. Returns its index.
+    /// Of `search`. Neither prefix nor cells are read: the key is taken to be the likely one if that has its head, and else
+    /// the last one that has. Returns its index.
     @inline(__always)
-    func prefetchCell(of key: UnsafeRawBufferPointer) -> Int {
-        raw.prefetch(at: raw.count &- prefixLength, count: prefixLength)
+    func prefetchCell(of key: UnsafeRawBufferPointer, likelyAt likely: Int) -> Int {
+        raw.prefetch(at: raw.count &- prefixLength)
         raw.prefetch(at: raw.count &- 1)
         guard key.count >= prefixLength else { return 0 }
         let head = Self.head(of: key.part(prefixLength, key.count &- prefixLength))
-        let index = (0 ..< count).lastPlace { self.head(at: $0) > head }
-        raw.prefetch(at: cell(at: index), count: 128)
+        let isThere = likely < count && self.head(at: likely) == head
+        let index = isThere ? likely : (0 ..< count).lastPlace { self.head(at: $0) > head }
+        raw.prefetch(at: cell(at: index))
+        raw.prefetch(at: cell(at: index) &+ Page.cellHeadLength &+ key.count &- prefixLength &- 1)
         return index
     }
 

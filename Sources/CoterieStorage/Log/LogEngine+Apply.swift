@@ -82,6 +82,7 @@ extension LogEngine {
         let location = append(.put, flags, group, key, note, value)
         counters.acceptedBytes += key.count + value.count
         setLive(group, key, location)
+        queue.recent.note(index.lastPlace)
     }
 
     @inline(__always)

@@ -54,6 +54,10 @@ extension LogEngine {
         mayHaveWork = true
     }
 
+    /// Has the next checkpoint come sooner by `phase` thousandths of `checkpointBytes`. Owners log equally much: else all would be
+    /// slow at the same time.
+    public func staggerCheckpoints(phase: Int) { checkpoint.bytesSince += settings.checkpointBytes * phase / 1_000 }
+
     /// Whether a checkpoint or a removal is under way or wanted, or a step of compaction is in flight. While the store
     /// is read-only, only what is in flight counts.
     public var isWorkingInBackground: Bool {
@@ -152,7 +156,7 @@ extension LogEngine {
         }
     }
 
-    private static let checkpointSyncBytes = 1 << 20
+    private static let checkpointSyncBytes = 256 << 10
 
     private func takeSnapshot() {
         checkpoint.isRequested = false

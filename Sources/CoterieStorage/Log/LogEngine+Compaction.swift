@@ -63,7 +63,7 @@ struct CompactionState {
     /// Callers have stored so much.
     mutating func earn(_ bytes: Int, _ settings: LogEngine.Settings) {
         // What a run has earned and not used yet it needs to keep pace.
-        let most = run == nil ? settings.compactionRestBytes : 4 * settings.segmentBytes
+        let most = if case .none = run { settings.compactionRestBytes } else { 4 * settings.segmentBytes }
         readCredit = max(readCredit, min(readCredit + bytes * settings.compactionReadShare, most))
         earnedSinceLook += bytes
         if earnedSinceLook > settings.segmentBytes / 16 {

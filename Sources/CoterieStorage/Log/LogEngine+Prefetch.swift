@@ -5,22 +5,14 @@
 
 import CoteriePrimitives
 
-/// The steps of a look-up by hash whose memory is asked for ahead.
-enum PrefetchStep {
-    /// The place of the hash table that tells where a record is.
-    case way
-    /// The record. The way has to be read for it.
-    case target
-}
-
 extension LogEngine {
     public func prefetch(_ accesses: [Access], in keys: UnsafeRawBufferPointer) {
-        for access in accesses { _ = queue.recent.prefetch(.way, of: keys[in: access.key], in: access.group) }
+        for access in accesses { queue.recent.prefetchWay(to: keys[in: access.key], in: access.group) }
         index.expectNothing()
         for access in accesses {
-            let isRecent = queue.recent.prefetch(.target, of: keys[in: access.key], in: access.group)
-            if access.isWrite || !isRecent { index.expect(access) }
+            let record = queue.recent.prefetchRecord(of: keys[in: access.key], in: access.group)
+            if access.isWrite || record == nil { index.expect(access, recentRecord: record) }
         }
-        index.prefetch(in: keys)
+        index.prefetch(in: keys) { queue.recent.place(ofRecordAt: $0) }
     }
 }

@@ -3,6 +3,9 @@
 //
 // What must hold: what is found here is its key's newest record. So each put and removal that the log takes is told to `keep`, and
 // nothing else is but a record that the index points at in that moment.
+//
+// Before each record stands where its key was in the index when it was written, so that the next write need not search for it (as by
+// InnoDB's adaptive hash index). That is a guess: the index looks whether it is true.
 
 import CoteriePrimitives
 import NIOCore
@@ -30,6 +33,8 @@ struct RecentRecords: ~Copyable {
     private var copies = ReusedBuffer()
     /// How long a record is stands in the record itself: it is taken to be as long as the longer ones of late.
     private var prefetched = 0
+    /// Where in the ring the record lies that `keep` was told last; nil: nowhere.
+    private var lastKept: Int?
 
     /// A put's position, and a tag of 12 bits of its key's hash, by which most others are told apart without a look at them.
     private struct Put {
@@ -50,6 +55,7 @@ struct RecentRecords: ~Copyable {
     /// Notes a key's newest record. O(its bytes).
     @inline(__always)
     mutating func keep(_ record: UnsafeRawBufferPointer, _ head: RecordHead, _ key: UnsafeRawBufferPointer) {
+        lastKept = nil
         guard capacity > 0, head.kind == .put || head.kind == .remove else { return }
         if table.isEmpty {
             ring = ByteBuffer(capacity: capacity)
@@ -58,25 +64,46 @@ struct RecentRecords: ~Copyable {
         let hash = Self.hash(head.group, key)
         let (first, former) = (first(of: hash), place(of: hash))
         let room = Self.room(for: record.count)
-        guard head.kind == .put, room <= min(Self.longest, capacity) else {
+        guard head.kind == .put, record.count <= Self.longest, room <= capacity else {
             if let former { table[former] = Put() }
             return
         }
         prefetched = max(min(record.count, Self.mostPrefetched), prefetched - 1)
-        if let former, overwrite(table[former], with: record) { return }
+        if let former, overwrite(table[former], with: record) {
+            lastKept = start(of: table[former])
+            return
+        }
         if end + room > lap + capacity {
             lap += capacity
             end = lap
         }
         for place in (first ..< (former ?? first + Self.ways - 1)).reversed() { table[place + 1] = table[place] }
         table[first] = Put(hash, at: end)
-        ring.withVeryUnsafeMutableBytes { [start = end - lap] in $0.write(record, at: start) }
+        let start = start(of: table[first])
+        ring.withVeryUnsafeMutableBytes {
+            $0.store(IndexPlace.unknown.bits, at: start - IndexPlace.length)
+            $0.write(record, at: start)
+        }
+        lastKept = start
         end += room
+    }
+
+    /// Of the record that `keep` was told last.
+    @inline(__always)
+    mutating func note(_ place: IndexPlace) {
+        guard let lastKept else { return }
+        ring.withVeryUnsafeMutableBytes { $0.store(place.bits, at: lastKept - IndexPlace.length) }
+    }
+
+    /// What was noted of a record that `prefetchRecord` has found.
+    @inline(__always)
+    func place(ofRecordAt start: Int) -> IndexPlace {
+        ring.withVeryUnsafeBytes { IndexPlace(bits: $0.load(at: start - IndexPlace.length, as: UInt32.self)) }
     }
 
     /// What a record takes of the ring: the next of its key is often a byte longer.
     @inline(__always)
-    private static func room(for length: Int) -> Int { (length + 15) & ~15 }
+    private static func room(for length: Int) -> Int { (IndexPlace.length + length + 15) & ~15 }
 
     /// A record takes the room of the one that it replaces, so that keys which are written often push no others out. False where it does
     /// not fit there, or the ring will soon come round to it.
@@ -85,7 +112,7 @@ struct RecentRecords: ~Copyable {
         guard former.position + capacity - capacity / 8 >= end else { return false }
         return ring.withVeryUnsafeMutableBytes { [start = start(of: former)] raw in
             let length = RecordHead(.put, in: UnsafeRawBufferPointer(raw), at: start).length
-            guard record.count <= Self.room(for: length) else { return false }
+            guard Self.room(for: record.count) <= Self.room(for: length) else { return false }
             raw.write(record, at: start)
             return true
         }
@@ -138,18 +165,18 @@ struct RecentRecords: ~Copyable {
         return record.isOf(key, in: group, raw) && record.bodyIsIntact(in: raw) ? record : nil
     }
 
-    /// Of `value`. False: that will find nothing.
+    /// Of the places of the table that tell where a key's record is.
     @inline(__always)
-    func prefetch(_ step: PrefetchStep, of key: UnsafeRawBufferPointer, in group: Group) -> Bool {
-        guard !table.isEmpty else { return false }
-        let hash = Self.hash(group, key)
-        switch step {
-        case .way: table.withUnsafeBytes { $0.prefetch(at: first(of: hash) * MemoryLayout<Put>.stride) }
-        case .target:
-            guard let start = start(of: hash) else { return false }
-            ring.withVeryUnsafeBytes { $0.prefetch(at: start, count: prefetched + 63) }
-        }
-        return true
+    func prefetchWay(to key: UnsafeRawBufferPointer, in group: Group) {
+        table.withUnsafeBytes { $0.prefetch(at: first(of: Self.hash(group, key)) * MemoryLayout<Put>.stride) }
+    }
+
+    /// Reads the way. Returns where in the ring the record is likely to lie; nil: `value` will find nothing.
+    @inline(__always)
+    func prefetchRecord(of key: UnsafeRawBufferPointer, in group: Group) -> Int? {
+        guard !table.isEmpty, let start = start(of: Self.hash(group, key)) else { return nil }
+        ring.withVeryUnsafeBytes { $0.prefetch(at: start, count: prefetched + 63) }
+        return start
     }
 
     /// Where in the ring the put lies whose key has this hash, if it is still there.
@@ -160,17 +187,36 @@ struct RecentRecords: ~Copyable {
     }
 
     @inline(__always)
-    private func start(of put: Put) -> Int { put.position >= lap ? put.position - lap : put.position + capacity - lap }
-
-    @inline(__always)
-    private static func hash(_ group: Group, _ key: UnsafeRawBufferPointer) -> UInt64 {
-        UInt64(crc32(key, continuing: ContentDigest.seed(of: group)))
+    private func start(of put: Put) -> Int {
+        IndexPlace.length + (put.position >= lap ? put.position - lap : put.position + capacity - lap)
     }
 
+    /// 32 bits. A write asks for it four times: so it is one folded multiplication for eight bytes, as in wyhash. Keys that are made
+    /// to collide only push each other out.
+    @inline(__always)
+    private static func hash(_ group: Group, _ key: UnsafeRawBufferPointer) -> UInt64 {
+        func mixed(_ bits: UInt64) -> UInt64 {
+            let product = bits.multipliedFullWidth(by: 0x9e37_79b9_7f4a_7c15)
+            return product.high ^ product.low
+        }
+        var hash = mixed(UInt64(ContentDigest.seed(of: group)) << 32 | UInt64(truncatingIfNeeded: key.count))
+        var place = 0
+        while place &+ 8 < key.count {
+            hash = mixed(hash ^ key.load(at: place, as: UInt64.self))
+            place &+= 8
+        }
+        let last =
+            key.count >= 8 ? key.load(at: key.count &- 8, as: UInt64.self) : key.reduce(0) { $0 << 8 | UInt64($1) }
+        return mixed(mixed(hash ^ last)) >> 32
+    }
+
+    /// Without a branch for each way, which would often be guessed wrong.
     @inline(__always)
     private func place(of hash: UInt64) -> Int? {
         let first = first(of: hash)
-        return (first ..< first + Self.ways).first { table[$0].isOf(hash) }
+        var matches = 0
+        for way in 0 ..< Self.ways { matches |= (table[first &+ way].isOf(hash) ? 1 : 0) &<< way }
+        return matches == 0 ? nil : first &+ matches.trailingZeroBitCount
     }
 
     /// The first of the places for keys of a hash.

@@ -77,16 +77,14 @@ struct RecordHead: Equatable {
     func write(
         key: UnsafeRawBufferPointer, to raw: UnsafeMutableRawBufferPointer, segment: UInt32, offset: UInt32
     ) {
-        raw.store(kind.rawValue | flags, at: 4)
-        raw.store(group.n, at: 5)
-        raw.store(group.partition.rawValue, at: 6)
-        raw.store(UInt16(keyLength), at: 8)
-        raw.store(UInt16(noteLength), at: 10)
-        raw.store(UInt32(valueLength), at: 12)
-        raw.store(bodyChecksum, at: 16)
+        let low =
+            UInt64(kind.rawValue | flags) | UInt64(group.n) << 8 | UInt64(group.partition.rawValue) << 16
+            | UInt64(UInt16(keyLength)) << 32 | UInt64(UInt16(noteLength)) << 48
+        let high = UInt64(UInt32(valueLength)) | UInt64(bodyChecksum) << 32
+        raw.store(crc32(low, high, key, continuing: LogFormat.seed(segment, offset)), at: 0)
+        raw.store(low, at: 4)
+        raw.store(high, at: 12)
         raw.write(key, at: LogFormat.recordHeadLength)
-        let covered = UnsafeRawBufferPointer(raw).part(4, LogFormat.recordHeadLength - 4 + keyLength)
-        raw.store(crc32(covered, continuing: LogFormat.seed(segment, offset)), at: 0)
     }
 }
 

@@ -108,6 +108,7 @@ struct WriteQueue: ~Copyable {
             raw.write(value, at: LogFormat.recordHeadLength + key.count + note.count)
             recent.keep(UnsafeRawBufferPointer(raw), head, key)
         }
+        tail.prefetchRoom()
         appliedEnd += UInt64(length)
         return Location(segment: active, offset: offset, length: UInt32(length), checksum: head.bodyChecksum)
     }
