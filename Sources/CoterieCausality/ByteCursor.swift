@@ -10,6 +10,20 @@ extension UnsafeRawBufferPointer {
         defer { place += cursor.position }
         return try? cursor.dot()
     }
+
+    /// Nil unless the bytes are one dot and nothing else.
+    package var wholeDot: Dot? {
+        var cursor = ByteCursor(self)
+        guard let dot = try? cursor.dot(), cursor.remaining == 0 else { return nil }
+        return dot
+    }
+
+    /// The same of a vector.
+    package var wholeVector: VersionVector? {
+        var cursor = ByteCursor(self)
+        guard let vector = try? cursor.vector(), cursor.remaining == 0 else { return nil }
+        return vector
+    }
 }
 
 /// A strict reader over borrowed bytes. Each value has one encoding, everything else is a fault.

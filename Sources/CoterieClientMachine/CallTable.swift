@@ -14,6 +14,8 @@ struct CallTable: Sendable {
         /// 0: it is free.
         var sequence: UInt64 = 0
         var slot = 0
+        /// The call that was sent to the same node next.
+        var follower: UInt64 = 0
     }
 
     private var places = [Place](repeating: Place(), count: 64)
@@ -42,14 +44,23 @@ struct CallTable: Sendable {
         return slots[slot]?.changed(by: change)
     }
 
-    /// Advice: answers mostly come in the order of their calls, which have left the processor's caches meanwhile. So the calls that follow
-    /// this one are asked for, and of a nearer one, which was asked for before, its request.
+    /// Advice: a node was sent one call behind another.
+    mutating func note(_ sequence: UInt64, behind former: UInt64) {
+        if places[place(former)].sequence == former { places[place(former)].follower = sequence }
+    }
+
+    /// Advice: a node mostly answers in the order of its calls, which have left the processor's caches meanwhile. So those that follow
+    /// this one are asked for, and of nearer ones, which were asked for before, what they refer to.
     func prefetch(behind sequence: UInt64) {
-        if let slot = slot(sequence &+ 4) {
-            let size = MemoryLayout<Call?>.stride
-            slots.withUnsafeBytes { $0.prefetch(at: slot * size, count: size + 63) }
-        }
-        if let slot = slot(sequence &+ 2) { slots[slot]?.request.prefetch() }
+        var next = places[place(sequence)].follower
+        guard let first = slot(next) else { return }
+        slots[first]?.request.prefetchKeyAndOperation()
+        next = places[place(next)].follower
+        guard let second = slot(next) else { return }
+        slots[second]?.request.prefetch()
+        guard let third = slot(places[place(next)].follower) else { return }
+        let size = MemoryLayout<Call?>.stride
+        slots.withUnsafeBytes { $0.prefetch(at: third * size, count: size + 63) }
     }
 
     /// Takes a call numbered `next`.

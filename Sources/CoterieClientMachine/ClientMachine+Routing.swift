@@ -75,6 +75,7 @@ extension ClientMachine {
             return (left, call.attention(hedgeAfter: hedgeAfter))
         }
         guard let sent else { return }
+        calls.note(sequence, behind: exchange(&nodes[link.node].lastSent, with: sequence))
         count(sequence, from: sent.left, to: phase)
         look(by: sent.attention, into: &effects)
         if nodes[link.node].links[link.lane]?.silentSince == nil {
@@ -101,6 +102,7 @@ extension ClientMachine {
                 let place = i + shift < owners.count ? i + shift : i + shift - owners.count
                 guard let node = routes?[owners.lowerBound + place] else { continue }
                 best.improve(nodes[node], node, isOwner: true, byLoad: !call.isWrite, call.avoided, limit: laneLimit)
+                if call.isWrite, best.tier == .owner { break }
             }
         }
         if best.tier >= .other {

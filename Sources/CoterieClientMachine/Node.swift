@@ -24,6 +24,8 @@ struct Node: Sendable {
     var upLanes = 0
     /// Calls that wait for an answer over any of the links.
     var outstanding = 0
+    /// The call that it was sent last.
+    var lastSent: UInt64 = 0
     /// Attempts to connect that failed in a row, a connection that fell before it was of any use included.
     var failures = 0
     /// Until when no connection is tried.

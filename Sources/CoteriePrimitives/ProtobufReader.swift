@@ -113,6 +113,13 @@ public struct ProtobufReader {
         return value
     }
 
+    /// Shows `body` the bytes of a field where they lie.
+    @inlinable @inline(__always)
+    package mutating func withBytes<T>(_ body: (UnsafeRawBufferPointer) -> T) throws(ProtobufError) -> T {
+        defer { extendLifetime(bytes) }
+        return body(raw[in: try passDelimited()])
+    }
+
     /// The numbers of a packed fixed64 field.
     public mutating func packed() throws(ProtobufError) -> [UInt64] {
         let range = try passDelimited()

@@ -42,16 +42,62 @@ public struct Link: Hashable, Sendable {
 /// A value and its metadata.
 public struct Content: Hashable, Sendable {
     public var value: ByteBuffer
-    public var contentType: String
-    public var charset: String
-    public var contentEncoding: String
-    public var metadata: [NamedValue]
-    public var indexes: [NamedValue]
-    public var links: [Link]
+    public var contentType: String {
+        get { boxed?[0].contentType ?? Self.defaultContentType }
+        _modify { yield &details.contentType }
+    }
+    public var charset: String {
+        get { boxed?[0].charset ?? "" }
+        _modify { yield &details.charset }
+    }
+    public var contentEncoding: String {
+        get { boxed?[0].contentEncoding ?? "" }
+        _modify { yield &details.contentEncoding }
+    }
+    public var metadata: [NamedValue] {
+        get { boxed?[0].metadata ?? [] }
+        _modify { yield &details.metadata }
+    }
+    public var indexes: [NamedValue] {
+        get { boxed?[0].indexes ?? [] }
+        _modify { yield &details.indexes }
+    }
+    public var links: [Link] {
+        get { boxed?[0].links ?? [] }
+        _modify { yield &details.links }
+    }
     /// When it was written, by the hybrid clock of the owner that minted its dot. Nil until then.
     public var written: HybridTime?
 
     public static let defaultContentType = "application/octet-stream"
+
+    /// What most values do not have. Each copy of a content would count six references for it.
+    private struct Details: Hashable {
+        var contentType = Content.defaultContentType
+        var charset = ""
+        var contentEncoding = ""
+        var metadata: [NamedValue] = []
+        var indexes: [NamedValue] = []
+        var links: [Link] = []
+    }
+
+    /// One; nil exactly where all are as by default.
+    private var boxed: [Details]?
+
+    private var details: Details {
+        get { boxed?[0] ?? Details() }
+        _modify {
+            var box = boxed.take() ?? [Details()]
+            defer { if box[0] != Details() { boxed = box } }
+            yield &box[0]
+        }
+    }
+
+    /// Whether it is a value of the default type, and nothing goes with it but its time.
+    package var isBare: Bool { boxed == nil }
+
+    /// A value without metadata.
+    public init(_ value: ByteBuffer) { self.value = value }
 
     public init(
         _ value: ByteBuffer, contentType: String = Content.defaultContentType, charset: String = "",
@@ -59,19 +105,18 @@ public struct Content: Hashable, Sendable {
         written: HybridTime? = nil
     ) {
         self.value = value
-        self.contentType = contentType
-        self.charset = charset
-        self.contentEncoding = contentEncoding
-        self.metadata = metadata
-        self.indexes = indexes
-        self.links = links
         self.written = written
+        let details = Details(
+            contentType: contentType, charset: charset, contentEncoding: contentEncoding, metadata: metadata,
+            indexes: indexes, links: links)
+        if details != Details() { boxed = [details] }
     }
 }
 
 extension Content {
     /// The bytes of the value and of all that goes with it: what limits count. O(metadata).
     public var bytes: Int {
+        if isBare { return value.readableBytes + Self.defaultContentType.utf8.count }
         var sum = value.readableBytes + contentType.utf8.count + charset.utf8.count + contentEncoding.utf8.count
         for pair in metadata { sum += pair.name.utf8.count + pair.value.utf8.count }
         for pair in indexes { sum += pair.name.utf8.count + pair.value.utf8.count }
@@ -117,9 +162,19 @@ extension Content {
         let length = value.readableBytes
         out.write(atMost: 11 + varintSize(UInt64(length)) + length) {
             if let version { $0.byte(version) }
-            if length > 0 { $0.present(1, bytes: value) }
-            if let written { $0.present(2, fixed64: written.rawValue) }
+            encodeBare(into: &$0, written: written)
         }
+        if !isBare { encodeDetails(into: &out) }
+    }
+
+    /// The fields of value and time, which take at most 20 bytes beside the value's.
+    @inlinable @inline(__always)
+    package func encodeBare(into out: inout ByteWriter, written: HybridTime?) {
+        if value.readableBytes > 0 { out.present(1, bytes: value) }
+        if let written { out.present(2, fixed64: written.rawValue) }
+    }
+
+    private func encodeDetails(into out: inout ByteBuffer) {
         if contentType != Self.defaultContentType { out.writePresent(3, string: contentType) }
         out.writeField(4, string: charset)
         out.writeField(5, string: contentEncoding)
@@ -136,7 +191,7 @@ extension Content {
 
     /// About how many bytes the fields take: exact to within a few bytes where there is little metadata.
     public var expectedBytes: Int {
-        value.readableBytes + (contentType == Self.defaultContentType ? 14 : 16 + contentType.utf8.count)
+        value.readableBytes + (isBare || contentType == Self.defaultContentType ? 14 : 16 + contentType.utf8.count)
     }
 
     /// Reads a payload; the value shares its storage.
@@ -152,7 +207,9 @@ extension Content {
     }
 
     /// Reads the fields alone, as they stand within another message; the value shares its storage.
-    public init(fields: consuming ProtobufReader) throws(ProtobufError) {
+    public init(fields: consuming ProtobufReader) throws(ProtobufError) { try self.init(reading: &fields) }
+
+    package init(reading fields: inout ProtobufReader) throws(ProtobufError) {
         self.init(ByteBuffer())
         try read(&fields)
     }

@@ -59,8 +59,13 @@ public struct ClientRequest: Hashable, Sendable {
 
     /// Has its parts brought into the processor's caches, without looking at them.
     @inlinable @inline(__always)
-    public func prefetch() {
-        UnsafeRawBufferPointer(start: Unmanaged.passUnretained(parts).toOpaque(), count: 0).prefetch(at: 0, count: 128)
+    public func prefetch() { prefetchObject(of: parts, bytes: 192) }
+
+    /// The same of what they refer to, a while later.
+    @inlinable @inline(__always)
+    package func prefetchKeyAndOperation() {
+        prefetchObject(of: parts.key, bytes: 64)
+        if parts.operation.isWrite { prefetchObject(of: parts.operation, bytes: 192) }
     }
 
     public static func == (a: Self, b: Self) -> Bool {

@@ -7,6 +7,9 @@ import CoterieTypes
 import NIOCore
 
 extension Request {
+    /// Bytes of a value that is sooner moved behind its lengths than those are worked out.
+    private static let shortValue = 1 << 10
+
     func encode(into out: inout ByteBuffer) {
         out.write(atMost: 140 + request.key.bytes.readableBytes) {
             $0.field(1, fixed64: id.origin)
@@ -19,6 +22,13 @@ extension Request {
         }
         switch request.operation {
         case .get: break
+        case .put(let content, let context, nil) where content.isBare && content.value.readableBytes <= Self.shortValue:
+            out.write(atMost: 80 + content.value.readableBytes + (context.map(ByteWriter.size) ?? 0)) {
+                $0.present(8) {
+                    $0.present(1) { content.encodeBare(into: &$0, written: content.written) }
+                    if let context { $0.present(2, vector: context) }
+                }
+            }
         case .put(let content, let context, let condition):
             let size = content.expectedBytes
             out.writeField(8, expecting: size + 4) {
@@ -103,7 +113,7 @@ extension Operation {
         var condition: Condition?
         while try reader.next() {
             switch reader.field {
-            case 1: content = try Content(fields: reader.message())
+            case 1: content = try reader.message(Content.init(reading:))
             case 2: context = try reader.vector()
             case 3: condition = try Condition(decoding: reader.message())
             default: try reader.skip()

@@ -146,9 +146,8 @@ extension Receipt {
                 responders.append(try reader.message(Responder.init(decoding:)))
             case 12: duration = try reader.span()
             case 13:
-                var dot = try reader.slice()
-                guard let event = dot.readDot(), dot.readableBytes == 0 else { throw .valueOutOfRange(field: 13) }
-                written = event
+                written = try reader.withBytes { $0.wholeDot }
+                if written == nil { throw .valueOutOfRange(field: 13) }
             case 14: round = try reader.varint()
             default: try reader.skip()
             }

@@ -22,16 +22,12 @@ extension ProtobufReader {
     }
 
     mutating func vector() throws(ProtobufError) -> VersionVector {
-        var bytes = try slice()
-        guard let vector = bytes.readVersionVector(), bytes.readableBytes == 0 else {
-            throw .malformedValue(field: field)
-        }
+        guard let vector = try withBytes({ $0.wholeVector }) else { throw .malformedValue(field: field) }
         return vector
     }
 
     mutating func dot() throws(ProtobufError) -> Dot {
-        var bytes = try slice()
-        guard let dot = bytes.readDot(), bytes.readableBytes == 0 else { throw .malformedValue(field: field) }
+        guard let dot = try withBytes({ $0.wholeDot }) else { throw .malformedValue(field: field) }
         return dot
     }
 

@@ -1,6 +1,7 @@
 // The requests that an owner remembers, against a plain list of them.
 
 import CoteriePrimitives
+import CoterieRing
 import CoterieWire
 import Testing
 
@@ -32,6 +33,32 @@ import Testing
                 #expect(remembered[asked] == list.first { $0.id == asked }.map { .underWay($0.slot) })
                 #expect(
                     remembered.mayHaveForgotten(asked) == (gone[asked.origin].map { asked.sequence <= $0 } ?? false))
+            }
+        }
+    }
+
+    /// Mostly in the order of the requests; some overtake others, and some come when their request has fallen out.
+    @Test(arguments: [1, 7, 300]) func anAnswerIsThatOfItsOwnRequest(limit: Int) {
+        var generator = SeededGenerator(seed: UInt64(limit))
+        var remembered = RememberedRequests(limit: limit, bytes: 0)
+        var (begun, waiting): ([RequestID], [Int]) = ([], [])
+        var answers: [Int: RememberedRequests.Memory] = [:]
+        for step in 0 ..< 1_000 {
+            // Each sequence is that of two senders.
+            begun.append(RequestID(origin: UInt64(step % 2), sequence: UInt64(step / 2)))
+            remembered.begin(begun[step], slot: UInt64(step))
+            waiting.append(step)
+            while !waiting.isEmpty, generator.chance(1, in: 2) {
+                let number = waiting.remove(at: generator.chance(1, in: 4) ? generator.below(waiting.count) : 0)
+                let reply = ClientReply(
+                    result: .failed(Failure(.timeout, "\(number)")),
+                    receipt: Receipt(coordinator: MemberNumber(1), epoch: Epoch(1)))
+                remembered.finish(begun[number], with: reply)
+                answers[number] = .answered(reply)
+            }
+            for number in begun.indices.suffix(min(limit + 1, 40)) {
+                let expected = number > step - limit ? answers[number] ?? .underWay(UInt64(number)) : nil
+                #expect(remembered[begun[number]] == expected)
             }
         }
     }

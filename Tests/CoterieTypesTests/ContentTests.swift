@@ -40,6 +40,28 @@ struct ContentTests {
         }
     }
 
+    @Test func eachDetailChangesInOneCopyAndLeavesNoTraceWhenTakenBack() throws {
+        let bare = Content(full.value, written: full.written)
+        let changes: [(inout Content, Content) -> Void] = [
+            { $0.contentType = $1.contentType }, { $0.charset = $1.charset },
+            { $0.contentEncoding = $1.contentEncoding }, { $0.metadata = $1.metadata }, { $0.indexes = $1.indexes },
+            { $0.links = $1.links },
+        ]
+        var all = bare
+        for change in changes {
+            let before = all
+            change(&all, full)
+            #expect(all != before)
+            var one = bare
+            change(&one, full)
+            #expect(!one.isBare && one.bytes != bare.bytes)
+            #expect(try Content(decoding: one.encoded()) == one)
+            change(&one, bare)
+            #expect(one.isBare && one == bare)
+        }
+        #expect(all == full)
+    }
+
     @Test func thePayloadOfVersionOneNeverChanges() throws {
         let plain = Content(ByteBuffer(string: "milk"), written: HybridTime(rawValue: 0x0102_0304_0506_0708))
         let bytes: [UInt8] = [1, 0x0a, 4, 0x6d, 0x69, 0x6c, 0x6b, 0x11, 8, 7, 6, 5, 4, 3, 2, 1]

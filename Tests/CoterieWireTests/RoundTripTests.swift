@@ -138,6 +138,20 @@ struct RoundTripTests {
         }
     }
 
+    /// Short ones are written before their lengths are known, which have one byte or two.
+    @Test(arguments: [0, 1, 40]) func aBareValueOfAnyLengthComesBack(entries: Int) throws {
+        var random = RandomMessages(seed: 1)
+        let context = entries == 0 ? nil : VersionVector((0 ..< entries).map { _ in random.dot() })
+        for length in 0 ... 1_100 {
+            let written = length.isMultiple(of: 2) ? HybridTime(rawValue: .max) : nil
+            let content = Content(ByteBuffer(repeating: 7, count: length), written: written)
+            let message = Samples.request(.put(content, context: context, condition: nil))
+            var frame = ByteBuffer()
+            message.encode(into: &frame)
+            try #require(try decodeOne(frame) == message, "\(length) bytes")
+        }
+    }
+
     @Test func fieldsOfANewerSchemaAreSkipped() throws {
         for (name, message) in Samples.all {
             var bytes = ByteBuffer()

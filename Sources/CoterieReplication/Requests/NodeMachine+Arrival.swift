@@ -142,7 +142,7 @@ extension NodeMachine {
                     .valueTooLarge,
                     "the value with its metadata has \(size) bytes; at most \(limits.maxValueBytes) are allowed")
             }
-            let entries = content.metadata.count + content.indexes.count + content.links.count
+            let entries = content.isBare ? 0 : content.metadata.count + content.indexes.count + content.links.count
             if entries > Content.maxWrittenEntries {
                 throw Failure(
                     .valueTooLarge,

@@ -27,7 +27,12 @@ struct RememberedRequests {
     private var pieces: [[Entry]] = []
     private static let pieceCount = 256
     private var begun = 0
-    private var origins: [UInt64: Origin] = [:]
+    /// Where the next answer is looked for first: most come in the order of their requests.
+    private var behindAnswered = 0
+    private var origins: [Origin] = []
+    private var originIndexes: [UInt64: Int] = [:]
+    /// Of the last request. Mostly more of its origin follow, which is not hashed for them.
+    private var lastOrigin: (name: UInt64, index: Int)?
     /// Those that were answered with an object, the oldest first, and how many more bytes they may take.
     private var objects: Deque<(id: RequestID, bytes: Int)> = []
     private var room: Int
@@ -42,7 +47,15 @@ struct RememberedRequests {
         place(of: id).map { pieces[$0 / Self.pieceCount][$0 % Self.pieceCount].memory }
     }
 
-    private func place(of id: RequestID) -> Int? { origins[id.origin]?.place(of: id.sequence) }
+    private func place(of id: RequestID) -> Int? { origin(of: id).flatMap { origins[$0].place(of: id.sequence) } }
+
+    private func origin(of id: RequestID) -> Int? {
+        lastOrigin?.name == id.origin ? lastOrigin?.index : originIndexes[id.origin]
+    }
+
+    private func has(_ id: RequestID, at place: Int) -> Bool {
+        place < min(begun, limit) && pieces[place / Self.pieceCount][place % Self.pieceCount].id == id
+    }
 
     /// Remembers a request that begins. Amortised O(1) where its origin's requests come nearly in order.
     mutating func begin(_ id: RequestID, slot: UInt64) { remember(id, .underWay(slot)) }
@@ -65,7 +78,8 @@ struct RememberedRequests {
     }
 
     private mutating func replace(_ id: RequestID, by memory: Memory) {
-        guard let place = place(of: id) else { return }
+        guard let place = has(id, at: behindAnswered) ? behindAnswered : place(of: id) else { return }
+        behindAnswered = place + 1
         pieces[place / Self.pieceCount][place % Self.pieceCount].memory = memory
     }
 
@@ -85,20 +99,29 @@ struct RememberedRequests {
         let (piece, index) = (place / Self.pieceCount, place % Self.pieceCount)
         if begun >= limit {
             let oldest = pieces[piece][index].id
-            origins[oldest.origin]?.forget(oldest.sequence)
+            if let origin = origin(of: oldest) { origins[origin].forget(oldest.sequence) }
+            // Those that go next have long left the processor's caches.
+            pieces[piece].prefetch(element: index + 12)
+            if index + 4 < pieces[piece].count { prefetchObject(of: pieces[piece][index + 4].memory, bytes: 320) }
         } else if index == 0 {
             pieces.append([])
             pieces[piece].reserveCapacity(min(Self.pieceCount, limit))
         }
         begun += 1
-        origins[id.origin, default: Origin()].add(id.sequence, at: place)
+        let origin = origin(of: id) ?? origins.count
+        if origin == origins.count {
+            originIndexes[id.origin] = origin
+            origins.append(Origin())
+        }
+        lastOrigin = (id.origin, origin)
+        origins[origin].add(id.sequence, at: place)
         return place
     }
 
     /// Whether a request that is not remembered may have been carried and fallen out since: then it must not be carried
     /// again. An origin counts its requests upwards, so what is above all that fell out has not been here.
     func mayHaveForgotten(_ id: RequestID) -> Bool {
-        origins[id.origin]?.forgotten.map { id.sequence <= $0 } ?? false
+        origin(of: id).flatMap { origins[$0].forgotten }.map { id.sequence <= $0 } ?? false
     }
 }
 
@@ -118,13 +141,18 @@ private struct Origin {
 
     /// One that is not there.
     mutating func add(_ sequence: UInt64, at place: Int) {
-        requests.insert((sequence, place), at: index(of: sequence))
+        let index = index(of: sequence)
+        if index == requests.count {
+            requests.append((sequence, place))
+        } else {
+            requests.insert((sequence, place), at: index)
+        }
         most = max(most, requests.count)
     }
 
     /// One that is there.
     mutating func forget(_ sequence: UInt64) {
-        requests.remove(at: requests.first?.sequence == sequence ? 0 : index(of: sequence))
+        if requests[0].sequence == sequence { requests.removeFirst() } else { requests.remove(at: index(of: sequence)) }
         forgotten = max(forgotten ?? 0, sequence)
         // The room that a burst has needed is given back.
         if 4 * requests.count < most { (requests, most) = (Deque(Array(requests)), requests.count) }
