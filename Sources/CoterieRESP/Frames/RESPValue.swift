@@ -140,7 +140,7 @@ extension ByteBuffer {
 
 extension ByteWriter {
     /// A sign, a number and the end of the line: at most 23 bytes.
-    fileprivate mutating func head(_ sign: Unicode.Scalar, _ number: Int64) {
+    package mutating func head(_ sign: Unicode.Scalar, _ number: Int64) {
         byte(UInt8(ascii: sign))
         if number < 0 { byte(UInt8(ascii: "-")) }
         digits(number.magnitude)
@@ -152,7 +152,7 @@ extension ByteWriter {
         byte(UInt8(ascii: "0") + UInt8(number % 10))
     }
 
-    fileprivate mutating func endLine() { integer(UInt16(0x0d0a)) }
+    package mutating func endLine() { integer(UInt16(0x0d0a)) }
 }
 
 extension Double {

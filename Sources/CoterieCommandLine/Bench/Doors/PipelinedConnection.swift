@@ -38,7 +38,8 @@ final class PipelinedConnection<Spoken: Dialect>: ChannelInboundHandler {
 
     func ask(_ request: BenchRequest, tag: Int) {
         dialect.ask(request)
-        asked.append(Asked(tag: tag, isRead: request.value == nil, at: .now()))
+        let ofThisTick = unsent > 0 ? asked.last?.at : nil
+        asked.append(Asked(tag: tag, isRead: request.value == nil, at: ofThisTick ?? .now()))
         unsent += 1
     }
 

@@ -13,8 +13,6 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
     private struct Place {
         let endpoint: Endpoint
         var connection: PipelinedConnection<Spoken>?
-        /// Whether it stands in `room`.
-        var isListed = false
     }
 
     let eventLoop: any EventLoop
@@ -23,6 +21,8 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
     private var places: [Place]
     /// Places whose pipelines have room, each once. Some may have lost it since, or their connection.
     private var room = Deque<Int>()
+    /// Whether each stands there. As a part of `Place` its type would be looked up at each answer.
+    private var isListed: [Bool]
     /// The place that took the last request for which none had room.
     private var lastCrowded = 0
     private var unsent: [PipelinedConnection<Spoken>] = []
@@ -46,6 +46,7 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
         places = stride(from: number, to: plan.connections, by: plan.threads).map {
             Place(endpoint: plan.endpoints[$0 % plan.endpoints.count])
         }
+        isListed = places.map { _ in false }
         notDialled = places.indices
         untried = Set(places.indices)
     }
@@ -106,15 +107,15 @@ final class PipeliningClient<Spoken: Dialect>: BenchClient, @unchecked Sendable 
 
     private func withRoom() -> PipelinedConnection<Spoken>? {
         while let place = room.popFirst() {
-            places[place].isListed = false
+            isListed[place] = false
             if let connection = places[place].connection, connection.hasRoom { return connection }
         }
         return nil
     }
 
     private func list(_ place: Int) {
-        guard !places[place].isListed else { return }
-        places[place].isListed = true
+        guard !isListed[place] else { return }
+        isListed[place] = true
         room.append(place)
     }
 

@@ -1,6 +1,7 @@
 // GET and SET in the second version of Redis' protocol. Without quorums nothing is said that Redis itself does not know.
 
 import CoteriePrimitives
+import CoterieRESP
 import CoterieRing
 import CoterieWire
 import NIOCore
@@ -25,20 +26,19 @@ struct RedisDialect: Dialect {
 
     mutating func ask(_ request: BenchRequest) {
         let name = request.key.key
-        output.writeStaticString(request.value == nil ? "*2\r\n$3\r\nGET\r\n" : "*3\r\n$3\r\nSET\r\n")
-        begin(prefix.readableBytes + name.readableBytes)
-        output.writeImmutableBuffer(prefix)
-        finish(with: name)
-        guard let value = request.value else { return }
-        begin(value.readableBytes)
-        finish(with: value)
-    }
-
-    private mutating func begin(_ length: Int) { output.writeString("$" + String(length) + "\r\n") }
-
-    private mutating func finish(with bytes: ByteBuffer) {
-        output.writeImmutableBuffer(bytes)
-        output.writeStaticString("\r\n")
+        let length = prefix.readableBytes + name.readableBytes
+        let command: StaticString = request.value == nil ? "*2\r\n$3\r\nGET\r\n" : "*3\r\n$3\r\nSET\r\n"
+        output.write(atMost: 64 + length + (request.value?.readableBytes ?? 0)) { [prefix] out in
+            command.withUTF8Buffer { out.raw(UnsafeRawBufferPointer($0)) }
+            out.head("$", Int64(length))
+            out.raw(prefix)
+            out.raw(name)
+            out.endLine()
+            guard let value = request.value else { return }
+            out.head("$", Int64(value.readableBytes))
+            out.raw(value)
+            out.endLine()
+        }
     }
 
     mutating func takeOutput() -> [ByteBuffer] {
