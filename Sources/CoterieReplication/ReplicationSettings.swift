@@ -42,7 +42,7 @@ public struct ReplicationSettings: Hashable, Sendable {
 
     /// How often owners tell each other what they have handled, and look for what they lack.
     public var exchangeInterval = TimeSpan.milliseconds(1_000)
-    /// They tell it sooner where so many events have become durable; 1 or more.
+    /// They tell it sooner while they are busy: of each group once in so many durable events of all; 1 or more.
     public var exchangeEvents = 16_384
     /// How many groups ask for what they lack at once.
     public var pullsAtOnce = 8

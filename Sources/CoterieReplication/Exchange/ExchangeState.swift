@@ -15,8 +15,7 @@ struct ExchangeState {
 
     /// How often this life has advertised.
     var adverts: UInt64 = 0
-    /// Where the journal began when all that had grown was last advertised.
-    var advertisedUpTo: UInt64 = 0
+    var turns = AdvertTurns()
     /// Who was to be asked last, of groups that still lack something.
     var lastSource: [Group: MemberNumber] = [:]
     private var lastExchange: UInt64

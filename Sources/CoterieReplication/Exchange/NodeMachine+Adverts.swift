@@ -36,7 +36,7 @@ extension NodeMachine {
         exchanges.giveUp(olderThan: settings.repairTimeout, at: now.monotonic)
         // Repairs ask for no barrier of their own, and only what is durable is told.
         if knowledge.hasJournal { barriers.await(.told, .durable) }
-        advertiseGrown(&effects)
+        advertiseUnlessBusy(now, &effects)
         lookForLacking(now, &effects)
         tendFolds(now)
         tendMarkers(now, &effects)
@@ -45,16 +45,23 @@ extension NodeMachine {
 
     /// Events have become durable. After very many the tick is not waited for: indexes would have megabytes by then, which each
     /// checkpoint has to write while requests wait.
-    func advertiseIfBusy(_ effects: inout Effects) {
-        guard knowledge.journalStart - exchanges.advertisedUpTo >= settings.exchangeEvents, service == .serving,
-            !isStopping
-        else { return }
-        advertiseGrown(&effects)
+    func advertiseIfBusy(_ now: Now, _ effects: inout Effects) {
+        guard service == .serving, !isStopping else { return }
+        let stripes = exchanges.turns.take(
+            durable: knowledge.journalStart, eachAfter: settings.exchangeEvents, at: now.monotonic)
+        if !stripes.isEmpty { advertiseGrown(in: stripes, &effects) }
     }
 
-    private func advertiseGrown(_ effects: inout Effects) {
-        exchanges.advertisedUpTo = knowledge.journalStart
-        let grown = knowledge.unadvertised
+    /// All that has grown; later, where each stripe has just had its turn.
+    func advertiseUnlessBusy(_ now: Now, _ effects: inout Effects) {
+        guard service == .serving, !hasStopped else { return }
+        let respite = exchanges.turns.respite(
+            durable: knowledge.journalStart, interval: settings.exchangeInterval, at: now.monotonic)
+        if let respite { effects.append(.setTimer(.adverts, at: respite)) } else { advertiseGrown(in: .all, &effects) }
+    }
+
+    private func advertiseGrown(in stripes: Stripes, _ effects: inout Effects) {
+        let grown = knowledge.unadvertised(in: stripes)
         for group in grown { knowledge.update(group) { $0.isUnadvertised = false } }
         advertise(grown, &effects)
         for group in grown { forget(group) }
@@ -141,10 +148,10 @@ extension NodeMachine {
         for group in exchanges.suspects.sorted() {
             // Who takes a slot over gets what it lacks with the scan, and after it as any owner.
             if !transition.takeovers.isEmpty, transition.takeovers[group.partition]?.isDone == false { continue }
-            let known = knowledge[group]
+            let own = knowledge.clock(of: group)
             let before = exchanges.settled[group] ?? [:]
             var settled: [MemberNumber: PartitionClock] = [:]
-            for (member, heard) in known.heard where !heard.clock.isSubset(of: known.clock) {
+            for (member, heard) in knowledge.heard(of: group) where !heard.clock.isSubset(of: own) {
                 settled[member] = heard.clock
             }
             exchanges.settled[group] = settled.isEmpty ? nil : settled
@@ -155,7 +162,7 @@ extension NodeMachine {
             }
             let sources = before.keys.sorted().filter { member in
                 guard let clock = before[member], isReachable(member) else { return false }
-                return !clock.isSubset(of: known.clock)
+                return !clock.isSubset(of: own)
             }
             if !sources.isEmpty { lacking.append(group.partition) }
             guard !exchanges.isPulling(group) else { continue }

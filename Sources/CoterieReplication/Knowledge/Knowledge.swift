@@ -21,17 +21,19 @@ import NIOCore
 public final class Knowledge {
     private var groups: [Group: GroupKnowledge] {
         _read {
-            if !unindexed.isEmpty { index() }
+            indexAll()
             yield lagging
         }
         _modify {
-            if !unindexed.isEmpty { index() }
+            indexAll()
             yield &lagging
         }
     }
     /// The same for whoever needs only clocks: the indexes lack what is `unindexed`.
     private var lagging: [Group: GroupKnowledge] = [:]
-    private var unindexed = UnindexedEvents()
+    /// By stripe, and which have some.
+    private var unindexed = Array(repeating: UnindexedEvents(), count: Stripes.count)
+    private var laggingStripes = Stripes()
     /// Handled and not durable, in the order of the log; the first one's position.
     private var journal: [(group: Group, dot: Dot)] = []
     private(set) var journalStart: UInt64 = 0
@@ -50,12 +52,18 @@ public final class Knowledge {
 
     public init() {}
 
-    subscript(_ group: Group) -> GroupKnowledge { groups[group] ?? GroupKnowledge() }
+    subscript(_ group: Group) -> GroupKnowledge {
+        index(group.stripe)
+        return lagging[group] ?? GroupKnowledge()
+    }
 
     /// Without a copy of all else that is known of the group.
     func clock(of group: Group) -> PartitionClock {
         lagging.index(forKey: group).map { lagging.values[$0].clock } ?? PartitionClock()
     }
+
+    /// The same of what the other owners have told.
+    func heard(of group: Group) -> [MemberNumber: HeardClock] { lagging[group]?.heard ?? [:] }
 
     func hasHandled(_ dot: Dot, in group: Group) -> Bool {
         guard let place = lagging.index(forKey: group) else { return false }
@@ -64,18 +72,23 @@ public final class Knowledge {
     }
 
     func update<T>(_ group: Group, _ change: (inout GroupKnowledge) -> T) -> T {
-        change(&groups[group, default: GroupKnowledge()])
+        index(group.stripe)
+        return change(&lagging[group, default: GroupKnowledge()])
     }
 
     /// Groups of which anything is known, ascending.
-    var known: [Group] { groups.keys.sorted() }
+    var known: [Group] { lagging.keys.sorted() }
 
     /// Groups whose durable clock has grown since it was last told, ascending.
-    var unadvertised: [Group] { known { $0.isUnadvertised } }
+    func unadvertised(in stripes: Stripes) -> [Group] { known(in: stripes) { $0.isUnadvertised } }
 
-    private func known(where isWanted: (borrowing GroupKnowledge) -> Bool) -> [Group] {
+    /// `isWanted` must not look at the index.
+    private func known(in stripes: Stripes = .all, where isWanted: (borrowing GroupKnowledge) -> Bool) -> [Group] {
         var wanted: [Group] = []
-        for place in groups.indices where isWanted(groups.values[place]) { wanted.append(groups.keys[place]) }
+        for place in lagging.indices
+        where stripes.contains(Stripes(lagging.keys[place].stripe)) && isWanted(lagging.values[place]) {
+            wanted.append(lagging.keys[place])
+        }
         wanted.sort()
         return wanted
     }
@@ -127,19 +140,30 @@ public final class Knowledge {
 
     /// The same of one.
     func handle(_ dot: Dot, of key: UnsafeRawBufferPointer, in group: Group) {
-        if lagging[group, default: GroupKnowledge()].handleUnindexed(dot) { unindexed.add(dot, of: key, in: group) }
         journal.append((group, dot))
-        if unindexed.isFull { index() }
+        guard lagging[group, default: GroupKnowledge()].handleUnindexed(dot) else { return }
+        unindexed[group.stripe].add(dot, of: key, in: group)
+        laggingStripes.formUnion(Stripes(group.stripe))
+        if unindexed[group.stripe].isFull { index(group.stripe) }
     }
 
-    private func index() {
-        unindexed.drain { group, dot, key in lagging[group, default: GroupKnowledge()].index(dot, of: key) }
+    /// Advice: an event of the group is about to be handled.
+    func prefetch(_ group: Group) {
+        guard let place = lagging.index(forKey: group) else { return }
+        return { (known: inout GroupKnowledge) in prefetchObject(of: known.clock, bytes: 128) }(&lagging.values[place])
+    }
+
+    private func indexAll() { while let stripe = laggingStripes.first { index(stripe) } }
+
+    private func index(_ stripe: Int) {
+        guard laggingStripes.remove(Stripes(stripe)) != nil else { return }
+        unindexed[stripe].drain { group, dot, key in lagging[group, default: GroupKnowledge()].index(dot, of: key) }
     }
 
     /// Events of a key that is gone are handled: a record that names them has just been applied.
     func handleAbsent(_ dots: [Dot], in group: Group) {
         guard !dots.isEmpty else { return }
-        groups[group, default: GroupKnowledge()].handleAbsent(dots)
+        update(group) { $0.handleAbsent(dots) }
         for dot in dots { journal.append((group, dot)) }
     }
 
@@ -147,16 +171,18 @@ public final class Knowledge {
     /// identity up to there, and the others have told so. (The index alone proves nothing: it may have forgotten early.)
     /// O(entries × owners).
     func isEverywhere(_ context: VersionVector, in group: Group, others: [MemberNumber]) -> Bool {
-        groups[group]?.isEverywhere(context, others: others) ?? false
+        index(group.stripe)
+        return lagging[group]?.isEverywhere(context, others: others) ?? false
     }
 
     /// Has the largest indexes forget early, until all together have no more than so many bytes or nothing that they may forget.
+    /// Events that are not indexed yet are no reason for it.
     /// - Parameter others: a group's owners besides this one.
     /// - Returns: how many events were forgotten. O(groups) where there is room.
     func limitIndexes(to most: Int, others: (Group) -> [MemberNumber]) -> Int {
-        var bytes = groups.values.indices.reduce(0) { $0 + groups.values[$1].index.bytes }
-        guard bytes > most else { return 0 }
+        guard lagging.values.indices.reduce(0, { $0 + lagging.values[$1].index.bytes }) > most else { return 0 }
         let sizes = groups.map { (group: $0.key, bytes: $0.value.index.bytes) }
+        var bytes = sizes.reduce(0) { $0 + $1.bytes }
         var forgotten = 0
         for (group, size) in sizes.sorted(by: { ($1.bytes, $0.group) < ($0.bytes, $1.group) }) where bytes > most {
             update(group) { known in

@@ -97,6 +97,8 @@ public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
     case patience
     /// Hints of large objects that were put off are sent to their fallbacks.
     case hintPauses
+    /// What a tick of anti-entropy has left to the turns of a busy owner is told, unless they have gone on.
+    case adverts
 }
 
 /// A change of properties by an operator.

@@ -198,7 +198,7 @@ extension NodeMachine {
                 guard let taken = barriers.taken.removeValue(forKey: ticket) else { continue }
                 if taken.strength == .durable { knowledge.isDurable(upTo: taken.journalEnd) }
                 for one in taken.waiting { passed(one, taken.strength, now, &effects) }
-                advertiseIfBusy(&effects)
+                advertiseIfBusy(now, &effects)
             case .barrierFailed(let ticket, let failure):
                 disk.writes.end()
                 guard let taken = barriers.taken.removeValue(forKey: ticket) else { continue }

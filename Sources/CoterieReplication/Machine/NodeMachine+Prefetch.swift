@@ -34,6 +34,7 @@ extension NodeMachine {
 
     @inline(__always)
     private func expect(_ key: borrowing ObjectKey, in group: Group, isWrite: Bool) {
+        if isWrite { knowledge.prefetch(group) }
         let start = expectedKeys.count
         key.bytes.withUnsafeReadableBytes { expectedKeys.append(contentsOf: $0) }
         expected.append(Access(group, start ..< expectedKeys.count, isWrite: isWrite))
@@ -54,7 +55,9 @@ extension NodeMachine {
     func prefetch(_ writes: [PackedWrites.Write], from first: Int, n: UInt8, in bytes: UnsafeRawBufferPointer) {
         prefetch()
         for place in first ..< min(first + Prefetch.keysAtOnce, writes.count) {
-            expected.append(Access(Group(partition: writes[place].partition, n: n), writes[place].key, isWrite: true))
+            let group = Group(partition: writes[place].partition, n: n)
+            knowledge.prefetch(group)
+            expected.append(Access(group, writes[place].key, isWrite: true))
         }
         engine.prefetch(expected, in: bytes)
         expected.removeAll(keepingCapacity: true)

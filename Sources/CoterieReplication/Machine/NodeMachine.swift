@@ -406,6 +406,7 @@ public final class NodeMachine {
         case .background: resumeBackground(now, &effects)
         case .chain: chainIsDue(now, &effects)
         case .handover: tendTransition(now, &effects)
+        case .adverts: advertiseUnlessBusy(now, &effects)
         case .patience: patienceIsOver()
         }
     }

@@ -142,7 +142,7 @@ public enum SettingsTable {
             "How often owners tell each other what they have handled, and look for what they lack."),
         .count(
             "replication.exchangeEvents", \.replication.exchangeEvents, 1 ... 1 << 30,
-            "After so many writes an owner tells what it has handled without waiting for exchangeInterval."),
+            "Once in so many writes an owner tells all that it has handled, without waiting for exchangeInterval."),
         .count(
             "replication.pullsAtOnce", \.replication.pullsAtOnce, 1 ... 1_024,
             "How many groups ask for what they lack at once."),
