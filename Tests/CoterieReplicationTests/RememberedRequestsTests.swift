@@ -38,7 +38,7 @@ import Testing
     }
 
     /// Mostly in the order of the requests; some overtake others, and some come when their request has fallen out.
-    @Test(arguments: [1, 7, 300]) func anAnswerIsThatOfItsOwnRequest(limit: Int) {
+    @Test(arguments: [1, 7, 300]) func anAnswerIsThatOfItsOwnRequest(limit: Int) throws {
         var generator = SeededGenerator(seed: UInt64(limit))
         var remembered = RememberedRequests(limit: limit, bytes: 0)
         var (begun, waiting): ([RequestID], [Int]) = ([], [])
@@ -58,7 +58,7 @@ import Testing
             }
             for number in begun.indices.suffix(min(limit + 1, 40)) {
                 let expected = number > step - limit ? answers[number] ?? .underWay(UInt64(number)) : nil
-                #expect(remembered[begun[number]] == expected)
+                try #require(remembered[begun[number]] == expected)
             }
         }
     }
