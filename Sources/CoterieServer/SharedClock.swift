@@ -3,6 +3,7 @@
 
 import CCoterieSystem
 import CoteriePrimitives
+import CoterieTransport
 import NIOCore
 import Synchronization
 
@@ -22,5 +23,5 @@ final class SharedClock: Sendable {
         return WallTime(milliseconds: abs(own - told) <= 2 ? own : told)
     }
 
-    private static var monotonic: Int64 { Int64(NIODeadline.now().uptimeNanoseconds / 1_000_000) }
+    private static var monotonic: Int64 { Instant(.now()).nanoseconds / 1_000_000 }
 }

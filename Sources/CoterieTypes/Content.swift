@@ -199,16 +199,15 @@ extension Content {
         var payload = payload
         guard let version = payload.readInteger(as: UInt8.self) else { throw .empty }
         guard version == Self.formatVersion else { throw .unknownVersion(version) }
+        var fields = ProtobufReader(payload)
         do {
-            try self.init(fields: ProtobufReader(payload))
+            try self.init(reading: &fields)
         } catch {
             throw .malformed(error)
         }
     }
 
     /// Reads the fields alone, as they stand within another message; the value shares its storage.
-    public init(fields: consuming ProtobufReader) throws(ProtobufError) { try self.init(reading: &fields) }
-
     package init(reading fields: inout ProtobufReader) throws(ProtobufError) {
         self.init(ByteBuffer())
         try read(&fields)

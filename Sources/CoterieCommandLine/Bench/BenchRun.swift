@@ -5,6 +5,7 @@ import CoterieClient
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
+import CoterieTransport
 import CoterieWire
 import NIOCore
 import NIOPosix
@@ -125,7 +126,7 @@ struct BenchCrew: Sendable {
 
     /// Warms up and measures. A signal ends the measurement early.
     func run(_ plan: BenchPlan, _ processes: [NodeProcess], _ signals: SignalWatch) async throws -> BenchOutcome {
-        let start = Int64(NIODeadline.now().uptimeNanoseconds)
+        let start = Instant(.now()).nanoseconds
         let from = start + plan.warmup.nanoseconds
         let until = plan.count == nil ? from + plan.duration.nanoseconds : Int64.max
         let share = plan.count.map { ($0 - 1) / workers.count + 1 }
@@ -150,7 +151,7 @@ struct BenchCrew: Sendable {
         }
         var record = BenchRecord()
         for result in running { record.add(try await result.get()) }
-        let end = min(Int64(NIODeadline.now().uptimeNanoseconds), until)
+        let end = min(Instant(.now()).nanoseconds, until)
         sampler.cancel()
         let after = (try? await sampler.value) ?? ProcessorSample(processes)
         interruption.cancel()
@@ -161,13 +162,13 @@ struct BenchCrew: Sendable {
 
     /// Measures for as long as the body takes.
     func run(during body: () async -> Void) async throws -> (record: BenchRecord, span: TimeSpan) {
-        let from = Int64(NIODeadline.now().uptimeNanoseconds)
+        let from = Instant(.now()).nanoseconds
         let running = workers.map { worker in
             worker.client.eventLoop.flatSubmit { worker.run(from: from, until: .max, count: nil) }
         }
         await body()
         stop()
-        let span = TimeSpan(nanoseconds: max(1, Int64(NIODeadline.now().uptimeNanoseconds) - from))
+        let span = TimeSpan(nanoseconds: max(1, Instant(.now()).nanoseconds - from))
         var record = BenchRecord()
         for result in running { record.add(try await result.get()) }
         return (record, span)

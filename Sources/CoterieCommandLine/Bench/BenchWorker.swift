@@ -4,6 +4,7 @@
 import CoterieCausality
 import CoterieLab
 import CoteriePrimitives
+import CoterieTransport
 import Foundation
 import Histogram
 import NIOCore
@@ -70,7 +71,7 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
 
     private var eventLoop: any EventLoop { client.eventLoop }
 
-    private static var now: Int64 { Int64(NIODeadline.now().uptimeNanoseconds) }
+    private static var now: Int64 { Instant(.now()).nanoseconds }
 
     // MARK: Phases
 
@@ -249,7 +250,7 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
             next += Int64(-log(1 - generator.unit()) / rate * 1e9) + 1
         }
         activity = .openLoop(nextArrival: next)
-        eventLoop.scheduleBehindSockets(deadline: .uptimeNanoseconds(UInt64(next))) { self.arrive() }
+        eventLoop.scheduleBehindSockets(deadline: Instant(nanoseconds: next).deadline) { self.arrive() }
     }
 
     // MARK: Loading

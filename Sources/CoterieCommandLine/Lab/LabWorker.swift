@@ -7,6 +7,7 @@ import CoterieClientMachine
 import CoterieHistory
 import CoterieLab
 import CoteriePrimitives
+import CoterieTransport
 import CoterieTypes
 import CoterieWire
 import Foundation
@@ -82,7 +83,7 @@ final class LabWorker: CompletionReceiver, @unchecked Sendable {
         for _ in 0 ..< plan.keys { addKey() }
     }
 
-    private static var now: Int64 { Int64(NIODeadline.now().uptimeNanoseconds) }
+    private static var now: Int64 { Instant(.now()).nanoseconds }
 
     /// As the client knows them; without a layout nobody.
     private var owners: KeyOwners {
@@ -179,7 +180,7 @@ final class LabWorker: CompletionReceiver, @unchecked Sendable {
             next += Int64(requests.wait(&draws) * 1e6) + 1
         }
         activity = .measuring(nextArrival: next, until: until)
-        client.eventLoop.scheduleBehindSockets(deadline: .uptimeNanoseconds(UInt64(next))) { self.arrive() }
+        client.eventLoop.scheduleBehindSockets(deadline: Instant(nanoseconds: next).deadline) { self.arrive() }
     }
 
     // MARK: Requests

@@ -99,7 +99,7 @@ struct KnowledgeNote: Equatable {
             else { return nil }
             kind = .handled(dots, key: key)
         case 3:
-            guard let context = bytes.readVersionVector(), bytes.readableBytes == 0 else { return nil }
+            guard let context = bytes.withUnsafeReadableBytes({ $0.wholeVector }) else { return nil }
             kind = .gone(context)
         case 4:
             guard let dots = Self.dots(&bytes) else { return nil }
