@@ -46,7 +46,7 @@ import Testing
             let bytes = key(&generator, domain: domain, longest: longest)
             let removes = generator.chance(step / 3_000 % 2 == 0 ? 1 : 7, in: 10)
             let old = bytes.withUnsafeBytes { raw in
-                removes ? index.remove(raw) : index.set(raw, location(step))
+                removes ? index.remove(raw) : index.set(raw, location(step))?.location
             }
             #expect(old == model[bytes], "seed \(seed), step \(step)")
             model[bytes] = removes ? nil : location(step)

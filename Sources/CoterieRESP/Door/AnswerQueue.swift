@@ -19,21 +19,10 @@ enum Reach: Sendable {
 struct KeyMark: Hashable {
     private let value: UInt64
 
-    init(_ key: borrowing ObjectKey) {
-        value = key.bytes.withUnsafeReadableBytes { raw in
-            guard raw.count >= 8 else { return UInt64(crc32(raw)) }
-            var sum = UInt64(raw.count)
-            var place = 0
-            while place < raw.count {
-                // The last word may lie over the one before.
-                let start = min(place, raw.count - 8)
-                sum = (sum ^ raw.loadUnaligned(fromByteOffset: start, as: UInt64.self)) &* 0x9e37_79b9_7f4a_7c15
-                sum ^= sum >> 32
-                place += 8
-            }
-            return sum
-        }
-    }
+    /// Of a key's bytes.
+    init(_ key: UnsafeRawBufferPointer) { value = quickHash(key) }
+
+    init(_ key: borrowing ObjectKey) { self = key.bytes.withUnsafeReadableBytes { Self($0) } }
 }
 
 /// The commands of one connection that are not answered yet, and the answers that wait for earlier ones.

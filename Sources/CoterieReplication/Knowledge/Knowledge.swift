@@ -19,7 +19,7 @@ import NIOCore
 
 /// All that one replica knows. Used from one event loop; not thread-safe.
 public final class Knowledge {
-    private var groups: [Group: GroupKnowledge] {
+    private var groups: GroupTable<GroupKnowledge> {
         _read {
             indexAll()
             yield lagging
@@ -30,10 +30,9 @@ public final class Knowledge {
         }
     }
     /// The same for whoever needs only clocks: the indexes lack what is `unindexed`.
-    private var lagging: [Group: GroupKnowledge] = [:]
-    /// By stripe, and which have some.
+    private var lagging = GroupTable<GroupKnowledge>()
+    /// By stripe.
     private var unindexed = Array(repeating: UnindexedEvents(), count: Stripes.count)
-    private var laggingStripes = Stripes()
     /// Handled and not durable, in the order of the log; the first one's position.
     private var journal: [(group: Group, dot: Dot)] = []
     private(set) var journalStart: UInt64 = 0
@@ -59,16 +58,17 @@ public final class Knowledge {
 
     /// Without a copy of all else that is known of the group.
     func clock(of group: Group) -> PartitionClock {
-        lagging.index(forKey: group).map { lagging.values[$0].clock } ?? PartitionClock()
+        lagging.place(of: group).map { lagging.values[$0].clock } ?? PartitionClock()
     }
 
     /// The same of what the other owners have told.
-    func heard(of group: Group) -> [MemberNumber: HeardClock] { lagging[group]?.heard ?? [:] }
+    func heard(of group: Group) -> [MemberNumber: HeardClock] {
+        lagging.place(of: group).map { lagging.values[$0].heard } ?? [:]
+    }
 
     func hasHandled(_ dot: Dot, in group: Group) -> Bool {
-        guard let place = lagging.index(forKey: group) else { return false }
-        // As if to change it: a dictionary lends a value for that alone, and else copies it.
-        return { (known: inout GroupKnowledge) in known.clock.contains(dot) }(&lagging.values[place])
+        guard let place = lagging.place(of: group) else { return false }
+        return lagging.values[place].clock.contains(dot)
     }
 
     func update<T>(_ group: Group, _ change: (inout GroupKnowledge) -> T) -> T {
@@ -76,8 +76,13 @@ public final class Knowledge {
         return change(&lagging[group, default: GroupKnowledge()])
     }
 
+    /// The same, unless nothing is known of it.
+    private func updateKnown(_ group: Group, _ change: (inout GroupKnowledge) -> Void) {
+        if lagging.place(of: group) != nil { update(group, change) }
+    }
+
     /// Groups of which anything is known, ascending.
-    var known: [Group] { lagging.keys.sorted() }
+    var known: [Group] { lagging.groups.sorted() }
 
     /// Groups whose durable clock has grown since it was last told, ascending.
     func unadvertised(in stripes: Stripes) -> [Group] { known(in: stripes) { $0.isUnadvertised } }
@@ -85,9 +90,9 @@ public final class Knowledge {
     /// `isWanted` must not look at the index.
     private func known(in stripes: Stripes = .all, where isWanted: (borrowing GroupKnowledge) -> Bool) -> [Group] {
         var wanted: [Group] = []
-        for place in lagging.indices
-        where stripes.contains(Stripes(lagging.keys[place].stripe)) && isWanted(lagging.values[place]) {
-            wanted.append(lagging.keys[place])
+        for place in lagging.groups.indices
+        where stripes.contains(Stripes(lagging.groups[place].stripe)) && isWanted(lagging.values[place]) {
+            wanted.append(lagging.groups[place])
         }
         wanted.sort()
         return wanted
@@ -141,22 +146,22 @@ public final class Knowledge {
     /// The same of one.
     func handle(_ dot: Dot, of key: UnsafeRawBufferPointer, in group: Group) {
         journal.append((group, dot))
-        guard lagging[group, default: GroupKnowledge()].handleUnindexed(dot) else { return }
+        let place = lagging.place(of: group, adding: GroupKnowledge())
+        guard lagging.values[place].handleUnindexed(dot) else { return }
         unindexed[group.stripe].add(dot, of: key, in: group)
-        laggingStripes.formUnion(Stripes(group.stripe))
         if unindexed[group.stripe].isFull { index(group.stripe) }
     }
 
     /// Advice: an event of the group is about to be handled.
     func prefetch(_ group: Group) {
-        guard let place = lagging.index(forKey: group) else { return }
-        return { (known: inout GroupKnowledge) in prefetchObject(of: known.clock, bytes: 128) }(&lagging.values[place])
+        guard let place = lagging.place(of: group) else { return }
+        prefetchObject(of: lagging.values[place].clock, bytes: 128)
     }
 
-    private func indexAll() { while let stripe = laggingStripes.first { index(stripe) } }
+    private func indexAll() { for stripe in 0 ..< Stripes.count { index(stripe) } }
 
     private func index(_ stripe: Int) {
-        guard laggingStripes.remove(Stripes(stripe)) != nil else { return }
+        guard !unindexed[stripe].isEmpty else { return }
         unindexed[stripe].drain { group, dot, key in lagging[group, default: GroupKnowledge()].index(dot, of: key) }
     }
 
@@ -181,7 +186,7 @@ public final class Knowledge {
     /// - Returns: how many events were forgotten. O(groups) where there is room.
     func limitIndexes(to most: Int, others: (Group) -> [MemberNumber]) -> Int {
         guard lagging.values.indices.reduce(0, { $0 + lagging.values[$1].index.bytes }) > most else { return 0 }
-        let sizes = groups.map { (group: $0.key, bytes: $0.value.index.bytes) }
+        let sizes = zip(groups.groups, groups.values).map { (group: $0, bytes: $1.index.bytes) }
         var bytes = sizes.reduce(0) { $0 + $1.bytes }
         var forgotten = 0
         for (group, size) in sizes.sorted(by: { ($1.bytes, $0.group) < ($0.bytes, $1.group) }) where bytes > most {
@@ -234,7 +239,7 @@ public final class Knowledge {
     /// others have told of themselves stays: they tell it once.
     func giveUp() {
         giveUps += 1
-        groups = groups.mapValues { GroupKnowledge(heard: $0.heard) }
+        groups.values = groups.values.map { GroupKnowledge(heard: $0.heard) }
         journalStart += UInt64(journal.count)
         journal.removeAll()
     }
@@ -268,7 +273,7 @@ public final class Knowledge {
         var changes = [MetadataChange(name: Self.tenureName(of: partition), value: ByteBuffer(integer: tenure))]
         for n in 1 ... replicas {
             let group = Group(partition: partition, n: UInt8(n))
-            groups[group] = nil
+            groups.remove(group)
             changes.append(MetadataChange(name: Self.summaryName(of: group), value: ByteBuffer()))
             if lossy.removeValue(forKey: group) != nil {
                 changes.append(MetadataChange(name: Self.lossName(of: group), value: ByteBuffer()))
@@ -278,7 +283,7 @@ public final class Knowledge {
     }
 
     /// In a new epoch the owners tell anew what they have: they may be others.
-    func forgetHeard() { for group in groups.keys { groups[group]?.heard = [:] } }
+    func forgetHeard() { for place in lagging.values.indices { lagging.values[place].heard = [:] } }
 
     // MARK: Durability
 
@@ -294,7 +299,7 @@ public final class Knowledge {
         guard end > journalStart else { return }
         let count = Int(end - journalStart)
         for (group, dot) in journal[..<count] {
-            if let place = lagging.index(forKey: group) { lagging.values[place].isDurable(dot) }
+            if let place = lagging.place(of: group) { lagging.values[place].isDurable(dot) }
         }
         journal.removeSubrange(..<count)
         journalStart = end
@@ -321,7 +326,9 @@ public final class Knowledge {
         }
         var gone: [Group: [ReplayedNotes.Gone]] = [:]
         for (tenure, notes) in replayed {
-            for (group, known) in notes.groups where tenures[group.partition] ?? 0 == tenure { groups[group] = known }
+            for (group, known) in notes.groups where tenures[group.partition] ?? 0 == tenure {
+                update(group) { $0 = known }
+            }
             for (group, keys) in notes.gone where tenures[group.partition] ?? 0 == tenure { gone[group] = keys }
         }
         replayed = [:]
@@ -335,10 +342,10 @@ public final class Knowledge {
             precondition(isWhole, "the summary of \(group) passed its checksum and is none")
         }
         for group in gone.keys.sorted() {
-            for (key, context) in gone[group] ?? [] { groups[group]?.forget(key, coveredBy: context) }
+            for (key, context) in gone[group] ?? [] { updateKnown(group) { $0.forget(key, coveredBy: context) } }
         }
-        for (group, dots) in lossy { groups[group]?.takeBack(dots) }
-        for group in groups.keys { groups[group]?.restoreIsOver() }
+        for (group, dots) in lossy { updateKnown(group) { $0.takeBack(dots) } }
+        for group in known { update(group) { $0.restoreIsOver() } }
     }
 
     /// For `LogEngine.beforeCheckpoint`: has the summary of each group recorded that has changed. Each by itself: while an owner is away
@@ -346,7 +353,7 @@ public final class Knowledge {
     public func summarise(_ record: (MetadataChange) throws(StorageFailure) -> Void) throws(StorageFailure) {
         for group in known(where: { $0.isUnsummarised }) {
             try record(summary(of: group))
-            groups[group]?.isUnsummarised = false
+            update(group) { $0.isUnsummarised = false }
         }
     }
 

@@ -9,8 +9,6 @@ struct Stripes: OptionSet {
     static var all: Stripes { Stripes(rawValue: .max) }
 
     let rawValue: UInt8
-
-    var first: Int? { isEmpty ? nil : rawValue.trailingZeroBitCount }
 }
 
 extension Stripes {

@@ -10,6 +10,8 @@ struct UnindexedEvents {
     private var events: [(dot: Dot, group: Group, keyLength: UInt32)] = []
     private var keys = ByteBuffer()
 
+    var isEmpty: Bool { events.isEmpty }
+
     /// To index more would keep requests waiting.
     var isFull: Bool { events.count >= 2_048 || keys.writerIndex >= 128 << 10 }
 

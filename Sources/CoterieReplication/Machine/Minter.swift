@@ -6,7 +6,7 @@ import CoteriePrimitives
 /// The identity and the counters of one node. Counters are per group and identity, shared by all keys of the group.
 struct Minter {
     private(set) var identity: ReplicaID
-    private var counters: [Group: UInt64] = [:]
+    private var counters = GroupTable<UInt64>()
 
     init(member: MemberNumber, nonce: UInt64) {
         identity = ReplicaID(member: member, incarnation: Incarnation(nonce: nonce))
@@ -16,7 +16,7 @@ struct Minter {
     /// knows it.
     init(goingOnIn store: UInt64, of member: MemberNumber, _ knowledge: Knowledge) {
         self.init(member: member, nonce: store)
-        for group in knowledge.known { counters[group] = knowledge.clock(of: group).last(of: identity) }
+        for group in knowledge.known { counters[group, default: 0] = knowledge.clock(of: group).last(of: identity) }
     }
 
     /// The last counter minted in a group; 0 for none.
@@ -28,7 +28,7 @@ struct Minter {
     /// Dots that nobody has seen, at least one.
     mutating func mint(_ count: Int = 1, in group: Group) -> DotRun {
         let run = DotRun(next(in: group), count: count)
-        counters[group] = run.last.counter
+        counters[group, default: 0] = run.last.counter
         return run
     }
 
@@ -41,6 +41,6 @@ struct Minter {
     /// Dies and lives again: what was minted before is another's from now on.
     mutating func renew() {
         identity = ReplicaID(member: identity.member, incarnation: identity.incarnation.next)
-        counters.removeAll(keepingCapacity: true)
+        counters = GroupTable()
     }
 }

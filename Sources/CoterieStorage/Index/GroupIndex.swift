@@ -9,6 +9,12 @@
 import CoteriePrimitives
 import NIOCore
 
+/// What a key pointed at before it was set, and where it stands in the index.
+struct Replaced {
+    let location: Location
+    let place: IndexPlace
+}
+
 /// Keys of one group in order, with the places of their records.
 struct GroupIndex: Sendable {
     /// Beyond the bytes of its array: the array's header, its reference, head and tail in the branch, and malloc's own.
@@ -19,8 +25,6 @@ struct GroupIndex: Sendable {
     private(set) var count = 0
     private var pageBytes = 0
     private(set) var pages = 0
-    /// Of the key that was set last. Not known of a new one: more are likely to come, and move it.
-    private(set) var lastPlace = IndexPlace.unknown
 
     init() {}
 
@@ -43,11 +47,10 @@ struct GroupIndex: Sendable {
     }
 
     /// Inserts or replaces; returns what was there. O(log keys), and O(1) where a descent has found the key.
-    mutating func set(_ key: UnsafeRawBufferPointer, _ location: Location, after descent: Descent? = nil) -> Location? {
+    mutating func set(_ key: UnsafeRawBufferPointer, _ location: Location, after descent: Descent? = nil) -> Replaced? {
         if let descent, has(key, at: descent) {
             return replace(descent.branch, descent.page, descent.slot, by: location)
         }
-        lastPlace = .unknown
         guard let (branch, page) = place(of: key) else {
             var first = Page(room: Page.overheadPerKey + key.count)
             first.insert(key, location, at: 0)
@@ -62,13 +65,13 @@ struct GroupIndex: Sendable {
     }
 
     @inline(__always)
-    private mutating func replace(_ branch: Int, _ page: Int, _ index: Int, by location: Location) -> Location {
-        lastPlace = IndexPlace(branch: branch, page: page, slot: index)
-        return branches[branch].update(page, movesFirstKey: false) { page in
+    private mutating func replace(_ branch: Int, _ page: Int, _ index: Int, by location: Location) -> Replaced {
+        let old = branches[branch].update(page, movesFirstKey: false) { page in
             let old = page.location(at: index)
             page.setLocation(location, at: index)
             return old
         }.result
+        return Replaced(location: old, place: IndexPlace(branch: branch, page: page, slot: index))
     }
 
     /// Removes; returns what was there. O(log keys).

@@ -81,8 +81,8 @@ extension LogEngine {
     ) {
         let location = append(.put, flags, group, key, note, value)
         counters.acceptedBytes += key.count + value.count
-        setLive(group, key, location)
-        queue.recent.note(index.lastPlace)
+        // A new key's place is not noted: more are likely to come, and move it.
+        if let place = setLive(group, key, location) { queue.recent.note(place) }
     }
 
     @inline(__always)
@@ -129,10 +129,13 @@ extension LogEngine {
         }
     }
 
-    @inline(__always)
-    func setLive(_ group: Group, _ key: UnsafeRawBufferPointer, _ location: Location) {
-        if let old = index.set(group, key, location) { segments.becameDead(old) }
+    /// Returns the key's place in the index, unless it is new.
+    @inline(__always) @discardableResult
+    func setLive(_ group: Group, _ key: UnsafeRawBufferPointer, _ location: Location) -> IndexPlace? {
+        let old = index.set(group, key, location)
+        if let old { segments.becameDead(old.location) }
         segments.becameLive(location)
+        return old?.place
     }
 
     /// Encodes one record at the log's end.

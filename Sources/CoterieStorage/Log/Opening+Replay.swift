@@ -258,7 +258,7 @@ extension Opening {
         report.replayedRecords += 1
         switch record.head.kind {
         case .put:
-            if let old = index.set(record.head.group, key, location) { segments.becameDead(old) }
+            if let old = index.set(record.head.group, key, location) { segments.becameDead(old.location) }
             segments.becameLive(location)
         case .remove:
             if let old = index.remove(record.head.group, key) { segments.becameDead(old) }

@@ -191,23 +191,10 @@ struct RecentRecords: ~Copyable {
         IndexPlace.length + (put.position >= lap ? put.position - lap : put.position + capacity - lap)
     }
 
-    /// 32 bits. A write asks for it four times: so it is one folded multiplication for eight bytes, as in wyhash. Keys that are made
-    /// to collide only push each other out.
+    /// 32 bits. Keys that are made to collide only push each other out.
     @inline(__always)
     private static func hash(_ group: Group, _ key: UnsafeRawBufferPointer) -> UInt64 {
-        func mixed(_ bits: UInt64) -> UInt64 {
-            let product = bits.multipliedFullWidth(by: 0x9e37_79b9_7f4a_7c15)
-            return product.high ^ product.low
-        }
-        var hash = mixed(UInt64(ContentDigest.seed(of: group)) << 32 | UInt64(truncatingIfNeeded: key.count))
-        var place = 0
-        while place &+ 8 < key.count {
-            hash = mixed(hash ^ key.load(at: place, as: UInt64.self))
-            place &+= 8
-        }
-        let last =
-            key.count >= 8 ? key.load(at: key.count &- 8, as: UInt64.self) : key.reduce(0) { $0 << 8 | UInt64($1) }
-        return mixed(mixed(hash ^ last)) >> 32
+        quickHash(key, seed: ContentDigest.seed(of: group)) >> 32
     }
 
     /// Without a branch for each way, which would often be guessed wrong.
