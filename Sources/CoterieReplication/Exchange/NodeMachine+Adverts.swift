@@ -43,16 +43,17 @@ extension NodeMachine {
         watchExchange(now)
     }
 
-    /// Events have become durable. After very many the tick is not waited for: indexes would have megabytes by then, which each
-    /// checkpoint has to write while requests wait.
+    /// Events have become durable. While they are many the tick is not waited for: it would keep requests waiting, and so would each
+    /// checkpoint that has to write indexes of megabytes.
     func advertiseIfBusy(_ now: Now, _ effects: inout Effects) {
         guard service == .serving, !isStopping else { return }
         let stripes = exchanges.turns.take(
-            durable: knowledge.journalStart, eachAfter: settings.exchangeEvents, at: now.monotonic)
+            durable: knowledge.journalStart, eachAfter: settings.exchangeEvents, interval: settings.exchangeInterval,
+            at: now.monotonic)
         if !stripes.isEmpty { advertiseGrown(in: stripes, &effects) }
     }
 
-    /// All that has grown; later, where each stripe has just had its turn.
+    /// All that has grown; later, where each stripe has had its turn.
     func advertiseUnlessBusy(_ now: Now, _ effects: inout Effects) {
         guard service == .serving, !hasStopped else { return }
         let respite = exchanges.turns.respite(
