@@ -60,6 +60,11 @@ public struct Layout: Sendable {
         partition(forHash: key.hash(with: hashKey))
     }
 
+    /// The same of a key's bytes.
+    @inlinable package func partition(ofKey key: UnsafeRawBufferPointer) -> PartitionIndex {
+        partition(forHash: stableHash(key, key: hashKey))
+    }
+
     /// The arc in which a hash lies.
     @inlinable public func partition(forHash hash: UInt64) -> PartitionIndex {
         PartitionIndex(UInt16(truncatingIfNeeded: hash.multipliedFullWidth(by: UInt64(partitionCount)).high))

@@ -51,10 +51,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var commitTimer: Scheduled<Void>?
     /// What was to be sent while writes were gathered, in its order.
     private var held: [(message: Message, member: MemberNumber, patiently: Bool)] = []
-    /// Who waits for an answer. (In a generic table a bare function would be wrapped at each step.)
-    private struct Asker {
-        let done: @Sendable (ClientReply) -> Void
-    }
     /// Who waits for an answer, and who for a part of a listing, by token. Tokens do not outlive the process.
     private var waiting = SlotTable<Asker>(life: 0)
     private var listing = SlotTable<@Sendable (ListedPage.Status) -> Void>(life: 0)
@@ -142,11 +138,30 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         return machine.ownWrites != ownWrites
     }
 
-    /// Advice: requests for these keys are about to come.
-    func expect(_ keys: [ExpectedKey]) {
-        for place in keys.indices { machine.expect(keys[place].key, isWrite: keys[place].isWrite) }
-        machine.prefetch()
+    /// See `RESPNode.update`.
+    func update(
+        lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for lender: any Lender, _ ticket: UInt64
+    ) -> Bool {
+        endLongTick()
+        if !arrived.isEmpty { handleArrived() }
+        guard spans == nil else { return false }
+        precondition(!isHandling, "the machine is entered once at a time")
+        let (now, token) = (keptTime ?? now, waiting.reserve())
+        guard machine.update(lent: key, by: operation, for: ReplyToken(rawValue: token), at: now) else {
+            waiting.release(token)
+            keptTime = now
+            return false
+        }
+        waiting.put(.lender(lender, ticket: ticket), at: token)
+        noteInput(at: now, isPlainWrite: true)
+        commit.gather()
+        network.touch()
+        return true
     }
+
+    /// Advice, see `NodeMachine.expect`.
+    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { machine.expect(key, isWrite: isWrite) }
+    func prefetch() { machine.prefetch() }
 
     func setProperties(_ change: PropertiesChange, _ done: @escaping @Sendable (ClientReply) -> Void) {
         feed(.setProperties(token(done), change))
@@ -225,7 +240,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var messageTimes: MessageTimes { machine.messageTimes }
 
     private func token(_ done: @escaping @Sendable (ClientReply) -> Void) -> ReplyToken {
-        ReplyToken(rawValue: waiting.insert(Asker(done: done)))
+        ReplyToken(rawValue: waiting.insert(.function(done)))
     }
 
     // MARK: NetworkReceiver
@@ -388,13 +403,18 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     private func handle(_ input: Input) {
         let now = keptTime.take().flatMap { input.isRequest ? $0 : nil } ?? now
-        tick = (tick?.began ?? now.monotonic, now.monotonic)
-        turns.inputs += 1
         let (ownWrites, plainWrites) = (machine.ownWrites, machine.plainWrites)
         machine.handle(input, at: now, into: &effects)
         noteForCommit(input, hasMinted: machine.ownWrites != ownWrites, at: now.monotonic)
-        if machine.plainWrites != plainWrites, !plainWrites.isMultiple(of: 8) { keptTime = now }
+        noteInput(at: now, isPlainWrite: machine.plainWrites != plainWrites)
         while let effect = effects.next() { perform(effect) }
+    }
+
+    @inline(__always)
+    private func noteInput(at now: Now, isPlainWrite: Bool) {
+        tick = (tick?.began ?? now.monotonic, now.monotonic)
+        turns.inputs += 1
+        keptTime = isPlainWrite && !machine.plainWrites.isMultiple(of: 8) ? now : nil
     }
 
     private func perform(_ effect: consuming Effect) {
@@ -406,7 +426,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             if let spans, case .response(let response) = message { spans.answered(response, to: client) }
             _ = network.send(message, to: client)
         case .reply(let token, let reply):
-            if let done = waiting.remove(token.rawValue)?.done { outbox.add(.reply(reply, to: done)) }
+            if let asker = waiting.remove(token.rawValue) { outbox.add(.reply(reply, to: asker)) }
         case .listed(let token, let status):
             if let done = listing.remove(token.rawValue) { outbox.add(.listed(status, to: done)) }
         case .disk(let work):

@@ -68,7 +68,11 @@ import Testing
             var reader = CommandReader(maxBytes: maxBytes, maxArguments: maxArguments)
             reader.receive(ByteBuffer(bytes: bytes))
             var other = reader
-            guard let (key, value) = reader.nextUsual(key: ByteBuffer.init(copying:)) else {
+            var (key, value): (ByteBuffer?, ByteBuffer?)
+            let isTaken = reader.nextUsual(atMost: 50) {
+                (key, value) = (.init(copying: $0), $1.map { .init(copying: $0) })
+            }
+            guard isTaken else {
                 #expect(reader.waiting == bytes.count)
                 return false
             }

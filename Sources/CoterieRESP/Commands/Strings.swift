@@ -37,8 +37,7 @@ extension RESPClient {
         }
     }
 
-    @inline(__always)
-    func set(_ key: ObjectKey, _ value: ByteBuffer) -> Step {
+    private func set(_ key: ObjectKey, _ value: ByteBuffer) -> Step {
         .write(writing(key, .assign(value))) { (reply) throws(RESPError) in
             try Self.checkWritten(reply)
             return .answer(.ok)

@@ -5,10 +5,9 @@ import CoterieRing
 import CoterieWire
 import NIOCore
 
-/// The key of a command that was read, and has not begun yet.
-public struct ExpectedKey: Sendable {
-    public let key: ObjectKey
-    public let isWrite: Bool
+/// Who has lent a node the bytes of a write, and waits for its answer.
+public protocol Lender: AnyObject, Sendable {
+    func answered(_ ticket: UInt64, _ reply: ClientReply)
 }
 
 /// The node behind the door, for one event loop: everything is called there, and answers there, never before the call returns.
@@ -24,8 +23,17 @@ public protocol RESPNode: AnyObject, Sendable {
     /// - Returns: whether it is known to be a write that this node has made itself, so that whatever it is asked from now on comes after it.
     func perform(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool
 
-    /// Advice: requests for these keys are likely to come next. It changes no answer.
-    func expect(_ keys: [ExpectedKey])
+    /// `perform` of an update without context, id and options, whose bytes and those of its `ObjectKey` last only for this call.
+    /// - Returns: whether this node has made the write. Else nothing is done, and no answer comes.
+    func update(
+        lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for lender: any Lender, _ ticket: UInt64
+    ) -> Bool
+
+    /// Advice: a request for the key with these bytes is likely to come soon. It changes no answer.
+    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool)
+
+    /// Advice: those that are expected come next.
+    func prefetch()
 
     /// A part of a listing. Exchange and epoch are the node's to fill in.
     func list(
@@ -33,5 +41,10 @@ public protocol RESPNode: AnyObject, Sendable {
 }
 
 extension RESPNode {
-    public func expect(_ keys: [ExpectedKey]) {}
+    public func update(
+        lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for lender: any Lender, _ ticket: UInt64
+    ) -> Bool { false }
+
+    public func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) {}
+    public func prefetch() {}
 }

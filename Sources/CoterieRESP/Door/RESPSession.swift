@@ -14,7 +14,7 @@ import NIOCore
 import Synchronization
 
 /// A client's connection. Confined to its event loop.
-final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
+final class RESPSession: ChannelDuplexHandler, Lender, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -33,6 +33,8 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var entries = 0
     /// Commands that were read, and whose turn has not come.
     private var ahead = UniqueDeque<Turn>()
+    /// Of those among them that are `Turn.set`.
+    private var sets = ShortSets()
     private var context: ChannelHandlerContext?
     private var isBeginning = false
     /// It has had the event loop for long enough: others have their turn before it goes on.
@@ -179,13 +181,16 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
             case .command(let command, let arguments, let reach):
                 guard answers.admits(reach) else { return ahead.prepend(.command(command, arguments, reach)) }
                 begin(command, arguments, reach)
-            case .usual(let key, let value):
-                let reach = Reach.key(KeyMark(key), isWrite: value != nil)
-                guard answers.admits(reach) else { return ahead.prepend(.usual(key, value: value)) }
+            case .get(let key):
+                let reach = Reach.key(KeyMark(key), isWrite: false)
+                guard answers.admits(reach) else { return ahead.prepend(.get(key)) }
                 client.door.commands.add(1, ordering: .relaxed)
-                let ticket = answers.begin(reach, client.version)
-                if let value { perform(client.set(key, value), ticket) } else { perform(client.get(key), ticket) }
+                perform(client.get(key), answers.begin(reach, client.version))
                 if slice.isOver(lookingEvery: 4) { return rest() }
+                continue
+            case .set(let place):
+                guard beginSet(at: place) else { return ahead.prepend(.set(place)) }
+                if slice.isOver(lookingEvery: 8) { return rest() }
                 continue
             }
             if slice.isOver { return rest() }
@@ -204,6 +209,36 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         perform(step, answers.begin(reach, client.version))
     }
 
+    /// False where it has to wait for an earlier command.
+    private func beginSet(at place: ShortSets.Place) -> Bool {
+        let reach = Reach.key(sets.look(at: place) { key, _ in KeyMark(key) }, isWrite: true)
+        guard answers.admits(reach) else { return false }
+        client.door.commands.add(1, ordering: .relaxed)
+        let next = answers.begun
+        if !client.hasOptions, sets.look(at: place, { client.node.update(lent: $0, by: $1, for: self, next) }) {
+            // Nobody has to wait for it.
+            _ = answers.begin(.nothing, client.version)
+        } else {
+            let ticket = answers.begin(reach, client.version)
+            let isMade = client.node.perform(sets.request(at: place, client.options)) { self.answered(ticket, $0) }
+            if isMade { answers.release(ticket) }
+        }
+        return true
+    }
+
+    /// Of such a `SET`.
+    func answered(_ ticket: AnswerQueue.Ticket, _ reply: ClientReply) {
+        client.lastReceipt = reply.receipt
+        guard context != nil else { return }
+        do throws(RESPError) {
+            try RESPClient.checkWritten(reply)
+            answers.answer(ticket, .ok)
+        } catch {
+            answers.answer(ticket, .error(error))
+        }
+        beginSoon()
+    }
+
     private func rest() {
         isResting = true
         roster.resting.runLater {
@@ -216,12 +251,9 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     func readAhead() {
         let waiting = reader.waiting
         guard waiting > 0, ahead.isEmpty else { return }
+        sets.removeAll()
         while !isEnding, ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
-            if let (key, value) = reader.nextUsual(key: { ObjectKey(in: RESPClient.bucket, key: $0) }) {
-                roster.expect(ExpectedKey(key: key, isWrite: value != nil))
-                ahead.append(.usual(key, value: value))
-                continue
-            }
+            if reader.nextUsual(atMost: ShortSets.longest, readAhead) { continue }
             do throws(ProtocolFault) {
                 guard let words = try reader.next() else { break }
                 ahead.append(Turn(words, roster))
@@ -229,6 +261,20 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
                 ahead.append(.end(.bad("\(error)")))
                 break
             }
+        }
+    }
+
+    /// A `GET`, or with a value a `SET`.
+    @inline(__always)
+    private func readAhead(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer?) {
+        if let value {
+            let place = sets.add(name, value, in: RESPClient.bucket)
+            sets.look(at: place) { key, _ in roster.expect(key, isWrite: true) }
+            ahead.append(.set(place))
+        } else {
+            let key = ObjectKey(in: RESPClient.bucket, key: name)
+            roster.expect(key, isWrite: false)
+            ahead.append(.get(key))
         }
     }
 

@@ -12,8 +12,8 @@ final class Roster: @unchecked Sendable {
     let resting: YieldQueue
     private let eventLoop: any EventLoop
     private var due: [RESPSession] = []
-    /// Of commands that were read, and of which the node has not been told.
-    private var expected: [ExpectedKey] = []
+    /// How many keys the node expects, and has not looked for.
+    private var expected = 0
 
     init(before node: any RESPNode, on eventLoop: any EventLoop) {
         self.node = node
@@ -27,13 +27,19 @@ final class Roster: @unchecked Sendable {
         if due.count == 1 { eventLoop.execute { self.serve() } }
     }
 
-    func expect(_ key: consuming ExpectedKey) { expected.append(key) }
+    /// The bytes of the key of a command that was read.
+    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) {
+        node.expect(key, isWrite: isWrite)
+        expected += 1
+    }
 
-    /// Tells the node all that is expected.
+    func expect(_ key: borrowing ObjectKey, isWrite: Bool) {
+        key.bytes.withUnsafeReadableBytes { expect($0, isWrite: isWrite) }
+    }
+
+    /// Has the node look for all that is expected.
     func announce() {
-        guard !expected.isEmpty else { return }
-        node.expect(expected)
-        expected.removeAll(keepingCapacity: true)
+        if exchange(&expected, with: 0) > 0 { node.prefetch() }
     }
 
     private func serve() {
@@ -41,7 +47,7 @@ final class Roster: @unchecked Sendable {
         var next = 0
         while next < sessions.count {
             let first = next
-            while next < sessions.count, expected.count < Prefetch.keysAtOnce {
+            while next < sessions.count, expected < Prefetch.keysAtOnce {
                 sessions[next].readAhead()
                 next += 1
             }

@@ -6,8 +6,9 @@ import NIOCore
 /// One command of a pipeline, read and waiting for its turn.
 enum Turn: ~Copyable {
     case command(Command, Arguments, Reach)
-    /// `GET` of the key, or `SET` of it to a value without options.
-    case usual(ObjectKey, value: ByteBuffer?)
+    case get(ObjectKey)
+    /// Of a short value, without options.
+    case set(ShortSets.Place)
     /// It is answered with this.
     case refusal(RESPError)
     /// And nothing behind it is looked at.
@@ -32,7 +33,7 @@ enum Turn: ~Copyable {
                 .bad("too many keys for '\(command.name.lowercased())' command: at most \(Self.mostKeys) words"))
         } else {
             let reach = command.reach(of: &arguments)
-            if let key = arguments.key { roster.expect(ExpectedKey(key: key, isWrite: command.isWrite)) }
+            if let key = arguments.key { roster.expect(key, isWrite: command.isWrite) }
             self = .command(command, arguments, reach)
         }
     }

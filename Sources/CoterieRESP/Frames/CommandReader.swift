@@ -84,20 +84,22 @@ package struct CommandReader: Sendable {
         return nil
     }
 
-    /// Takes the next command where it is a whole `GET key` or `SET key value`, as most are: `next` would give the same words. Else
-    /// nothing is taken.
-    /// - Parameter key: is shown the second word where it lies.
+    /// Takes the next command where it is a whole `GET key` or `SET key value` of at most so many bytes, as most are: `next` would give the
+    /// same words. Else nothing is taken.
+    /// - Parameter body: is shown key and value where they lie.
     @inline(__always)
-    mutating func nextUsual<Key>(key: (UnsafeRawBufferPointer) -> Key) -> (key: Key, value: ByteBuffer?)? {
-        guard begun == nil, needed == 1 else { return nil }
-        var scan = ArrayScan(maxBytes: maxBytes, maxArguments: maxArguments)
-        let found = buffer.withUnsafeReadableBytes { bytes in
-            scan.usual(bytes).map { (key(bytes[in: $0.key]), $0.value) }
+    mutating func nextUsual(atMost longest: Int, _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer?) -> Void)
+        -> Bool
+    {
+        guard begun == nil, needed == 1 else { return false }
+        var scan = ArrayScan(maxBytes: min(maxBytes, longest), maxArguments: maxArguments)
+        let isUsual = buffer.withUnsafeReadableBytes { bytes in
+            guard let (key, value) = scan.usual(bytes) else { return false }
+            body(bytes[in: key], value.map { bytes[in: $0] })
+            return true
         }
-        guard let (key, place) = consume found else { return nil }
-        let value = place.flatMap { buffer.getSlice(at: buffer.readerIndex + $0.lowerBound, length: $0.count) }
-        pass(scan.position)
-        return (key, value)
+        if isUsual { pass(scan.position) }
+        return isUsual
     }
 
     private mutating func pass(_ length: Int) {

@@ -8,10 +8,10 @@ import CoterieWire
 import NIOCore
 
 extension NodeMachine {
-    /// A request for this key is about to come. O(bytes of the key).
-    public func expect(_ key: borrowing ObjectKey, isWrite: Bool) {
-        guard let type = layout.typeIndex(of: key) else { return }
-        let group = layout.group(for: key, n: layout.bucketTypes[type].n)
+    /// A request for the key with these bytes is about to come. O(bytes).
+    public func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) {
+        guard let type = layout.typeIndex(ofKey: key) else { return }
+        let group = Group(partition: layout.partition(ofKey: key), n: UInt8(layout.bucketTypes[type].n))
         if layout.isOwner(me, of: group) { expect(key, in: group, isWrite: isWrite) }
     }
 
@@ -25,18 +25,27 @@ extension NodeMachine {
                 let group = Group(partition: asked.partition, n: UInt8(layout.bucketTypes[type].n))
                 expect(asked.key, in: group, isWrite: false)
             }
-        case .peer(.request(let request), _): expect(request.request.key, isWrite: request.request.operation.isWrite)
-        case .connection(.request(let request), _):
-            expect(request.request.key, isWrite: request.request.operation.isWrite)
+        case .peer(.request(let request), _): expect(request.request)
+        case .connection(.request(let request), _): expect(request.request)
         default: break
         }
     }
 
     @inline(__always)
+    private func expect(_ request: ClientRequest) {
+        request.key.bytes.withUnsafeReadableBytes { expect($0, isWrite: request.operation.isWrite) }
+    }
+
+    @inline(__always)
     private func expect(_ key: borrowing ObjectKey, in group: Group, isWrite: Bool) {
+        key.bytes.withUnsafeReadableBytes { expect($0, in: group, isWrite: isWrite) }
+    }
+
+    @inline(__always)
+    private func expect(_ key: UnsafeRawBufferPointer, in group: Group, isWrite: Bool) {
         if isWrite { knowledge.prefetch(group) }
         let start = expectedKeys.count
-        key.bytes.withUnsafeReadableBytes { expectedKeys.append(contentsOf: $0) }
+        expectedKeys.append(contentsOf: key)
         expected.append(Access(group, start ..< expectedKeys.count, isWrite: isWrite))
     }
 

@@ -39,14 +39,31 @@ extension NodeMachine {
             (try? checkSizes(request)) != nil
         else { return false }
         let group = layout.group(for: request.key, n: layout.bucketTypes[type].n)
-        guard layout.isOwner(me, of: group), layout.handover(in: group) == nil,
-            !someAreDoubtful || areWell(layout.preferenceList(for: group).primaries),
-            !rules[type].isTyped || !arrears.contains(group.partition, at: now.monotonic),
-            let assignment = assignment(of: request, rules[type], in: group, now),
-            let batch = batch(for: request, of: type, in: group, now, &effects)
-        else { return false }
+        return request.key.bytes.withUnsafeReadableBytes { key in
+            guard mayWritePlainly(in: group, isTyped: rules[type].isTyped, now),
+                let assignment = assignment(
+                    of: key, in: group, observed: request.operation.context,
+                    { rules[type].assign(request.operation, over: $0, at: now.wall, into: &plain.payload) }),
+                let batch = batch(for: request, key, of: type, in: group, now, &effects)
+            else { return false }
+            return mint(assignment, of: key, in: group, with: batch, for: target, timeLeft: timeLeft, now)
+        }
+    }
+
+    @inline(__always)
+    func mayWritePlainly(in group: Group, isTyped: Bool, _ now: Now) -> Bool {
+        layout.isOwner(me, of: group) && layout.handover(in: group) == nil
+            && (!someAreDoubtful || areWell(layout.preferenceList(for: group).primaries))
+            && !(isTyped && arrears.contains(group.partition, at: now.monotonic))
+    }
+
+    /// Has it under way with its batch. False, and nothing done, where the store does not take it: the usual way tells why.
+    func mint(
+        _ assignment: Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
+        for target: ReplyTarget, timeLeft: TimeSpan?, _ now: Now
+    ) -> Bool {
         let slot = requests.reserve()
-        guard store(assignment, of: request.key, in: group, with: batch, slot) else {
+        guard store(assignment, of: key, in: group, with: batch, slot) else {
             requests.release(slot)
             return false
         }
@@ -59,13 +76,13 @@ extension NodeMachine {
         )
         deadlines.insert(slot, at: lookAt ?? deadline)
         if let id = target.requestID { remembered.begin(id, slot: slot) }
-        count(request.operation)
+        count(batch.operation)
         counters.plainWrites += 1
         return true
     }
 
     /// What a plain write makes of its key, but for the payload, which is in `plain`.
-    private struct Assignment {
+    struct Assignment {
         var context: VersionVector
         let dot: Dot
         /// See `Store.event`.
@@ -75,36 +92,35 @@ extension NodeMachine {
     }
 
     /// Rule 2, without minting yet; nil where the own record is not at hand, or the write is not plain.
-    private func assignment(of request: ClientRequest, _ rule: TypeRule, in group: Group, _ now: Now) -> Assignment? {
+    /// - Parameter assign: see `TypeRule.assign`.
+    @inline(__always)
+    func assignment(
+        of key: UnsafeRawBufferPointer, in group: Group, observed: VersionVector?, _ assign: (SoleObject) -> Bool?
+    ) -> Assignment? {
         var assignment: Assignment?
-        request.key.bytes.withUnsafeReadableBytes { key in
-            engine.look(group, key) { stored in
-                guard let own = SoleObject(stored),
-                    let discards = rule.assign(request.operation, over: own, at: now.wall, into: &plain.payload)
-                else { return }
-                let dot = minter.next(in: group)
-                var made = Assignment(
-                    context: own.context, dot: dot, previous: own.context[dot.replica], discards: discards)
-                if let observed = request.operation.context { made.context.merge(observed) }
-                guard !made.context.covers(dot) else { return }
-                made.context.observe(dot)
-                assignment = consume made
-            }
+        engine.look(group, key) { stored in
+            guard let own = SoleObject(stored), let discards = assign(own) else { return }
+            let dot = minter.next(in: group)
+            var made = Assignment(
+                context: own.context, dot: dot, previous: own.context[dot.replica], discards: discards)
+            if let observed { made.context.merge(observed) }
+            guard !made.context.covers(dot) else { return }
+            made.context.observe(dot)
+            assignment = consume made
         }
         return assignment
     }
 
-    /// Adds it to the batch, and applies it. False where the store does not take it: the usual way tells why.
+    /// Adds it to the batch, and applies it. False where the store does not take it.
     private func store(
-        _ assignment: Assignment, of key: ObjectKey, in group: Group, with batch: WriteBatch, _ slot: UInt64
+        _ assignment: Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
+        _ slot: UInt64
     ) -> Bool {
         var entry: PlainEntry?
         let write = plain.payload.withUnsafeReadableBytes { payload in
             entry = batch.plan.rule.entry(plain: payload)
             let object = SoleObject(context: assignment.context, dot: assignment.dot, payload: payload)
-            return key.bytes.withUnsafeReadableBytes {
-                batch.packed.append(exchange: slot, group.partition, key: $0, object, previous: assignment.previous)
-            }
+            return batch.packed.append(exchange: slot, group.partition, key: key, object, previous: assignment.previous)
         }
         guard let entry, write.object.count <= limits.maxObjectBytes,
             batch.packed.bytes.withUnsafeReadableBytes({ bytes in
@@ -125,13 +141,13 @@ extension NodeMachine {
 
     /// The open batch of such writes, or a new one; nil where they are not plain.
     private func batch(
-        for request: ClientRequest, of type: Int, in group: Group, _ now: Now, _ effects: inout Effects
+        for request: ClientRequest, _ key: UnsafeRawBufferPointer, of type: Int, in group: Group, _ now: Now,
+        _ effects: inout Effects
     ) -> WriteBatch? {
         for place in plain.open.indices.reversed() {
             let batch = plain.open[place]
-            guard batch.type == type, batch.plan.epoch == layout.epoch, request.isWritten(as: batch.options),
-                batch.plan.owners.indices.allSatisfy({ layout.isOwner(batch.plan.owners[$0], of: group) }),
-                properties.isEmpty || batch.key.prefixes.bucket == request.key.prefixes.bucket
+            guard batch.type == type, request.isWritten(as: batch.options), reachesOwners(batch, of: group),
+                properties.isEmpty || batch.isOfBucket(of: key)
             else { continue }
             if !batch.isFull { return batch }
             sendBatches(&effects)
@@ -139,6 +155,13 @@ extension NodeMachine {
         }
         if plain.open.count == PlainWrites.mostOpen { sendBatches(&effects) }
         return openBatch(for: request, of: type, in: group, now)
+    }
+
+    /// - Parameter group: with the batch's n.
+    @inline(__always)
+    func reachesOwners(_ batch: WriteBatch, of group: Group) -> Bool {
+        batch.plan.epoch == layout.epoch
+            && batch.plan.owners.indices.allSatisfy { layout.isOwner(batch.plan.owners[$0], of: group) }
     }
 
     @inline(never)

@@ -26,24 +26,17 @@ extension TypeRule {
     func assign(
         _ operation: Operation, over own: borrowing SoleObject, at now: WallTime, into payload: inout ByteBuffer
     ) -> Bool? {
-        payload.clear()
         switch operation {
         case .put(let content, let observed, _):
             let isUnseen = own.dot.map { observed?.covers($0) != true } ?? false
             if isUnseen, case .siblings = self { return nil }
             let latest = own.dot == nil ? nil : Content.written(inUsual: own.payload)
             guard own.dot == nil || latest != nil else { return nil }
+            payload.clear()
             content.encode(into: &payload, written: .next(at: now, after: latest))
             return isUnseen
         case .update(let bytes, _, _):
-            let replaced = own.dot == nil ? nil : own.payload
-            var isPlain = false
-            payload.write(atMost: bytes.readableBytes + PlainEntry.growth) { writer in
-                isPlain = bytes.withUnsafeReadableBytes {
-                    assigning?.assign($0, over: replaced, at: now, into: &writer) == true
-                }
-            }
-            return isPlain ? false : nil
+            return bytes.withUnsafeReadableBytes { assigning?.assign($0, over: own, at: now, into: &payload) }
         case .get, .delete: return nil
         }
     }
@@ -54,10 +47,27 @@ extension TypeRule {
         isTyped ? assigning?.entry(plain: payload) : PlainEntry(end: nil)
     }
 
-    private var assigning: (any Assigning.Type)? {
+    var assigning: (any Assigning.Type)? {
         switch self {
         case .siblings, .lastWriterWins: nil
         case .typed(let type): type.assigning
         }
+    }
+}
+
+extension Assigning {
+    /// See `TypeRule.assign`.
+    @inline(__always)
+    static func assign(
+        _ operation: UnsafeRawBufferPointer, over own: borrowing SoleObject, at now: WallTime,
+        into payload: inout ByteBuffer
+    ) -> Bool? {
+        let replaced = own.dot == nil ? nil : own.payload
+        var isPlain = false
+        payload.clear()
+        payload.write(atMost: operation.count + PlainEntry.growth) {
+            isPlain = assign(operation, over: replaced, at: now, into: &$0)
+        }
+        return isPlain ? false : nil
     }
 }

@@ -32,8 +32,8 @@ final class WriteBatch {
         fileprivate var step: (from: Int, Responder)?
     }
 
-    /// Of the first one, and its plan: the others have other keys, and may have other partitions.
-    let key: ObjectKey
+    /// Of the first one, and its plan: the others may have other buckets and partitions.
+    private let bucketPrefix: ByteBuffer
     let options: RequestOptions
     /// What they have written is in their objects: of their operations only the kind still matters.
     let operation: Operation
@@ -42,6 +42,8 @@ final class WriteBatch {
     /// The place of their bucket type in it.
     let type: Int
     let round: UInt64
+    /// Their type, where lent writes may join them: those are its assignments, and have no options.
+    let lending: (any Assigning.Type)?
     let haste: Haste
     /// Whether fallbacks may stand in for owners.
     let hasFallbacks: Bool
@@ -60,7 +62,8 @@ final class WriteBatch {
         _ request: ClientRequest, _ plan: RequestPlan, _ layout: Layout, type: Int, round: UInt64, haste: Haste,
         hasFallbacks: Bool, after last: (writes: Int, bytes: Int)
     ) {
-        key = request.key
+        bucketPrefix = request.key.prefixes.bucket
+        lending = request.isWritten(as: RequestOptions()) ? plan.rule.assigning : nil
         options = request.options
         operation = plan.rule.isTyped ? Self.update : Self.put
         self.plan = plan
@@ -79,6 +82,12 @@ final class WriteBatch {
 
     /// With one more write it fits into any frame (`Limits.maxFrameBytes`).
     var isFull: Bool { packed.bytes.readableBytes >= 32 << 10 }
+
+    /// Whether a key, given by its bytes, lies in the bucket of the first one.
+    @inline(__always)
+    func isOfBucket(of key: UnsafeRawBufferPointer) -> Bool {
+        bucketPrefix.withUnsafeReadableBytes { $0.count <= key.count && compareBytes(key[in: 0 ..< $0.count], $0) == 0 }
+    }
 
     /// The tally that follows from one by an acknowledgement. Nil where that is no owner's first, or leaves the quorum out of reach.
     @inline(__always)

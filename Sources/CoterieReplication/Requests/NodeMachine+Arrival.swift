@@ -121,7 +121,7 @@ extension NodeMachine {
         let bytes = request.key.bytes.readableBytes
         let most = limits.maxTypeBytes + limits.maxBucketBytes + limits.maxKeyBytes
         // Only a key near the limits is taken apart.
-        if bytes > min(limits.maxTypeBytes, limits.maxBucketBytes, limits.maxKeyBytes) {
+        if bytes > limits.surelyAllowedKeyBytes {
             for (name, part, limit) in [
                 ("bucket type", request.key.type, limits.maxTypeBytes),
                 ("bucket", request.key.bucket, limits.maxBucketBytes),
@@ -294,4 +294,9 @@ extension Operation {
         case .delete(let context, let condition): context == nil || condition != nil
         }
     }
+}
+
+extension Limits {
+    /// No part of an encoded key of so many bytes is too long.
+    var surelyAllowedKeyBytes: Int { min(maxTypeBytes, maxBucketBytes, maxKeyBytes) }
 }

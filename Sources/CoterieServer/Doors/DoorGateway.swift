@@ -34,7 +34,14 @@ final class DoorGateway: RiakNode, RESPNode, @unchecked Sendable {
         core.ask(request, done)
     }
 
-    func expect(_ keys: [ExpectedKey]) { core.expect(keys) }
+    func update(
+        lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for lender: any Lender, _ ticket: UInt64
+    ) -> Bool {
+        core.update(lent: key, by: operation, for: lender, ticket)
+    }
+
+    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { core.expect(key, isWrite: isWrite) }
+    func prefetch() { core.prefetch() }
 
     func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
         done((core.effectiveProperties(bucket: bucket, of: type), core.overriddenProperties(bucket: bucket)))

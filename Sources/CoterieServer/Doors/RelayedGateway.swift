@@ -16,7 +16,9 @@ final class RelayedGateway: RiakNode, RESPNode {
         let gateway: RelayedGateway
 
         func deliver() {
-            gateway.core.ask(request) { [answers = gateway.answers, done] in answers.add(.reply($0, to: done)) }
+            gateway.core.ask(request) { [answers = gateway.answers, done] in
+                answers.add(.reply($0, to: .function(done)))
+            }
         }
     }
 

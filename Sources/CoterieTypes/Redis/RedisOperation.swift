@@ -106,16 +106,27 @@ extension Array {
 }
 
 extension RedisOperation: Canonical {
+    /// Of an assignment's canonical bytes.
+    package static var mostBytesBesideValue: Int { 22 }
+
+    /// The canonical bytes of `assign`.
+    package static func write(
+        assigning value: UnsafeRawBufferPointer, _ lifetime: Lifetime = .forEver, _ condition: Condition = .none,
+        into out: inout ByteWriter
+    ) {
+        out.byte(1)
+        out.byte(condition.rawValue)
+        out.varint(lifetime.number)
+        out.varint(UInt64(value.count))
+        out.raw(value)
+    }
+
     public func append(to out: inout ByteBuffer) {
         func begin(_ kind: UInt8) { out.write(atMost: 1) { $0.byte(kind) } }
         switch self {
         case .assign(let value, let lifetime, let condition):
-            out.write(atMost: 22 + value.readableBytes) {
-                $0.byte(1)
-                $0.byte(condition.rawValue)
-                $0.varint(lifetime.number)
-                $0.varint(UInt64(value.readableBytes))
-                $0.raw(value)
+            out.write(atMost: Self.mostBytesBesideValue + value.readableBytes) { out in
+                value.withUnsafeReadableBytes { Self.write(assigning: $0, lifetime, condition, into: &out) }
             }
         case .append(let value):
             begin(2)

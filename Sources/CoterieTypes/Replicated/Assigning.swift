@@ -21,8 +21,8 @@ package protocol Assigning: Sendable {
     /// Whether the encoded operation is valid, and puts one plain payload in the place of another or of nothing.
     static func isAssignment(_ operation: UnsafeRawBufferPointer) -> Bool
 
-    /// Writes the payload that `apply` would make of an assignment, at most `growth` bytes longer than that. False where the key's only
-    /// payload is not plain.
+    /// Writes the payload that `apply` would make of an assignment, at most `growth` bytes longer than that. False where it is
+    /// none, or the key's only payload is not plain.
     /// - Parameter payload: nil where nothing is live.
     static func assign(
         _ operation: UnsafeRawBufferPointer, over payload: UnsafeRawBufferPointer?, at now: WallTime,

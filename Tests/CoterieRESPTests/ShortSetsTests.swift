@@ -1,0 +1,45 @@
+// A `SET` whose bytes are lent to the node is the request that it would have been, and keeps its place among the others.
+
+import CoterieFakeNode
+import CoterieRing
+import CoterieTypes
+import CoterieWire
+import NIOCore
+import Testing
+
+@testable import CoterieRESP
+
+@Suite struct ShortSetsTests {
+    private func pipeline(_ commands: [[String]]) -> String {
+        commands.map { String(buffer: Conversation.command($0)) }.joined()
+    }
+
+    @Test func theNodeIsAskedWhatAnyOtherSetWouldAsk() throws {
+        let sets = (0 ..< 50).map { ["SET", "k\0\0\0\($0 % 7)", String(repeating: "v", count: $0 * $0)] }
+        let client = try Conversation()
+        #expect(try client.say(pipeline(sets)) == String(repeating: "+OK\r\n", count: sets.count))
+        let expected = sets.map { client.client.writing(ByteBuffer(string: $0[1]), .assign(ByteBuffer(string: $0[2]))) }
+        #expect(client.node.fake.requests == expected)
+        #expect(client.node.lent == 45, "the last are too long")
+    }
+
+    @Test func oneWithOptionsIsNotLent() throws {
+        let client = try Conversation()
+        let sets = [["SET", "a", "1"], ["SET", "b", "1"]]
+        _ = try client.say(pipeline([["COTERIE.OPT", "W", "3"]] + sets + [["COTERIE.OPT", "DEFAULT"]] + sets))
+        #expect(client.node.fake.requests.map(\.options.w) == [.count(3), .count(3), nil, nil])
+        #expect(client.node.lent == 2)
+    }
+
+    @Test(arguments: [true, false]) func itWaitsForAReadOfItsKeyAndIsWaitedForUnlessTheNodeHasMadeIt(isOwner: Bool)
+        throws
+    {
+        let client = try Conversation()
+        client.node.change { ($0.isHeld, $0.isOwner) = (true, isOwner) }
+        let commands = [["SET", "a", "1"], ["SET", "a", "2"], ["GET", "a"], ["SET", "a", "3"], ["GET", "a"]]
+        #expect(try client.say(pipeline(commands)) == "")
+        #expect(client.node.fake.requests.count == (isOwner ? 3 : 1))
+        client.node.change { $0.isHeld = false }
+        #expect(try client.heard() == "+OK\r\n+OK\r\n$1\r\n2\r\n+OK\r\n$1\r\n3\r\n")
+    }
+}
