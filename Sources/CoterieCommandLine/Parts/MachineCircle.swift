@@ -85,7 +85,7 @@ final class MachineCircle {
     private func handle(_ input: Input, _ place: Int) {
         let now = Now(
             monotonic: Instant(nanoseconds: now), wall: WallTime(milliseconds: 1_700_000_000_000 + now / 1_000_000))
-        nodes[place].machine.handleLending(input, at: now, into: &effects)
+        nodes[place].machine.handle(input, at: now, into: &effects)
         while let effect = effects.next() { perform(effect, place) }
     }
 

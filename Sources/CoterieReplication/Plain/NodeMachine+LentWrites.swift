@@ -35,7 +35,7 @@ extension NodeMachine {
         return false
     }
 
-    /// `handle` as behind a door that lends what it can: for simulations and measurements.
+    /// `handle` as behind a door that lends what it can: for simulations and tests.
     package func handleLending(_ input: Input, at now: Now, into effects: inout Effects) {
         if case .client(let token, let request) = input, case .update(let operation, nil, nil) = request.operation,
             request.options == RequestOptions(),
