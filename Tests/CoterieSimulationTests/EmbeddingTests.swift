@@ -1,6 +1,7 @@
 // Keys of Redis and maps are held to the laws of values, counters and sets.
 
 import CoterieHistory
+import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
 import Testing
@@ -22,6 +23,29 @@ import Testing
         let report = try run(embedding)
         expectOK(report)
         #expect(report.statistics.succeeded == report.statistics.operations)
+    }
+
+    /// Nodes that remember one key with notes took a tick of eight seconds for each, and the run's time was over before the last.
+    private func planWithRoomForOneNote() -> RunPlan {
+        var options = SimulationRun.Options()
+        options.isEmbedded = true
+        return RunPlan(seed: 384_813_880_439, options: options)
+    }
+
+    @Test func notesThatGoOneByOneAreGivenTheTime() throws {
+        let plan = planWithRoomForOneNote()
+        try #require(plan.replication.endingsRemembered == 1)
+        expectOK(try SimulationRun(plan: plan).run())
+    }
+
+    /// With those ticks they are slow, and not stuck.
+    @Test(arguments: [60, 600] as [Int64]) func notesThatAreLeftAreNamed(afterSeconds seconds: Int64) throws {
+        var plan = planWithRoomForOneNote()
+        plan.replication.exchangeInterval = .seconds(8)
+        plan.bounds.liveness = .seconds(seconds)
+        let report = try SimulationRun(plan: plan).run()
+        guard seconds == 60 else { return expectOK(report) }
+        #expect("\(report.verdict)".contains("still has a marker or idle notes"), "\(report)")
     }
 
     /// Owners come to hold the same all the same: only what the answers say can tell.

@@ -280,14 +280,21 @@ extension World {
         return lines + (convergence.map(describeKeys) ?? [])
     }
 
-    /// Keys are read only when all are the same everywhere: one that differs keeps the others pending, and they are only counted.
+    /// Keys are read only when all are the same everywhere and reclaimed: one that is not keeps the others pending, and they are only counted.
     private func describeKeys(_ state: ConvergenceState) -> [String] {
         let lines = state.pending.compactMap { key -> String? in
-            let isTheSame = isTheSameEverywhere(key)
             let read = state.failures[key] ?? state.found[key].map { "\($0)" }
-            if isTheSame, read == nil { return nil }
+            let what: String
+            if !isTheSameEverywhere(key) {
+                what = "is not the same everywhere"
+            } else if hintsAreGone, isMarkedSomewhere(key) {
+                what = "still has a marker or idle notes"
+            } else if read != nil {
+                what = "is not read as it is held"
+            } else {
+                return nil
+            }
             let held = owners(of: key).map { "\($0.member.number): \(describe(key, at: $0))" }
-            let what = isTheSame ? "is not read as it is held" : "is not the same everywhere"
             return "\(keys[key]) \(what): \(held.joined(separator: "; "))\(read.map { "; last read: \($0)" } ?? "")"
         }
         let unread = state.pending.count - lines.count

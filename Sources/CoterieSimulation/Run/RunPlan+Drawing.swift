@@ -57,6 +57,7 @@ extension RunPlan {
         var rots = draws.split()
         if options.hasTwoBadDisks { drawTwoBadDisks(&rots) }
         giveProbesTime()
+        giveReclaimingTime()
         workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)
         checkEvery = options.checkEvery
         canary = options.canary
@@ -69,6 +70,15 @@ extension RunPlan {
         let least = TimeSpan(nanoseconds: 4 * oneWay)
         replication.membership.probeTimeout = max(replication.membership.probeTimeout, least)
         replication.membership.probeInterval = max(replication.membership.probeInterval, least * 2)
+    }
+
+    /// Markers and notes go as many at a time as a node remembers, which takes a tick and may take some rounds. With few that must
+    /// still come to an end within a run's bounds.
+    private mutating func giveReclaimingTime() {
+        let leavesNotes = bucketTypes.contains { $0.kind == .redis }
+        guard replication.markersRemembered < 10 || leavesNotes && replication.endingsRemembered < 10 else { return }
+        replication.roundInterval = min(replication.roundInterval, .milliseconds(500))
+        replication.exchangeInterval = min(replication.exchangeInterval, .milliseconds(500))
     }
 
     /// A member more than there are slots, at least: somebody must be free to take one.
@@ -141,11 +151,6 @@ extension RunPlan {
         // The fastest rounds are shorter than the slowest messages' ways.
         settings.roundInterval = .milliseconds(Int64(draws.weighted([0: 2, 50: 2, 500: 2, 5_000: 1])))
         settings.markersRemembered = draws.weighted([1: 1, 8: 1, 65_536: 3])
-        // Few at a time, each some rounds long, must come to an end within a run.
-        if settings.markersRemembered < 10 {
-            settings.roundInterval = min(settings.roundInterval, .milliseconds(500))
-            settings.exchangeInterval = min(settings.exchangeInterval, .milliseconds(500))
-        }
         settings.hintAfter = draws.scaled(settings.hintAfter)
         settings.maxHints = draws.weighted([0: 1, 3: 2, 1_000_000: 9])
         settings.maxHintBytes = draws.weighted([500: 1, 1 << 30: 9])

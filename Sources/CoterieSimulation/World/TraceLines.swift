@@ -18,7 +18,8 @@ extension Message {
             "\(request.id.line)\(request.forwarded ? " forwarded" : "") \(request.request.line)"
         case .response(let response): "\(response.id.line) \(response.reply.result.line)"
         case .store(let store):
-            "#\(store.exchange) \(store.key) \(Self.object(store.object))"
+            "#\(store.exchange) \(store.key) "
+                + (store.digest == nil ? Self.object(store.object) : "a change of \(store.object.readableBytes) bytes")
                 + (store.event.map { " event \($0.run) after \($0.previous)" } ?? " repair")
         case .storeBatch(let batch): batch.stores.map { Message.store($0).line }.joined(separator: "; ")
         case .storeReply(let reply): "#\(reply.exchange) \(reply.status)"
