@@ -38,20 +38,23 @@ enum CheckpointFormat {
     static let unreadable: UInt8 = 2
 }
 
-/// Writes a frozen snapshot piece by piece.
+/// Writes a frozen snapshot piece by piece, and lets go of what it has written. A page that it holds is copied when it is changed: else a busy
+/// index would be there twice in the end, and to free one at once would keep requests waiting.
 struct CheckpointWriter {
     let position: LogPosition
     private let segments: [Segment]
     private let metadata: [(name: String, record: MetadataRecord)]
-    private let groups: [(group: Group, keys: GroupIndex)]
+    /// Of the index, the next one last.
+    private var unwritten: [(group: Group, branch: Branch)]
+    private let keys: Int
+    private let indexBytes: Int
     private let digest: ContentDigest
     private enum Part {
         case header, segments, metadata, pages, end, nothing
     }
     private var part = Part.header
     private var row = 0
-    private var group = 0
-    private var branch = 0
+    /// Of the next branch.
     private var page = 0
     private var pagesWritten: UInt64 = 0
 
@@ -63,13 +66,15 @@ struct CheckpointWriter {
         self.digest = digest
         self.segments = segments
         self.metadata = metadata.map { (name: $0, record: $1) }.sorted { $0.name < $1.name }
-        self.groups = groups
+        unwritten = groups.flatMap { group, keys in keys.branches.map { (group, $0) } }.reversed()
+        keys = groups.reduce(0) { $0 + $1.keys.count }
+        indexBytes = groups.reduce(0) { $0 + $1.keys.bytes }
     }
 
     /// The next piece, of about `limit` bytes; nil behind the last one.
     mutating func next(limit: Int) -> ByteBuffer? {
         if part == .nothing { return nil }
-        var out = ByteBuffer(capacity: min(limit, groups.reduce(0) { $0 + $1.keys.bytes }) + Page.limit)
+        var out = ByteBuffer(capacity: min(limit, indexBytes) + Page.limit)
         while out.readableBytes < limit {
             switch part {
             case .header:
@@ -84,9 +89,12 @@ struct CheckpointWriter {
                 writeMetadata(limit: limit, into: &out)
                 if row == metadata.count { part = .pages }
             case .pages:
-                if group < groups.count { writePages(limit: limit, into: &out) } else { part = .end }
+                if let group = unwritten.last?.group {
+                    writePages(of: group, limit: limit, into: &out)
+                } else {
+                    part = .end
+                }
             case .end:
-                let keys = groups.reduce(0) { $0 + $1.keys.count }
                 Self.write(.end, into: &out) { block in
                     block.writeInteger(UInt64(keys), endianness: .little)
                     block.writeInteger(pagesWritten, endianness: .little)
@@ -123,26 +131,29 @@ struct CheckpointWriter {
         self.row = row
     }
 
-    private mutating func writePages(limit: Int, into out: inout ByteBuffer) {
-        let (id, keys) = groups[group]
-        let before = out.readableBytes
-        var (branch, page, written) = (self.branch, self.page, UInt64(0))
+    /// As many as fit, and one at least.
+    private mutating func writePages(of group: Group, limit: Int, into out: inout ByteBuffer) {
+        let (before, first) = (out.readableBytes, pagesWritten)
         Self.write(.pages, into: &out) { block in
-            block.writeInteger(id.partition.rawValue, endianness: .little)
-            block.writeInteger(id.n)
+            block.writeInteger(group.partition.rawValue, endianness: .little)
+            block.writeInteger(group.n)
             block.writeInteger(UInt8(0))
-            while branch < keys.branches.count, before + block.readableBytes < limit || written == 0 {
-                let bytes = keys.branches[branch].pages[page].bytes
+            while unwritten.last?.group == group, before + block.readableBytes < limit || pagesWritten == first {
+                let bytes = takePage().bytes
                 block.writeInteger(UInt16(bytes.count), endianness: .little)
                 block.writeBytes(bytes)
-                written += 1
-                page += 1
-                if page == keys.branches[branch].count { (branch, page) = (branch + 1, 0) }
+                pagesWritten += 1
             }
         }
-        pagesWritten += written
-        (self.branch, self.page) = (branch, page)
-        if branch == keys.branches.count { (group, self.branch, self.page) = (group + 1, 0, 0) }
+    }
+
+    /// The next one that is unwritten.
+    private mutating func takePage() -> Page {
+        let pages = unwritten[unwritten.count - 1].branch.pages
+        let place = page
+        page = (page + 1) % pages.count
+        if page == 0 { unwritten.removeLast() }
+        return pages[place]
     }
 
     private static func write(

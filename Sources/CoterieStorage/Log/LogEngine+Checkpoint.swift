@@ -2,8 +2,8 @@
 //
 //     idle → writing (pieces of the snapshot, into a new file) → sealing (fsync, rename) → idle, removals due
 //
-// The snapshot is taken at once, between two batches, and costs nothing but the pages that are changed while it is
-// being written (they are copied on write). The rename is handed out only when the log is durable up to the snapshot's
+// The snapshot is taken at once, between two batches, and costs nothing but the pages that are changed before they
+// are written (they are copied on write). The rename is handed out only when the log is durable up to the snapshot's
 // position (L5); if nobody else asks for that, the checkpoint does.
 
 import CoteriePrimitives
