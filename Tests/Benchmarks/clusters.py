@@ -74,6 +74,19 @@ def processor_seconds(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def beside_host(run):
+    """What `run` tells; and `stolenPercent`: for how much of the processors' time something was to run, and the machine's host ran something else."""
+
+    def ticks():
+        """proc_stat(5): the eighth is what was stolen, and those behind it are contained in the others."""
+        with open("/proc/stat", encoding="utf-8") as file:
+            return list(map(int, file.readline().split()[1:9]))
+
+    before, result = ticks(), run()
+    passed = [now - was for now, was in zip(ticks(), before)]
+    return result | {"stolenPercent": 100 * passed[7] / max(sum(passed), 1)}
+
+
 def resident_bytes(pid):
     with open(f"/proc/{pid}/statm", encoding="utf-8") as file:
         return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")

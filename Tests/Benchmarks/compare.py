@@ -16,7 +16,7 @@ import time
 from functools import partial
 from statistics import median
 
-from clusters import ONE_NODE, cluster, machine, redis_server, resident_bytes
+from clusters import ONE_NODE, beside_host, cluster, machine, redis_server, resident_bytes
 from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
 from marks import marks, ratios, show
 
@@ -120,7 +120,7 @@ def in_turn(runs, options):
     for number in range(options.rounds):
         for (command, pipeline, target, run), results in zip(runs, rounds):
             tell(f"round {number + 1} of {options.rounds}: {command}, pipeline of {pipeline}: {target}")
-            results.append(run())
+            results.append(beside_host(run))
     return [{"command": run[0], "pipeline": run[1], "target": run[2]} | summary(results) for run, results in zip(runs, rounds)]
 
 
@@ -132,6 +132,7 @@ def summary(results):
         "p99Milliseconds": median(result["p99"] for result in results),
         "processorMicroseconds": [round(median(one), 1) for one in zip(*(result["processor"] for result in results))],
         "clientMicroseconds": round(median(result["client"] for result in results), 1) if "client" in results[0] else None,
+        "stolenPercent": round(median(result["stolenPercent"] for result in results), 1),
     }
 
 
@@ -152,9 +153,11 @@ def at_half(loads, nodes, redis, fsyncing, options):
         flags = [WORKLOADS[load["command"]], *loaded(*shape, "--rate", rate)]
         peers = {"ofRedis": redis} | ({"ofRedisThatFsyncs": fsyncing} if load["command"] == "SET" else {})
         runs = [partial(nodes.run, *flags, "--node", "n1")] + [partial(peer.run, *flags) for peer in peers.values()]
-        ours, *theirs = zip(*([run()["p99"] for run in runs] for _ in range(options.rounds)))
-        row = {"command": load["command"], "pipeline": load["pipeline"], "perSecond": rate}
-        rows.append(row | {"p99Milliseconds": median(ours), "rounds": ours} | dict(zip(peers, map(median, theirs))))
+        ours, *theirs = zip(*([beside_host(run) for run in runs] for _ in range(options.rounds)))
+        rounds = [result["p99"] for result in ours]
+        row = {"command": load["command"], "pipeline": load["pipeline"], "perSecond": rate, "p99Milliseconds": median(rounds), "rounds": rounds}
+        row["stolenPercent"] = round(median(result["stolenPercent"] for result in ours), 1)
+        rows.append(row | {peer: median(result["p99"] for result in results) for peer, results in zip(peers, theirs)})
     return rows
 
 

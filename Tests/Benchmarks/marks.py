@@ -25,7 +25,8 @@ def marks(report):
         at_least(f"{name(command, pipeline)}, against Redis", against, "×", least, aim)
     for row in report.get("atHalf", []):
         fsyncing = f"; with fsync {row['ofRedisThatFsyncs']:.1f}" if "ofRedisThatFsyncs" in row else ""
-        load = f"{name(row['command'], row['pipeline'])}, {row['perSecond']:,}/s (Redis: {row['ofRedis']:.1f} ms{fsyncing})"
+        stolen = f"; the host took {row['stolenPercent']:.0f}%" if row["stolenPercent"] >= 1 else ""
+        load = f"{name(row['command'], row['pipeline'])}, {row['perSecond']:,}/s (Redis: {row['ofRedis']:.1f} ms{fsyncing}{stolen})"
         at_most(f"p99 at half of {load}", row["rounds"], "ms", 3, 1)
     for (command, pipeline, target), native in rates.items():
         if target == "door native":
@@ -54,13 +55,13 @@ def name(command, pipeline):
 
 
 def show(report):
-    rows = [["load", "target", "requests/s", "spread", "p99 ms", "CPU µs per request", "of the client"]]
+    rows = [["load", "target", "requests/s", "spread", "p99 ms", "CPU µs per request", "of the client", "the host took"]]
     for load in report["loads"]:
         spread = (max(load["rounds"]) - min(load["rounds"])) / load["perSecond"] / 2
         rows.append(
             [name(load["command"], load["pipeline"]), load["target"], f"{load['perSecond']:,}", f"± {spread:.0%}"]
             + [f"{load['p99Milliseconds']:.2f}", " + ".join(f"{one:.1f}" for one in load["processorMicroseconds"])]
-            + [str(load["clientMicroseconds"] or "")]
+            + [str(load["clientMicroseconds"] or ""), f"{load['stolenPercent']:.1f}%"]
         )
     table(rows, left=2)
     rows = [["what is asked", "measured", "rounds", "asked", "aim", "", "rounds that meet it"]]
