@@ -57,7 +57,7 @@ public struct Layout: Sendable {
 
     /// The partition of a key. O(length of the key).
     @inlinable public func partition(for key: ObjectKey) -> PartitionIndex {
-        partition(forHash: key.hash(with: hashKey))
+        key.bytes.withUnsafeReadableBytes { partition(ofKey: $0) }
     }
 
     /// The same of a key's bytes.

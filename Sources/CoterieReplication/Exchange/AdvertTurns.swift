@@ -1,5 +1,5 @@
 // A busy owner advertises one stripe after the other between its ticks, which then tell nothing. All groups at once take a millisecond
-// of it, and one of each other owner: that was most of the slowest hundredth of writes.
+// of it, and one of each other owner: that was about half of the slowest hundredth of writes.
 //
 // What must hold: **no stripe goes untold for longer than from one tick to the next.** Others rely on that (`Arrears`).
 

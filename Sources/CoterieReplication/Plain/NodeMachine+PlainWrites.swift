@@ -59,7 +59,7 @@ extension NodeMachine {
 
     /// Has it under way with its batch. False, and nothing done, where the store does not take it: the usual way tells why.
     func mint(
-        _ assignment: Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
+        _ assignment: consuming Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
         for target: ReplyTarget, timeLeft: TimeSpan?, _ now: Now
     ) -> Bool {
         let slot = requests.reserve()
@@ -108,12 +108,12 @@ extension NodeMachine {
             made.context.observe(dot)
             assignment = consume made
         }
-        return assignment
+        return assignment.take()
     }
 
     /// Adds it to the batch, and applies it. False where the store does not take it.
     private func store(
-        _ assignment: Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
+        _ assignment: borrowing Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
         _ slot: UInt64
     ) -> Bool {
         var entry: PlainEntry?

@@ -86,7 +86,7 @@ final class WriteBatch {
     /// Whether a key, given by its bytes, lies in the bucket of the first one.
     @inline(__always)
     func isOfBucket(of key: UnsafeRawBufferPointer) -> Bool {
-        bucketPrefix.withUnsafeReadableBytes { $0.count <= key.count && compareBytes(key[in: 0 ..< $0.count], $0) == 0 }
+        bucketPrefix.withUnsafeReadableBytes { commonPrefix($0, key) == $0.count }
     }
 
     /// The tally that follows from one by an acknowledgement. Nil where that is no owner's first, or leaves the quorum out of reach.
