@@ -1,5 +1,6 @@
 // What this owner answered to the writes that came to it with a request id: one client write gets one dot, whatever
 // is retried on the way (INV 5). Bounded in number and bytes; what falls out can no longer be retried here and its sender says `unknown`.
+// To know what has fallen out takes a number for each origin, and these are never forgotten.
 
 import CoterieCausality
 import CoteriePrimitives
