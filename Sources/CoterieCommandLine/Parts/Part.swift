@@ -55,14 +55,17 @@ extension Part {
             return { for batch in batches { circle.perform(batch) } }
         },
         writes("put") { ClientRequest(key: key($0), operation: .put(Content(value), context: nil, condition: nil)) },
-        writes("update: a SET") {
-            ClientRequest(
-                key: key($0, type: RedisUnion.name),
-                operation: .update(RedisOperation.assign(value).canonicalBytes(), context: nil, id: nil))
-        },
+        writes("update: a SET", set),
+        writes("update: a lent SET", areLent: true, set),
         ofAField("hash of 1,000: HGET") { _ in .get },
         ofAField("hash of 1,000: HSET") { assigning([$0]) },
     ]
+
+    private static func set(_ number: Int) -> ClientRequest {
+        ClientRequest(
+            key: key(number, type: RedisUnion.name),
+            operation: .update(RedisOperation.assign(value).canonicalBytes(), context: nil, id: nil))
+    }
 
     private static func assigning(_ names: [ByteBuffer]) -> CoterieWire.Operation {
         .update(RedisOperation.fields(names.map { RedisPair($0, value) }).canonicalBytes(), context: nil, id: nil)
@@ -85,9 +88,11 @@ extension Part {
         }
     }
 
-    private static func writes(_ name: String, _ request: @escaping @Sendable (Int) -> ClientRequest) -> Part {
+    private static func writes(
+        _ name: String, areLent: Bool = false, _ request: @escaping @Sendable (Int) -> ClientRequest
+    ) -> Part {
         Part(name: name, operations: 320) {
-            let circle = try MachineCircle()
+            let circle = try MachineCircle(lends: areLent)
             let batches = stride(from: 0, to: 320, by: 16).map { ($0 ..< $0 + 16).map(request) }
             return { for batch in batches { circle.perform(batch) } }
         }
