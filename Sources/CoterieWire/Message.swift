@@ -190,7 +190,7 @@ public struct Store: Hashable, Sendable {
     public var durable: Bool
     /// Enough others were sent the write at once: the acknowledgement may wait for other messages.
     public var isPatient: Bool
-    /// And it has not waited on its way: its fsync may wait for another.
+    /// And it has hardly waited on its way: its fsync may wait for another.
     public var mayPutOffFsync: Bool
     /// The owner that cannot be reached, for whom the receiver, a fallback, is to keep the object as a hint; nil: the
     /// receiver is an owner itself.

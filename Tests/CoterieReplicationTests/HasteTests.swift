@@ -108,6 +108,27 @@ import Testing
         #expect(cluster.reply(write)?.isStored == true)
     }
 
+    @Test func ofWritesThatComeTogetherTheSparedOwnerPutsOffItsFsync() throws {
+        let cluster = try cluster(3, patience: .milliseconds(20))
+        cluster[2].diskHangs = true
+        let writes = cluster.ask(1, [put("a", "v"), put("b", "v")])
+        cluster.pass(.milliseconds(9))
+        #expect(cluster[3].machine.counters.stores == 2 && writes.allSatisfy { cluster.reply($0) == nil })
+        cluster.pass(.milliseconds(2))
+        #expect(writes.allSatisfy { cluster.reply($0)?.isStored == true })
+    }
+
+    @Test func thoseThatAreCountedOnAreToldFirst() throws {
+        let cluster = try cluster(3)
+        var arePatient: [Bool] = []
+        cluster.onSend = { message, _, _ in
+            if case .store(let store) = message { arePatient.append(store.isPatient) }
+            return true
+        }
+        for key in 0 ..< 20 { #expect(cluster.call(1, put("k\(key)", "v")).isStored) }
+        #expect(arePatient == (0 ..< 40).map { $0 % 2 == 1 })
+    }
+
     @Test func anFsyncThatAnotherWriteAsksForCoversThoseThatWait() throws {
         let cluster = try cluster(3, patience: .milliseconds(20))
         cluster[2].diskHangs = true

@@ -59,7 +59,7 @@ extension NodeMachine {
 
     /// Has it under way with its batch. False, and nothing done, where the store does not take it: the usual way tells why.
     func mint(
-        _ assignment: consuming Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
+        _ assignment: Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
         for target: ReplyTarget, timeLeft: TimeSpan?, _ now: Now
     ) -> Bool {
         let slot = requests.reserve()
@@ -106,14 +106,14 @@ extension NodeMachine {
             if let observed { made.context.merge(observed) }
             guard !made.context.covers(dot) else { return }
             made.context.observe(dot)
-            assignment = consume made
+            assignment = made
         }
-        return assignment.take()
+        return assignment
     }
 
     /// Adds it to the batch, and applies it. False where the store does not take it.
     private func store(
-        _ assignment: borrowing Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
+        _ assignment: Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
         _ slot: UInt64
     ) -> Bool {
         var entry: PlainEntry?
@@ -186,22 +186,27 @@ extension NodeMachine {
         for batch in plain.open where !batch.writes.isEmpty {
             let (owners, isUpdate) = (batch.plan.owners, batch.plan.rule.isTyped)
             let durable = batch.plan.options.asked.durable > 0
-            for place in owners.indices where owners[place] != me {
-                let isPatient = batch.haste.spares(place)
+            // Where writes come together other messages take them along at once. An fsync of their own would hold up one that somebody waits for.
+            let isSoonThere = isUpdate || batch.writes.count > 1
+            func send(to place: Int, isPatient: Bool) {
+                guard owners[place] != me, batch.haste.spares(place) == isPatient else { return }
                 let message = StoreBatch(
                     epoch: batch.plan.epoch, round: batch.round, n: batch.plan.group.n, writes: batch.packed,
-                    durable: durable, isPatient: isPatient, mayPutOffFsync: isPatient && isUpdate)
-                func send(_ message: consuming Message) {
+                    durable: durable, isPatient: isPatient, mayPutOffFsync: isPatient && isSoonThere)
+                func add(_ message: consuming Message) {
                     effects.append(
                         isPatient && !isUpdate
                             ? .sendPatiently(message, to: owners[place]) : .send(message, to: owners[place]))
                 }
                 if batch.writes.count > 1, peers[owners[place]]?.version ?? 1 >= 3 {
-                    send(.storeBatch(message))
+                    add(.storeBatch(message))
                 } else {
-                    for write in batch.packed.list { send(.store(message.store(write))) }
+                    for write in batch.packed.list { add(.store(message.store(write))) }
                 }
             }
+            // Where owners share processors, whoever is woken first has one.
+            for place in owners.indices { send(to: place, isPatient: false) }
+            for place in owners.indices { send(to: place, isPatient: true) }
             var slots = Exchanges(batch.packed.list[0].exchange)
             for write in batch.packed.list.dropFirst() { slots.append(write.exchange, of: batch.writes.count) }
             barriers.await(.ownWrites(slots), strength(forcedDurable: durable))
