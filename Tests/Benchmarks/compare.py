@@ -21,6 +21,8 @@ from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
 from marks import marks, ratios, show
 
 WORKLOADS = {"SET": "put", "GET": "get"}
+# Twelve segments of each node's log.
+WRITES_UNTIL_STEADY = 3_000_000
 
 
 def main():
@@ -140,12 +142,16 @@ def at_half(loads, nodes, redis, fsyncing, options):
     """An open loop at half of what one node has answered of each load.
 
     Redis at the same rate shows what the machine adds, and one that fsyncs its only copy what the disk adds.
+    Writes meet a log in its steady state, as after hours of them: it is compacted and checkpointed meanwhile, and its files are used again.
     """
     redis.run("get", "--keys", KEYS)
     rows = []
     for load in loads:
         if load["target"] != ONE_NODE:
             continue
+        if load["command"] == "SET":
+            tell("the log is brought to its steady state")
+            nodes.run("put", *loaded("--connections", CLIENTS, "--pipeline", 16, "--count", WRITES_UNTIL_STEADY))
         rate = load["perSecond"] // 2
         tell(f"open loop: {load['command']}, {rate:,} requests/s")
         # As many arrive together as did at the highest rate: one by one they would be another load, and cost several times as much.
