@@ -9,7 +9,7 @@
 // directory; renames and removals fsync the directory before they return.
 //
 // A file is grown ahead of its end by zeros (`FileExtent`). The room is given back when the file is truncated or renamed, or
-// the disk is closed; only a crash leaves it behind the end.
+// the disk is closed; only a crash leaves it behind the end. A file that was rewound keeps its room when it is renamed.
 
 import CCoterieSystem
 import CoteriePrimitives
@@ -91,7 +91,7 @@ extension FileDisk {
         var extent = try extent(of: file, open)
         if let room = extent.room(for: bytes.readableBytes) {
             if writeZeros(room, to: open) {
-                extent.size = room.upperBound
+                extent.size = max(extent.size, room.upperBound)
                 table.withLock { [extent] in $0.extents[file] = extent }
             } else {
                 // The disk is full: whoever appends will notice.
@@ -115,7 +115,7 @@ extension FileDisk {
     private func writeZeros(_ range: Range<UInt64>, to open: OpenFile) -> Bool {
         var place = range.lowerBound
         while place < range.upperBound {
-            let count = Int(FileExtent.block - place % FileExtent.block)
+            let count = Int(min(FileExtent.block - place % FileExtent.block, range.upperBound - place))
             let failure = Self.zeros.withUnsafeReadableBytes {
                 writeAll(open.number, UnsafeRawBufferPointer(rebasing: $0[..<count]), at: place)
             }
@@ -187,14 +187,26 @@ extension FileDisk {
         table.withLock { $0.extents[file] = nil }
     }
 
+    /// One that has another name too, such as a backup's link, is left to that.
+    public func rewind(_ file: String) throws(DiskError) {
+        var status = stat()
+        guard let open = try? existing(file), fstat(open.number, &status) == 0, status.st_nlink == 1 else {
+            return try remove(file)
+        }
+        let extent = FileExtent(rewinding: UInt64(status.st_size))
+        table.withLock { $0.extents[file] = extent }
+    }
+
     public func rename(_ file: String, to target: String) throws(DiskError) {
-        giveBackRoom(of: file)
+        let rewound = table.withLock { $0.extents[file] }.flatMap { $0.formerSize > 0 ? $0 : nil }
+        if rewound == nil { giveBackRoom(of: file) }
         var replaced = try? existing(target)
         table.withLock {
             $0.forget(file)
             $0.forget(target)
         }
         guard renameat(directoryDescriptor, file, directoryDescriptor, target) == 0 else { throw diskError(path(file)) }
+        table.withLock { $0.extents[target] = rewound }
         try fsyncDirectory()
         free(&replaced)
     }

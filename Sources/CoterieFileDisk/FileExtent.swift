@@ -7,11 +7,16 @@
 // A file that is fsynced after each append gets several blocks at once. An fsync of bytes that replace some then has no new length
 // to record in the file system's journal, and takes up to half less. (PostgreSQL and RocksDB write over old log files for the same
 // reason.) Others are appended to on the event loop, which so many zeros would hold up for milliseconds.
+//
+// A file that is written over has all the room that it needs. Only the page in which an append ends is written whole first: else the
+// system would read it from the disk, where it has forgotten it.
 
 /// How far a file has come that was appended to.
 struct FileExtent {
     /// Bytes. An append of more makes large pieces by itself, and gains nothing by room ahead.
     static let block: UInt64 = 64 << 10
+
+    static let page: UInt64 = 4 << 10
 
     /// For some sixteen appends of that length: the fsync that takes the zeros along is slower by a tenth of a millisecond for each block.
     private static func blocksAheadOfFsyncs(of count: Int) -> UInt64 { min(2 + 16 * UInt64(count) / block, 8) }
@@ -20,6 +25,8 @@ struct FileExtent {
     private(set) var end: UInt64
     /// Behind the room ahead.
     var size: UInt64
+    /// Bytes that it had when it was rewound.
+    private(set) var formerSize: UInt64 = 0
     private var unsyncedAppends = 0
     /// Whether the last fsync was for a single append.
     private var isFsyncedEachTime = false
@@ -29,9 +36,19 @@ struct FileExtent {
         self.size = size
     }
 
-    /// Where zeros are to be written before so many bytes are appended: at or behind `size`, up to a block's end. Nil: nowhere.
+    init(rewinding size: UInt64) {
+        end = 0
+        self.size = size
+        formerSize = size
+    }
+
+    /// Where zeros are to be written before so many bytes are appended: at or behind `end`. Nil: nowhere.
     func room(for count: Int) -> Range<UInt64>? {
         let next = end + UInt64(count)
+        if next < formerSize {
+            let start = next / Self.page * Self.page
+            return start >= end && start < next ? start ..< start + Self.page : nil
+        }
         guard next > size, count <= Self.block else { return nil }
         let start = (next - 1) / Self.block * Self.block
         if isFsyncedEachTime, unsyncedAppends == 0 {

@@ -36,7 +36,8 @@ struct OpenedStore {
         case .log:
             let log: LogEngine
             do throws(StorageOpenError) {
-                log = try LogEngine.open(disk: disk, settings: settings.storage, replay: knowledge.replay)
+                log = try LogEngine.open(
+                    disk: disk, settings: settings.storage, secret: .random(in: 1 ... .max), replay: knowledge.replay)
             } catch {
                 throw .store(error)
             }

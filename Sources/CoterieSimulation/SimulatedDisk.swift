@@ -1,5 +1,5 @@
 // A disk that loses what a disk may lose: the tail of a file that was not fsynced, torn anywhere, followed by zeros or
-// by rubbish where the file had grown before its content was written; the name of a file never fsynced; and, on
+// by rubbish where the file had grown before its content was written; what a rewound file held before in the place of those; the name of a file never fsynced; and, on
 // request, bits that rot, space that ends, fsyncs and reads that fail. What it does is decided by its seed.
 //
 // The faults are those of "All File Systems Are Not Created Equal" (Pillai and others, 2014), within the contract of
@@ -47,6 +47,15 @@ public final class SimulatedDisk: Disk {
         var hasDurableName = false
         /// What was dirty when an fsync failed: it never reaches the disk, whatever later fsyncs say.
         var dropped: [Range<Int>] = []
+        /// What it held when it was rewound.
+        var former: [UInt8] = []
+
+        var size: Int { max(content.count, former.count) }
+
+        /// These bytes have never reached the disk.
+        mutating func lose(_ range: Range<Int>) {
+            for place in range { content[place] = place < former.count ? former[place] : 0 }
+        }
 
         mutating func fsyncAll() {
             fsynced = content.count
@@ -58,6 +67,7 @@ public final class SimulatedDisk: Disk {
         mutating func truncate(to size: Int) {
             if size < content.count { content.removeSubrange(size...) }
             dropped = dropped.map { $0.clamped(to: 0 ..< content.count) }
+            former = Array(former.prefix(size))
             fsyncAll()
         }
 
@@ -128,7 +138,7 @@ public final class SimulatedDisk: Disk {
     /// Bytes of all files.
     public var usedBytes: Int { state.withLock { Self.used($0) } }
 
-    private static func used(_ state: State) -> Int { state.files.contents.reduce(0) { $0 + $1.content.count } }
+    private static func used(_ state: State) -> Int { state.files.contents.reduce(0) { $0 + $1.size } }
 }
 
 extension SimulatedDisk {
@@ -147,10 +157,13 @@ extension SimulatedDisk {
             state.operations.appends += 1
             let length = bytes.readableBytes
             var fits = length
-            if let capacity = state.faults.capacity { fits = min(length, max(0, capacity - Self.used(state))) }
+            let place = state.files.created(file)
+            if let capacity = state.faults.capacity {
+                let room = state.files.contents[place].size - state.files.contents[place].content.count
+                fits = min(length, room + max(0, capacity - Self.used(state)))
+            }
             let fails = state.faults.failingAppends > 0 && state.generator.chance(state.faults.failingAppends, in: 1000)
             if fails { fits = state.generator.below(length + 1) }
-            let place = state.files.created(file)
             bytes.withUnsafeReadableBytes {
                 state.files.contents[place].content.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[..<fits]))
             }
@@ -201,6 +214,15 @@ extension SimulatedDisk {
         }
     }
 
+    public func rewind(_ file: String) throws(DiskError) {
+        state.withLock { state in
+            guard let place = state.files.place(of: file) else { return }
+            let old = state.files.contents[place]
+            state.files.contents[place] = File(
+                hasDurableName: old.hasDurableName, former: old.content + old.former.dropFirst(old.content.count))
+        }
+    }
+
     public func rename(_ file: String, to target: String) throws(DiskError) {
         try state.withLock { state throws(DiskError) in
             state.operations.renames += 1
@@ -234,17 +256,17 @@ extension SimulatedDisk {
     /// Leaves of a file what a crash leaves of it; false where that is nothing.
     private static func crash(_ file: inout File, _ generator: inout SeededGenerator) -> Bool {
         if !file.hasDurableName, generator.chance(1, in: 2) { return false }
-        for pages in file.dropped {
-            for place in pages { file.content[place] = 0 }
-        }
+        for pages in file.dropped { file.lose(pages) }
         let fsynced = file.fsynced
         let unsafe = file.content.count - fsynced
         if unsafe > 0 {
             let kept = generator.chance(1, in: 4) ? unsafe : generator.below(unsafe + 1)
             file.content.removeSubrange((fsynced + kept)...)
             tear(&file.content, behind: fsynced + kept, room: unsafe - kept, &generator)
-            if kept > 0, generator.chance(1, in: 4) { loseBlock(&file.content, from: fsynced, &generator) }
+            if kept > 0, generator.chance(1, in: 4) { loseBlock(&file, from: fsynced, &generator) }
         }
+        file.content += file.former.dropFirst(file.content.count)
+        file.former = []
         file.fsyncAll()
         file.dropped = []
         return true
@@ -264,10 +286,9 @@ extension SimulatedDisk {
     }
 
     /// Blocks are written in any order: one in the middle is missing, those behind are there.
-    private static func loseBlock(_ content: inout [UInt8], from start: Int, _ generator: inout SeededGenerator) {
-        let first = start + generator.below(content.count - start)
-        let end = min(content.count, first + 1 + generator.below(512))
-        for place in first ..< end { content[place] = 0 }
+    private static func loseBlock(_ file: inout File, from start: Int, _ generator: inout SeededGenerator) {
+        let first = start + generator.below(file.content.count - start)
+        file.lose(first ..< min(file.content.count, first + 1 + generator.below(512)))
     }
 
     /// Flips one bit of a file, at `offset` or anywhere. Returns where; nil where there is no such byte.

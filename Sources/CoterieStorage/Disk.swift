@@ -2,7 +2,7 @@
 // directory that are appended to, read at an offset, fsynced, renamed and removed.
 //
 // A file may be grown ahead of what is appended, which makes fsyncs and reads cheaper. Nobody sees that but who opens it
-// after a crash: then zeros may stand behind its end, until it is truncated.
+// after a crash: then zeros may stand behind its end, until it is truncated; or, where it was rewound, what it held before.
 //
 // All calls but `readNow` may block: the shell makes them on a thread of their own (`DiskWork.perform`), never on an
 // event loop; the simulator makes them at the virtual time that its disk takes. Opening a store calls them directly.
@@ -30,6 +30,9 @@ public protocol Disk: AnyObject, Sendable {
     func cache(_ file: String, at offset: UInt64, count: Int)
     /// Cuts a file to `size` bytes, durably.
     func truncate(_ file: String, to size: UInt64) throws(DiskError)
+    /// Empties a file and keeps its room where it can, also under a new name: appends write over what it held. After a crash that may
+    /// stand wherever nothing is fsynced. No error where the file is not there.
+    func rewind(_ file: String) throws(DiskError)
     /// Renames, replacing `target`, durably. The content must have been fsynced before.
     func rename(_ file: String, to target: String) throws(DiskError)
     /// Removes a file, durably. No error where it is not there.
@@ -63,6 +66,7 @@ public struct DiskWork: Equatable, Sendable {
         case fsync(file: String)
         /// Cuts the file back, durably, where it exists.
         case truncate(file: String, to: UInt64)
+        case rewind(file: String)
         case read(file: String, offset: UInt64, count: Int)
         case rename(file: String, target: String)
         case remove(file: String)
@@ -87,6 +91,7 @@ public struct DiskWork: Equatable, Sendable {
                 case .append(let bytes, let file): try disk.append(bytes, to: file)
                 case .fsync(let file): try disk.fsync(file)
                 case .truncate(let file, let size): try disk.truncateIfThere(file, to: size)
+                case .rewind(let file): try disk.rewind(file)
                 case .read(let file, let offset, let count): read.append(try disk.read(file, at: offset, count: count))
                 case .rename(let file, let target): try disk.rename(file, to: target)
                 case .remove(let file): try disk.remove(file)

@@ -277,6 +277,8 @@ public struct StorageStatistics: Equatable, Sendable {
     public var fsyncs = 0
     public var compactions = 0
     public var checkpoints = 0
+    /// Segments that were begun in the file of an earlier one.
+    public var reusedSegments = 0
     public var faults = 0
     /// Bytes that are applied and not yet handed to the operating system.
     public var waitingBytes = 0

@@ -42,6 +42,34 @@ private func bytes(_ text: String) -> ByteBuffer { ByteBuffer(string: text) }
         #expect(try disk.list().isEmpty)
     }
 
+    @Test func aRewoundFileIsWrittenOverAndKeepsItsRoomUnderANewName() throws {
+        func onDisk() throws -> [UInt8] { Array(try Data(contentsOf: URL(filePath: directory.path + "/b"))) }
+        let disk = try FileDisk(directory: directory.path)
+        try disk.append(ByteBuffer(repeating: 1, count: 10_000), to: "a")
+        try disk.rewind("a")
+        try disk.append(bytes("new"), to: "a")
+        try disk.fsync("a")
+        try disk.rename("a", to: "b")
+        try disk.append(bytes("er"), to: "b")
+        #expect(try disk.read("b", at: 0, count: 100) == bytes("newer"))
+        #expect(try onDisk() == Array("newer".utf8) + repeatElement(0, count: 4_091) + repeatElement(1, count: 5_904))
+        try disk.append(ByteBuffer(repeating: 2, count: 11_000), to: "b")
+        try disk.truncate("b", to: 11_005)
+        #expect(try onDisk() == Array("newer".utf8) + repeatElement(2, count: 11_000))
+    }
+
+    @Test func aBackupsLinkIsNotWrittenOver() throws {
+        let disk = try FileDisk(directory: directory.path)
+        try disk.append(bytes("precious"), to: "a")
+        try FileManager.default.linkItem(atPath: directory.path + "/a", toPath: directory.path + "/backup")
+        for file in ["a", "missing"] {
+            try disk.rewind(file)
+            try disk.append(bytes("new"), to: file)
+            #expect(try disk.read(file, at: 0, count: 100) == bytes("new"))
+        }
+        #expect(try disk.read("backup", at: 0, count: 100) == bytes("precious"))
+    }
+
     @Test("A file that is fsynced after each append has room ahead, which nobody sees")
     func aLogGrowsAheadOfItsEnd() throws {
         func lengthOnDisk(_ file: String) throws -> Int {

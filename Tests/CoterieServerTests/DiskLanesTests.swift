@@ -40,6 +40,7 @@ import Testing
         }
         func readNow(_ file: String, at offset: UInt64, count: Int) -> ByteBuffer? { cached }
         func truncate(_ file: String, to size: UInt64) throws(DiskError) {}
+        func rewind(_ file: String) {}
         func rename(_ file: String, to target: String) throws(DiskError) {}
         func remove(_ file: String) throws(DiskError) {}
     }

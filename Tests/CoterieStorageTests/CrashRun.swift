@@ -14,6 +14,8 @@ struct CrashRun {
         var lives = 8
         var steps = 120
         var keys = 24
+        /// Of 20 steps, so many apply a batch; at most 6.
+        var applying = 6
         var settings = LogEngine.Settings.tiny
         var faults = SimulatedDisk.Faults()
         /// Of 10 lives, so many end with a power cut; the others with the process being killed.
@@ -42,6 +44,7 @@ struct CrashRun {
     struct Seen {
         var crashes = 0
         var compactions = 0
+        var reusedSegments = 0
         var checkpointsUsed = 0
         var cutTails = 0
         var damagedCheckpoints = 0
@@ -73,6 +76,7 @@ struct CrashRun {
                 try act(engine, "seed \(seed), life \(life), step \(step)")
             }
             seen.compactions += engine.statistics.compactions
+            seen.reusedSegments += engine.statistics.reusedSegments
             end(engine)
         }
         _ = try open(plan.lives)
@@ -84,7 +88,7 @@ struct CrashRun {
         if generator.below(10) < plan.checkpointDamage, disk.rot("index.checkpoint") != nil {
             seen.damagedCheckpoints += 1
         }
-        let engine = try LogEngine.open(disk: disk, settings: plan.settings)
+        let engine = try LogEngine.open(disk: disk, settings: plan.settings, secret: ~seed &+ UInt64(life))
         engine.checkInvariants()
         let report = engine.openingReport
         seen.checkpointsUsed += report.usedCheckpoint ? 1 : 0
@@ -115,7 +119,7 @@ struct CrashRun {
 
     private mutating func act(_ engine: LogEngine, _ place: Comment) throws {
         switch generator.below(20) {
-        case 0 ..< 6: apply(engine)
+        case 0 ..< plan.applying: apply(engine)
         case 6 ..< 8:
             let strength: BarrierStrength = generator.chance(1, in: 3) ? .written : .durable
             tickets[engine.barrier(strength)] = (states.count - 1, strength)

@@ -18,6 +18,7 @@ import Testing
             try run.run()
             seen.crashes += run.seen.crashes
             seen.compactions += run.seen.compactions
+            seen.reusedSegments += run.seen.reusedSegments
             seen.checkpointsUsed += run.seen.checkpointsUsed
             seen.cutTails += run.seen.cutTails
             seen.damagedCheckpoints += run.seen.damagedCheckpoints
@@ -44,6 +45,24 @@ import Testing
         plan.settings.compactionDeadPercent = 20
         let seen = try runs(1_000 ..< 1_050, plan)
         #expect(seen.compactions > 50, "\(seen)")
+    }
+
+    @Test("L10: crashes and failing disks, while most segments are written over earlier ones", arguments: 0 ..< 4)
+    func crashesInReusedSegments(fault: UInt64) throws {
+        var plan = CrashRun.Plan()
+        plan.keys = 2
+        plan.steps = 600
+        plan.applying = 2
+        plan.settings.segmentBytes = 1_000
+        plan.settings.checkpointBytes = 1_000
+        plan.settings.checkpointStepBytes = 4_096
+        plan.settings.compactionStepBytes = 4_096
+        if fault == 1 { plan.faults.capacity = 6_000 }
+        if fault == 2 { plan.faults.failingFsyncs = 10 }
+        if fault == 3 { plan.faults.failingAppends = 10 }
+        let first = 6_000 + 100 * fault
+        let seen = try runs(first ..< first + 25, plan)
+        #expect(seen.reusedSegments > 200 && seen.cutTails > 5, "\(seen)")
     }
 
     @Test("INV 26: a damaged checkpoint is ignored and everything replayed, removals included")

@@ -4,7 +4,7 @@
 // One line per event, each by a single write, so that none is lost or torn by a kill:
 //     s FILE LENGTH      so many bytes of the file are fsynced
 //     r FILE TARGET      it is about to be renamed        R FILE TARGET      it is renamed
-//     d FILE             it is about to be removed
+//     d FILE             it is about to be removed, or rewound
 //     a NUMBER           the batch is acknowledged
 
 import CoterieStorage
@@ -46,6 +46,11 @@ final class TracedDisk: Disk {
     func truncate(_ file: String, to size: UInt64) throws(DiskError) {
         try disk.truncate(file, to: size)
         tell("s \(file) \(size)")
+    }
+
+    func rewind(_ file: String) throws(DiskError) {
+        tell("d \(file)")
+        try disk.rewind(file)
     }
 
     func rename(_ file: String, to target: String) throws(DiskError) {

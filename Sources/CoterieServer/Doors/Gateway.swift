@@ -187,7 +187,7 @@ extension StorageStatistics {
             "keys": keys, "live_bytes": liveBytes, "total_bytes": totalBytes, "index_bytes": indexBytes,
             "segments": segments, "accepted_bytes": acceptedBytes, "written_bytes": writtenBytes, "flushes": flushes,
             "fsyncs": fsyncs, "compactions": compactions, "checkpoints": checkpoints, "faults": faults,
-            "waiting_bytes": waitingBytes,
+            "waiting_bytes": waitingBytes, "reused_segments": reusedSegments,
         ]
     }
 }

@@ -27,6 +27,9 @@ extension SettingsTable {
         .count(
             "storage.smallSegmentLimit", \.storage.smallSegmentLimit, 2 ... 1_000_000,
             "Small sealed segments are joined when there are this many."),
+        .count(
+            "storage.spareSegments", \.storage.spareSegments, 0 ... 1_000,
+            "Under writes the files of up to so many compacted segments are kept, and written over; 0: none."),
         .size(
             "storage.checkpointBytes", \.storage.checkpointBytes, 256 ... 1 << 40,
             "The index is checkpointed once so much was logged; bounds what opening must replay."),

@@ -12,7 +12,7 @@ import CoterieWire
 public enum Probe: String, Hashable, Sendable, CaseIterable {
     // The store.
     case checkpointUsed, checkpointWritten, compaction, tornTailCut, doubtfulStore, openingFailed, rottenMetadata
-    case keyLost, writtenOff, corruptRecord, diskFull, ioError, writableAgain, operatorRestart
+    case keyLost, writtenOff, corruptRecord, diskFull, ioError, writableAgain, operatorRestart, segmentReused
     // Identity and refill.
     case quarantined, refilled, identityRenewed, causalityFault, forgottenEarly
     // Deletes.

@@ -53,7 +53,8 @@ extension World {
         let engine: LogEngine
         let knowledge = Knowledge()
         do throws(StorageOpenError) {
-            engine = try LogEngine.open(disk: node.disk, settings: plan.storage, replay: knowledge.replay)
+            engine = try LogEngine.open(
+                disk: node.disk, settings: plan.storage, secret: ~UInt64(bitPattern: now), replay: knowledge.replay)
         } catch {
             return cannotOpen(node, error)
         }
@@ -160,6 +161,7 @@ extension World {
         node.counted = machine.counters
         let figures = engine.statistics
         if figures.compactions > 0 { probes.reach(.compaction) }
+        if figures.reusedSegments > 0 { probes.reach(.segmentReused) }
         if figures.checkpoints > 0 { probes.reach(.checkpointWritten) }
     }
 

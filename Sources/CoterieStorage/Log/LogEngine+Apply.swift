@@ -57,9 +57,19 @@ extension LogEngine {
     /// Seals the active segment where a batch of so many bytes would not fit.
     func makeRoom(for bytes: Int) {
         guard queue.mustRoll(for: bytes, segmentBytes: settings.segmentBytes) else { return }
-        let (sealed, begun) = queue.roll()
+        if queue.reuse != nil { mark() }
+        let (sealed, begun) = queue.roll(over: spares.take())
         if let sealed { segments.update(sealed) { $0.state = .sealed } }
         segments.insert(Segment(number: begun, length: LogFormat.segmentHeaderLength, state: .active))
+        guard queue.reuse != nil else { return }
+        mark()
+        counters.reusedSegments += 1
+    }
+
+    /// Appends a mark, where one is due (L3, L10).
+    func mark() {
+        let length = queue.appendMark(index.digest)
+        if length > 0, let active = queue.active { segments.update(active) { $0.length += length } }
     }
 
     private func account(written bytes: Int) {

@@ -16,7 +16,8 @@ struct CheckpointState {
         case writing(Snapshot)
         /// All is written; fsync and rename are in flight or wait for the log's durability.
         case sealing(Snapshot)
-        case removing([UInt32])
+        /// The files of some are kept, to be written over.
+        case removing([UInt32], spared: [UInt32])
     }
     struct Snapshot {
         var writer: CheckpointWriter
@@ -38,8 +39,8 @@ struct CheckpointState {
     var isRequested = false
     /// Segments that a durable checkpoint covers: their files may go.
     var removals: [UInt32] = []
-    /// What an abandoned checkpoint has written is to be removed, before the next one begins.
-    var discardsNewFile = false
+    /// Other files that are to go, before the next checkpoint begins: what an abandoned one has written, and spare ones.
+    var discarded: [String] = []
 
     init(lastBytes: Int, bytesSince: Int) {
         cost = lastBytes
@@ -92,7 +93,7 @@ extension LogEngine {
 
     private func abandonCheckpoint() {
         checkpoint.phase = .idle
-        checkpoint.discardsNewFile = true
+        checkpoint.discarded.append(LogFormat.newCheckpointFile)
         flushes.wantsDurability = false
     }
 
@@ -182,16 +183,28 @@ extension LogEngine {
     }
 
     private func nextRemoval() -> DiskWork? {
-        guard case .idle = checkpoint.phase, !checkpoint.removals.isEmpty || checkpoint.discardsNewFile else {
-            return nil
+        guard case .idle = checkpoint.phase else { return nil }
+        if !spares.ready.isEmpty, !keepsSpares {
+            checkpoint.discarded += exchange(&spares.ready, with: []).map(LogFormat.spare(of:))
         }
-        let numbers = checkpoint.removals
-        var steps = numbers.map { DiskWork.Step.remove(file: LogFormat.file(of: $0)) }
-        if checkpoint.discardsNewFile { steps.append(.remove(file: LogFormat.newCheckpointFile)) }
-        checkpoint.removals = []
-        checkpoint.discardsNewFile = false
-        checkpoint.phase = .removing(numbers)
-        return background(steps)
+        guard !checkpoint.removals.isEmpty || !checkpoint.discarded.isEmpty else { return nil }
+        let numbers = exchange(&checkpoint.removals, with: [])
+        let spared = numbers.filter(isWorthSparing).suffix(
+            keepsSpares ? settings.spareSegments - spares.ready.count : 0)
+        let steps: [DiskWork.Step] = numbers.map { number in
+            let file = LogFormat.file(of: number)
+            return spared.contains(number)
+                ? .rename(file: file, target: LogFormat.spare(of: number)) : .remove(file: file)
+        }
+        checkpoint.phase = .removing(numbers, spared: Array(spared))
+        return background(steps + exchange(&checkpoint.discarded, with: []).map { .remove(file: $0) })
+    }
+
+    private var keepsSpares: Bool { spares.secret != nil && writability == .writable && !compaction.isIdle(settings) }
+
+    /// Not a small file, nor one in which the disk has lost something.
+    private func isWorthSparing(_ number: UInt32) -> Bool {
+        segments[number].map { $0.length >= settings.segmentBytes / 2 && !$0.isUnreadable } ?? false
     }
 
     private func background(_ steps: [DiskWork.Step]) -> DiskWork {
@@ -213,13 +226,16 @@ extension LogEngine {
             counters.writtenBytes += snapshot.bytes
             counters.checkpoints += 1
             counters.fsyncs += 1
-        case (.removing(let numbers), .done):
+        case (.removing(let numbers, let spared), .done):
             checkpoint.phase = .idle
+            spares.ready += spared
             for number in numbers { segments.remove(number) }
             compaction.mayHaveCandidate = true
-        case (.removing(let numbers), .failed(let error)):
-            // The files stay until the next checkpoint covers them again.
+        case (.removing(let numbers, let spared), .failed(let error)):
+            // The files stay until the next checkpoint covers them again. Those that may have been renamed go under either name.
             checkpoint.phase = .idle
+            for number in spared { segments.update(number) { $0.isUnreadable = true } }
+            checkpoint.discarded += spared.map(LogFormat.spare(of:))
             let file = numbers.first.map(LogFormat.file(of:)) ?? LogFormat.checkpointFile
             report(
                 RecordFault(file: file, offset: 0, reason: "removing failed: \(error)", extent: .nothing), into: &events

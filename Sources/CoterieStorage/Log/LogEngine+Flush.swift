@@ -145,8 +145,7 @@ extension LogEngine {
     }
 
     private func startFlush(_ barriers: [FlushState.Barrier], durable: Bool, isRetry: Bool = false) -> DiskWork {
-        let mark = queue.appendMark(index.digest)
-        if mark > 0, let active = queue.active { segments.update(active) { $0.length += mark } }
+        mark()
         let chunks = queue.take()
         var steps = isRetry ? cutting(chunks) : []
         steps.reserveCapacity(chunks.count + 1)
@@ -154,10 +153,16 @@ extension LogEngine {
         var sealed: [UInt32] = []
         for chunk in chunks {
             let file = file(of: chunk.segment)
-            if chunk.bytes.readableBytes > 0 {
+            if let spare = chunk.former.map(LogFormat.spare(of:)) {
+                steps += [
+                    .rewind(file: spare), .append(chunk.bytes, file: spare), .fsync(file: spare),
+                    .rename(file: spare, target: file),
+                ]
+                counts.fsyncs += 1
+            } else if chunk.bytes.readableBytes > 0 {
                 steps.append(.append(chunk.bytes, file: file))
-                counts.bytes += chunk.bytes.readableBytes
             }
+            counts.bytes += chunk.bytes.readableBytes
             if chunk.seals {
                 // And nothing stands behind its end, also after a crash.
                 let end = UInt64(chunk.base) + UInt64(chunk.bytes.readableBytes)

@@ -1,11 +1,12 @@
 // The embedded log store: an append-only log is the data, an ordered index in memory knows where each key's newest
-// record lies. Format and invariants (L1 … L9) stand in `LogFormat`; the parts:
+// record lies. Format and invariants (L1 … L10) stand in `LogFormat`; the parts:
 //
 //   LogEngine+Apply       encoding batches into the write queue, reading
 //   LogEngine+Flush       group commit: one write in flight, barriers, failures
 //   LogEngine+Load        reads that go through the disk
 //   LogEngine+Compaction  copying what is alive out of segments that are mostly dead
 //   LogEngine+Checkpoint  the index on disk; removal of drained segments
+//   Reuse                 new segments in the files of old ones
 //   Opening               replay
 //
 // What a failed write means. What was applied stays applied: it is visible, and in memory until it is on disk.
@@ -41,6 +42,7 @@ public final class LogEngine: StorageEngine {
     var loads = LoadState()
     var compaction = CompactionState()
     var checkpoint: CheckpointState
+    var spares: Spares
     var counters = StorageStatistics()
     var nextWorkID: UInt64 = 1
     var lastFile: (segment: UInt32, name: String) = (0, LogFormat.file(of: 0))
@@ -53,7 +55,8 @@ public final class LogEngine: StorageEngine {
     public internal(set) var writability = Writability.writable
 
     /// Takes what opening found.
-    init(_ opening: Opening) {
+    init(_ opening: Opening, secret: UInt64?) {
+        spares = Spares(secret: secret)
         disk = opening.disk
         settings = opening.settings
         index = opening.index

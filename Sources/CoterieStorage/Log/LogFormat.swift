@@ -3,6 +3,7 @@
 // the key directory is ordered, and written to checkpoints instead of hint files.
 //
 //   0000000001.log …   segments, numbered upwards and never reused while they matter; only the last is appended to
+//   0000000001.spare … the file of a segment that has gone, to be written over (L10); removed at opening
 //   index.checkpoint   the index as of a position in the log (see `CheckpointFormat`)
 //   index.new          a checkpoint being written; removed at opening
 //
@@ -51,6 +52,7 @@
 //       dropped ("fsyncgate"); only bytes written anew can be believed.
 //   L9  A mark carries, in the place of a key, the digest of all that the index pointed at when it was written (see
 //       `ContentDigest`; older marks have none). Replay that passes through the states of then must meet the same.
+//   L10 What a reused file held before never passes for a record of its new segment: see Reuse.swift.
 
 import CoteriePrimitives
 
@@ -62,6 +64,9 @@ enum LogFormat {
     static let recordHeadLength = 20
     /// Of the digest that a mark carries in the place of a key.
     static let digestLength = 8
+    /// Of the secret behind it, in a reused segment.
+    static let secretLength = 8
+    static let spareSuffix = ".spare"
     static let checkpointFile = "index.checkpoint"
     static let newCheckpointFile = "index.new"
 
@@ -81,6 +86,9 @@ enum LogFormat {
             return 14
         }
     }
+
+    /// The file of a segment that has gone, while it is kept to be written over.
+    static func spare(of segment: UInt32) -> String { file(of: segment).prefix(10) + spareSuffix }
 
     /// The segment that a file holds; nil for files that are not ours.
     static func segment(of file: String) -> UInt32? {

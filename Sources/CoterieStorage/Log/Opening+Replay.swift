@@ -96,14 +96,18 @@ extension Opening {
         let file = LogFormat.file(of: number)
         let fileSize = try onDisk { () throws(DiskError) in Int(try disk.size(of: file)) }
         let size = max(start, min(fileSize, limit ?? fileSize))
-        let bytes = try readAll(file, size: min(size, fileSize), isLast: isLast)
+        var bytes = try readAll(file, size: min(size, fileSize), isLast: isLast)
         guard start <= fileSize else {
             addFault(file, fileSize, "the segment ends before the checkpoint's position \(start)", .unknownKeys)
             segments.update(number) { $0.isUnreadable = true }
             return
         }
         if segments[number] == nil { segments.insert(Segment(number: number, length: size, state: .sealed)) }
-        var walk = Walk(number: number, file: file, bytes: bytes, isLast: isLast, place: start, proven: start)
+        let own = isLast ? bytes.withUnsafeReadableBytes { OwnPart(of: $0, segment: number, from: start) } : nil
+        if let own { bytes.moveWriterIndex(to: min(own.end, bytes.writerIndex)) }
+        var walk = Walk(
+            number: number, file: file, bytes: bytes, isLast: isLast, place: start, proven: own?.proven ?? start,
+            hasLookedAhead: own != nil)
         let end = try bytes.withUnsafeReadableBytes { raw throws(StorageOpenError) -> Int in
             try replayHeader(raw, &walk)
             replayRecords(raw, &walk)
@@ -116,9 +120,9 @@ extension Opening {
         }
         guard isLast else { return }
         // Zeros were never written: the file had been grown ahead.
-        report.cutBytes += bytes.withUnsafeReadableBytes { raw in
-            raw[min(end, raw.count)...].lastIndex { $0 != 0 }.map { $0 + 1 - end } ?? 0
-        }
+        let lastWritten =
+            own.map { $0.written - 1 } ?? bytes.withUnsafeReadableBytes { raw in raw.lastIndex { $0 != 0 } }
+        if let lastWritten { report.cutBytes += max(0, lastWritten + 1 - end) }
         try cut(file, to: end, size: size)
         let unprovenStart = max(walk.proven, LogFormat.segmentHeaderLength)
         if unprovenStart < end, let slice = bytes.getSlice(at: unprovenStart, length: end - unprovenStart) {
@@ -225,7 +229,7 @@ extension Opening {
 
     /// Whether the store is what it was when the mark was written (L9).
     private mutating func verify(_ mark: ParsedRecord, _ raw: UnsafeRawBufferPointer, _ walk: Walk) {
-        guard isExact, mark.head.keyLength == LogFormat.digestLength else { return }
+        guard isExact, mark.head.keyLength >= LogFormat.digestLength else { return }
         let then = mark.key(in: raw).load(at: 0, as: UInt64.self)
         if walk.batch.isEmpty, index.digest.value == then { return }
         addFault(walk.file, mark.start, "the records before do not add up to what the store held here", .unknownKeys)

@@ -13,6 +13,7 @@
 //   - The newest record of a metadata name has a broken body: opening fails. Metadata is small, and says who we are.
 //   - In the last segment above the highest mark, all of these are a torn tail instead (L3): cut. An error of the disk
 //     is never taken for a torn tail: in the last segment it ends the opening, elsewhere what cannot be read is rot.
+//   - A last segment in a reused file ends with its last whole write (L10).
 //
 // Segments that are missing are noticed by the checkpoint, which knows them all; without one, by gaps in their numbers,
 // if there never was one. Where a checkpoint is there and damaged, gaps are what compaction leaves, and a loss among
@@ -47,13 +48,16 @@ extension LogEngine {
     /// metadata (see `beforeCheckpoint`) and adds what is replayed; adding a note twice must do no harm.
     ///
     /// O(keys) for the checkpoint's pages, O(bytes) for what lies behind it.
+    /// - Parameter secret: a random number that no client can know; a new one each time will do. Without it no file is written over
+    ///   (`Settings.spareSegments`).
     public static func open(
-        disk: any Disk, settings: Settings = Settings(), replay: ((ReplayedRecord) -> Void)? = nil
+        disk: any Disk, settings: Settings = Settings(), secret: UInt64? = nil,
+        replay: ((ReplayedRecord) -> Void)? = nil
     ) throws(StorageOpenError) -> LogEngine {
         if let problem = settings.problem { throw .settings(problem) }
         var opening = Opening(disk: disk, settings: settings, replay: replay)
         try opening.run()
-        return LogEngine(opening)
+        return LogEngine(opening, secret: secret)
     }
 }
 
@@ -97,8 +101,8 @@ struct Opening {
 
     mutating func run() throws(StorageOpenError) {
         let files = try onDisk { () throws(DiskError) in try disk.list() }
-        if files.contains(LogFormat.newCheckpointFile) {
-            try onDisk { () throws(DiskError) in try disk.remove(LogFormat.newCheckpointFile) }
+        for file in files where file == LogFormat.newCheckpointFile || file.hasSuffix(LogFormat.spareSuffix) {
+            try onDisk { () throws(DiskError) in try disk.remove(file) }
         }
         let numbers = files.compactMap(LogFormat.segment(of:)).sorted()
         if files.contains(LogFormat.checkpointFile) {

@@ -56,6 +56,9 @@ extension LogEngine {
         /// Small sealed segments (below an eighth of `segmentBytes`; each start of a process leaves one) are joined
         /// when there are this many. Default 8.
         public var smallSegmentLimit = 8
+        /// The files of up to so many segments that have gone are kept, and new ones are written over them; 0: none. Default 4. They are removed when
+        /// the store is idle or its disk is full.
+        public var spareSegments = 4
         /// A checkpoint of the index is written once so many bytes were logged since the last one, and at least
         /// `checkpointShare` times the size of that one. Default 64 MiB. It bounds what opening must replay, and how
         /// long compacted segments stay.
@@ -84,6 +87,7 @@ extension LogEngine {
                 ("compactionStepBytes", compactionStepBytes, 64 ... 1 << 30),
                 ("compactionReadShare", compactionReadShare, 1 ... 1000),
                 ("smallSegmentLimit", smallSegmentLimit, 2 ... 1_000_000),
+                ("spareSegments", spareSegments, 0 ... 1000),
                 ("checkpointBytes", checkpointBytes, 256 ... 1 << 40),
                 ("checkpointShare", checkpointShare, 0 ... 1000),
                 ("checkpointStepBytes", checkpointStepBytes, 64 ... 1 << 30),

@@ -17,6 +17,8 @@ struct WriteQueue: ~Copyable {
         var bytes: ByteBuffer
         /// The segment ends here: it is to be fsynced before the next one gets its first byte (L2).
         var seals: Bool
+        /// It begins a segment, in the file of this one (L10).
+        var former: UInt32?
     }
 
     /// Chunks that are complete: full, of sealed segments, or returned by a failed write.
@@ -30,6 +32,8 @@ struct WriteQueue: ~Copyable {
     private var spare: ByteBuffer?
     /// The segment appended to; nil until the first record after opening.
     private(set) var active: UInt32?
+    /// Nil where it has a file of its own.
+    private(set) var reuse: Reuse?
     /// What the next segment's header says about the one before.
     private var previous: (number: UInt32, length: UInt64)
     private(set) var nextNumber: UInt32
@@ -71,7 +75,7 @@ struct WriteQueue: ~Copyable {
     }
 
     /// Seals the active segment, if there is one, and begins the next. Returns their numbers.
-    mutating func roll() -> (sealed: UInt32?, begun: UInt32) {
+    mutating func roll(over reuse: Reuse? = nil) -> (sealed: UInt32?, begun: UInt32) {
         let sealed = active
         if let sealed {
             previous = (sealed, UInt64(tailEnd))
@@ -80,6 +84,7 @@ struct WriteQueue: ~Copyable {
         let begun = nextNumber
         nextNumber += 1
         active = begun
+        self.reuse = reuse
         tailBase = 0
         proven = 0
         marked = 0
@@ -148,7 +153,8 @@ struct WriteQueue: ~Copyable {
     private mutating func closeTail(seals: Bool, room: Int = 1 << 10) {
         guard let active, seals || tail.readableBytes > 0 else { return }
         let length = tail.readableBytes
-        closed.append(Chunk(segment: active, base: tailBase, bytes: tail, seals: seals))
+        let former = tailBase == 0 ? reuse?.former : nil
+        closed.append(Chunk(segment: active, base: tailBase, bytes: tail, seals: seals, former: former))
         tailBase += UInt32(length)
         let wanted = max(room, min(2 * length, Self.largestTail))
         if var spare = spare.take(), (wanted ... 4 * wanted).contains(spare.capacity) {
@@ -162,16 +168,17 @@ struct WriteQueue: ~Copyable {
 
 extension WriteQueue {
     /// Writes a mark where more of the active segment is fsynced than the last one says, with the digest of what is
-    /// stored (L9). Returns its length.
+    /// stored (L9); in a reused segment behind whatever waits (L10). Returns its length.
     mutating func appendMark(_ digest: ContentDigest) -> Int {
-        guard proven > marked, tail.readableBytes > 0 else { return 0 }
+        guard proven > marked || reuse != nil, tail.readableBytes > 0 else { return 0 }
         marked = proven
         let head = RecordHead(
-            kind: .mark, flags: RecordHead.first | RecordHead.last, keyLength: LogFormat.digestLength,
+            kind: .mark, flags: RecordHead.first | RecordHead.last,
+            keyLength: LogFormat.digestLength + (reuse == nil ? 0 : LogFormat.secretLength),
             valueLength: Int(proven))
         let nothing = UnsafeRawBufferPointer(start: nil, count: 0)
-        return withUnsafeBytes(of: digest.value.littleEndian) { key in
-            Int(append(head, key: key, note: nothing, value: nothing).length)
+        return withUnsafeBytes(of: (digest.value.littleEndian, (reuse?.secret ?? 0).littleEndian)) { key in
+            Int(append(head, key: key.part(0, head.keyLength), note: nothing, value: nothing).length)
         }
     }
 
