@@ -104,6 +104,12 @@ import Testing
         try runWithTwoBadDisks(968_000_588, changes, whileLayoutsChange: true)
     }
 
+    /// The only copy has rotted, memory answers for it until the end, and the last listing finds it lost.
+    @Test func aRecordThatIsLostWithoutAnyWriteIsSeenToBeLost() throws {
+        try runWithTwoBadDisks(
+            1_276_275_820_158, "operations=97 doors=997 faults=11 without=5-8 mix=get,blindPut,put,delete")
+    }
+
     private func runWithTwoBadDisks(_ seed: UInt64, _ changes: String, whileLayoutsChange: Bool = false) throws {
         var options = SimulationRun.Options()
         options.hasTwoBadDisks = true

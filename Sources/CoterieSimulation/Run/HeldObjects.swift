@@ -14,11 +14,14 @@ struct HeldObjects {
     final class Held {
         let life: UInt32
         let appliedBytes: UInt64
+        /// How many its node knew of. A record that memory has answered for is lost once it falls out, though nothing is written.
+        let lostRecords: Int?
         let bytes: ByteBuffer?
         lazy var object = bytes.flatMap { try? CausalObject(decoding: $0) } ?? CausalObject()
 
-        init(life: UInt32, appliedBytes: UInt64, bytes: ByteBuffer?) {
-            (self.life, self.appliedBytes, self.bytes) = (life, appliedBytes, bytes)
+        init(_ bytes: ByteBuffer?, at node: SimulatedNode, _ engine: LogEngine) {
+            (life, appliedBytes, self.bytes) = (node.life, engine.appliedBytes, bytes)
+            lostRecords = node.machine?.lostRecords.count
         }
     }
 
@@ -38,10 +41,10 @@ struct HeldObjects {
 
     init(nodes: Int) { byNode = Array(repeating: [], count: nodes) }
 
-    /// What was read of a key, if the store has taken nothing since.
+    /// What was read of a key, if the store has taken and lost nothing since.
     func known(_ key: Int, at node: SimulatedNode, _ engine: LogEngine) -> Held? {
         guard key < byNode[node.index].count, let held = byNode[node.index][key], held.life == node.life,
-            held.appliedBytes == engine.appliedBytes
+            held.appliedBytes == engine.appliedBytes, held.lostRecords == node.machine?.lostRecords.count
         else { return nil }
         return held
     }
@@ -99,7 +102,7 @@ extension World {
         case .absent: bytes = nil
         case .corrupt, .pending: return nil
         }
-        let found = HeldObjects.Held(life: node.life, appliedBytes: engine.appliedBytes, bytes: bytes)
+        let found = HeldObjects.Held(bytes, at: node, engine)
         // Before the faults are over a record may still rot.
         if stage == .converging { held.note(found, key, at: node) }
         return found
