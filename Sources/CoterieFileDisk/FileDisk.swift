@@ -189,11 +189,8 @@ extension FileDisk {
 
     /// One that has another name too, such as a backup's link, is left to that.
     public func rewind(_ file: String) throws(DiskError) {
-        var status = stat()
-        guard let open = try? existing(file), fstat(open.number, &status) == 0, status.st_nlink == 1 else {
-            return try remove(file)
-        }
-        let extent = FileExtent(rewinding: UInt64(status.st_size))
+        guard let status = (try? existing(file))?.status, status.names == 1 else { return try remove(file) }
+        let extent = FileExtent(rewinding: UInt64(status.size))
         table.withLock { $0.extents[file] = extent }
     }
 

@@ -30,12 +30,17 @@ final class OpenFile: Sendable {
 
     deinit { close(number) }
 
+    /// How many names it has, and how many bytes; nil where the system does not tell.
+    var status: (names: Int, size: off_t)? {
+        var status = stat()
+        return fstat(number, &status) == 0 ? (Int(status.st_nlink), status.st_size) : nil
+    }
+
     /// Frees its blocks with pauses. Not of a file that still has a name, such as a backup's link.
     func dwindle(while hasTime: (_ sizeAtFirst: Int) -> Bool) {
-        var status = stat()
-        guard fstat(number, &status) == 0, status.st_nlink == 0 else { return }
-        for size in stride(from: (status.st_size - 1) / Self.piece * Self.piece, to: 0, by: -Int(Self.piece)) {
-            guard hasTime(Int(status.st_size)), retrying({ ftruncate(number, size) }) == 0 else { return }
+        guard let status, status.names == 0 else { return }
+        for size in stride(from: (status.size - 1) / Self.piece * Self.piece, to: 0, by: -Int(Self.piece)) {
+            guard hasTime(Int(status.size)), retrying({ ftruncate(number, size) }) == 0 else { return }
             coterie_sleep(Self.pause.nanoseconds)
         }
     }

@@ -76,7 +76,7 @@ public final class CoterieNode: Sendable {
             logger.warning("placement", metadata: ["note": "\(note)"])
         }
         let phase = NodeMachine.Birth.phase(of: member.number)
-        (store.engine as? LogEngine)?.staggerCheckpoints(phase: phase)
+        store.log?.staggerCheckpoints(phase: phase)
         let lanes = DiskLanes(
             disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads,
             readAroundBytes: settings.readAroundBytes)

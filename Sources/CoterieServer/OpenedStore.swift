@@ -10,6 +10,8 @@ import NIOCore
 /// An engine and the disk that its work is performed on.
 struct OpenedStore {
     let engine: any StorageEngine
+    /// The same, where it is one.
+    let log: LogEngine?
     let disk: any Disk
     /// Opening met losses that do not tell which keys they touch.
     let isDoubtful: Bool
@@ -31,7 +33,7 @@ struct OpenedStore {
         self.disk = disk
         switch settings.engine {
         case .memory:
-            engine = MemoryEngine()
+            (engine, log) = (MemoryEngine(), nil)
             isDoubtful = false
         case .log:
             let log: LogEngine
@@ -55,7 +57,7 @@ struct OpenedStore {
                 ])
             let knowledge = knowledge
             log.beforeCheckpoint = knowledge.summarise
-            engine = log
+            (engine, self.log) = (log, log)
             isDoubtful = report.hasUnknownLosses
         }
     }

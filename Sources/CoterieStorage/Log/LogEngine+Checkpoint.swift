@@ -204,7 +204,7 @@ extension LogEngine {
 
     /// Not a small file, nor one in which the disk has lost something.
     private func isWorthSparing(_ number: UInt32) -> Bool {
-        segments[number].map { $0.length >= settings.segmentBytes / 2 && !$0.isUnreadable } ?? false
+        segments[number].map { $0.length >= settings.segmentBytes / 2 && !$0.isUnreadable && $0.mayBeSpared } ?? false
     }
 
     private func background(_ steps: [DiskWork.Step]) -> DiskWork {
@@ -234,7 +234,7 @@ extension LogEngine {
         case (.removing(let numbers, let spared), .failed(let error)):
             // The files stay until the next checkpoint covers them again. Those that may have been renamed go under either name.
             checkpoint.phase = .idle
-            for number in spared { segments.update(number) { $0.isUnreadable = true } }
+            for number in spared { segments.update(number) { $0.mayBeSpared = false } }
             checkpoint.discarded += spared.map(LogFormat.spare(of:))
             let file = numbers.first.map(LogFormat.file(of:)) ?? LogFormat.checkpointFile
             report(

@@ -28,6 +28,8 @@ struct Segment: Equatable, Sendable {
     /// Something in it could not be read: it is kept while keys point at it, as evidence that they are lost and not
     /// absent.
     var isUnreadable = false
+    /// False once that has failed: its file may have either name.
+    var mayBeSpared = true
 
     init(number: UInt32, length: Int, state: State) {
         self.number = number
