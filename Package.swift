@@ -178,7 +178,7 @@ let package = Package(
             "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Seeds"],
             [nioCore]),
         tests(
-            "Transport", uses: ["Primitives", "Causality", "Ring", "Wire", "Transport"],
+            "Transport", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
             [nioCore, nioPosix, logging, embedded]),
         // A node in memory, for the tests of doors.
         .target(
@@ -210,7 +210,11 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ]),
         tests(
-            "Server", uses: ["Primitives", "Ring", "Wire", "Storage", "Replication", "Transport", "HTTP", "Server"],
+            "Server",
+            uses: [
+                "Primitives", "Ring", "Wire", "Storage", "Replication", "Transport", "HTTP", "Server",
+                "C_CCoterieSystem",
+            ],
             [nioCore, nioPosix, embedded]),
         tests(
             "CommandLine",

@@ -22,6 +22,9 @@ public struct ProtobufReader {
         self.bytes = bytes
     }
 
+    /// All that it was given, however much is read.
+    package var whole: ByteBuffer { bytes }
+
     /// The number of the field that `next` came to.
     @inlinable public var field: Int { tag >> 3 }
 

@@ -38,7 +38,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var effects = Effects()
     /// Messages that wait, at most until the tick's end, so that the machine learns of several before it handles the first. Every other
     /// input comes behind them.
-    private var arrived = UniqueDeque<Input>()
+    private var arrived = UniqueDeque<Arrival>()
     /// What effects have led to at once: the machine takes it when it is done with what it handles.
     private var following: [Input] = []
     private var isHandling = false
@@ -71,6 +71,11 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// The layout that the machine acts on, for whoever asks from another thread.
     private let currentLayout: Mutex<Layout>
     private(set) var transitions = TransitionMeter()
+
+    private enum Arrival {
+        case input(Input)
+        case put(BarePut, from: ConnectionToken)
+    }
 
     init(
         eventLoop: any EventLoop, member: Member, machine: NodeMachine, network: Network, lanes: DiskLanes,
@@ -153,8 +158,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             return false
         }
         waiting.put(.lender(lender, ticket: ticket), at: token)
-        noteInput(at: now, isPlainWrite: true)
-        commit.gather()
+        noteLentWrite(at: now)
         network.touch()
         return true
     }
@@ -248,7 +252,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     func received(_ message: Message, from origin: MessageOrigin) {
         switch origin {
         case .member(let member):
-            guard case .storeBatch(let batch) = message else { return arrive(.peer(message, from: member)) }
+            guard case .storeBatch(let batch) = message else { return arrive(.input(.peer(message, from: member))) }
             // It is a burst by itself.
             turns.inputs += batch.writes.list.count
             feed(.peer(message, from: member))
@@ -256,8 +260,13 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         case .client(let connection):
             if case .listPage(let page) = message { return list(page, for: connection) }
             if let spans, case .request(let request) = message { spans.received(request, from: connection) }
-            arrive(.connection(message, from: ConnectionToken(rawValue: connection.rawValue)))
+            arrive(.input(.connection(message, from: ConnectionToken(rawValue: connection.rawValue))))
         }
+    }
+
+    func received(_ put: consuming BarePut, from client: ConnectionID) {
+        guard spans == nil else { return received(put.message, from: .client(client)) }
+        arrive(.put(put, from: ConnectionToken(rawValue: client.rawValue)))
     }
 
     /// A native client lists as the doors do: one page, one answer.
@@ -363,8 +372,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         return Now(monotonic: monotonic, wall: wall)
     }
 
-    private func arrive(_ input: consuming Input) {
-        arrived.append(input)
+    private func arrive(_ arrival: consuming Arrival) {
+        arrived.append(arrival)
         guard arrived.count == Prefetch.keysAtOnce else { return }
         handleArrived()
         endLongTick()
@@ -379,9 +388,27 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     private func handleArrived() {
-        for place in 0 ..< arrived.count { machine.expect(arrived[place]) }
+        for place in 0 ..< arrived.count {
+            switch arrived[place] {
+            case .input(let input): machine.expect(input)
+            case .put(let put, _): put.withBytes { key, _ in machine.expect(key, isWrite: true) }
+            }
+        }
         machine.prefetch()
-        while let input = arrived.popFirst() { enter(input) }
+        while let arrival = arrived.popFirst() {
+            switch consume arrival {
+            case .input(let input): enter(input)
+            case .put(let put, let connection): enter(put, from: connection)
+            }
+        }
+    }
+
+    private func enter(_ put: BarePut, from connection: ConnectionToken) {
+        precondition(!isHandling, "the machine is entered once at a time")
+        let now = keptTime ?? now
+        if machine.put(lent: put, from: connection, at: now) { return noteLentWrite(at: now) }
+        keptTime = now
+        enter(.connection(put.message, from: connection))
     }
 
     private func feed(_ input: Input) {
@@ -408,6 +435,12 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         noteForCommit(input, hasMinted: machine.ownWrites != ownWrites, at: now.monotonic)
         noteInput(at: now, isPlainWrite: machine.plainWrites != plainWrites)
         while let effect = effects.next() { perform(effect) }
+    }
+
+    @inline(__always)
+    private func noteLentWrite(at now: Now) {
+        noteInput(at: now, isPlainWrite: true)
+        commit.gather()
     }
 
     @inline(__always)

@@ -12,8 +12,16 @@ import NIOCore
 protocol ConnectionOwner: AnyObject {
     func connectionOpened(_ connection: Connection)
     func connection(_ connection: Connection, received message: Message)
+    /// In the place of its message, while the connection `expectsPut`.
+    func connection(_ connection: Connection, received put: consuming BarePut)
     /// Exactly once, the last call; also where `connectionOpened` never came.
     func connectionEnded(_ connection: Connection, _ end: ConnectionEnd)
+}
+
+extension ConnectionOwner {
+    func connection(_ connection: Connection, received put: consuming BarePut) {
+        self.connection(connection, received: put.message)
+    }
 }
 
 /// The last handler of a channel. Confined to the channel's event loop.
@@ -44,6 +52,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     var identity = Identity.unknown
     /// As a client has introduced itself; kept where faults are allowed.
     var clientName = ""
+    /// Whether the next frame is first read as a `BarePut`; the owner's to set.
+    var expectsPut = false
     private(set) var traffic = Traffic()
     private(set) var remoteAddress = "unknown address"
     private(set) var wasOpened = false
@@ -332,16 +342,20 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         guard let owner else { return }
         var slice = pauseBytes.map { _ in TimeSlice(on: tick.eventLoop) }
         while isOpen, !isPaused {
-            let message: Message
             do {
                 guard let frame = try decoder.next() else { return }
-                message = try Message.decode(consume frame)
+                if expectsPut, let put = BarePut(frame) {
+                    traffic.framesIn += 1
+                    owner.connection(self, received: put)
+                } else {
+                    let message = try Message.decode(consume frame)
+                    traffic.framesIn += 1
+                    owner.connection(self, received: message)
+                }
             } catch {
                 refuse(Refusal(.malformed, "\(error)"))
                 return
             }
-            traffic.framesIn += 1
-            owner.connection(self, received: message)
             if slice?.isOver(lookingEvery: 8) == true { rest() }
         }
     }

@@ -24,6 +24,8 @@ public enum MessageOrigin: Hashable, Sendable {
 public protocol NetworkReceiver: AnyObject {
     /// From a member any message but hello and refused; from a client a request or a layout request.
     func received(_ message: Message, from origin: MessageOrigin)
+    /// Some of a client's puts come so. By default their messages are received.
+    func received(_ put: consuming BarePut, from client: ConnectionID)
     /// Both hellos are exchanged: from now on messages to and from it pass.
     func memberConnected(_ member: MemberNumber, hello: Hello)
     /// The other half of `memberConnected`: what was sent and not answered may or may not have arrived.
@@ -40,6 +42,10 @@ public protocol NetworkReceiver: AnyObject {
 }
 
 extension NetworkReceiver {
+    public func received(_ put: consuming BarePut, from client: ConnectionID) {
+        received(put.message, from: .client(client))
+    }
+
     public func memberRefused(_ member: MemberNumber, _ refusal: Refusal, byUs: Bool) {}
     public func memberUnreached(_ member: MemberNumber, _ reason: String) {}
 }

@@ -116,13 +116,16 @@ public struct Content: Hashable, Sendable {
 extension Content {
     /// The bytes of the value and of all that goes with it: what limits count. O(metadata).
     public var bytes: Int {
-        if isBare { return value.readableBytes + Self.defaultContentType.utf8.count }
+        if isBare { return Self.bytes(ofBare: value.readableBytes) }
         var sum = value.readableBytes + contentType.utf8.count + charset.utf8.count + contentEncoding.utf8.count
         for pair in metadata { sum += pair.name.utf8.count + pair.value.utf8.count }
         for pair in indexes { sum += pair.name.utf8.count + pair.value.utf8.count }
         for link in links { sum += link.bucket.utf8.count + link.key.utf8.count + link.tag.utf8.count }
         return sum
     }
+
+    /// The same of a bare one with so long a value.
+    package static func bytes(ofBare length: Int) -> Int { length + defaultContentType.utf8.count }
 }
 
 /// A payload that is not a content.
@@ -133,7 +136,7 @@ public enum ContentError: Error, Equatable, Sendable {
 }
 
 extension Content {
-    static let formatVersion: UInt8 = 1
+    @usableFromInline static let formatVersion: UInt8 = 1
 
     /// How many metadata, indexes and links one content may have in all; more are refused when they are read.
     public static let maxEntries = 65_536
@@ -153,6 +156,19 @@ extension Content {
     /// The same with another time.
     package func encode(into out: inout ByteBuffer, written: HybridTime?) {
         encodeFields(into: &out, behind: Self.formatVersion, written: written)
+    }
+
+    /// The same of a bare one.
+    @inlinable @inline(__always)
+    package static func encode(bare value: UnsafeRawBufferPointer, written: HybridTime, into out: inout ByteBuffer) {
+        out.write(atMost: 21 + value.count) {
+            $0.byte(formatVersion)
+            if !value.isEmpty {
+                $0.prefix(1, length: value.count)
+                $0.raw(value)
+            }
+            $0.present(2, fixed64: written.rawValue)
+        }
     }
 
     /// Appends the fields alone, as they stand within another message.

@@ -58,6 +58,8 @@ final class TestNode: NetworkReceiver, @unchecked Sendable {
     let network: Network
     let conditions: Conditions
     var events: [Event] = []
+    /// How many of the messages have come as bare puts.
+    var barePuts = 0
     var respond: ((TestNode, Message, MessageOrigin) -> Void)?
     private(set) var endpoint = Endpoint(host: "", port: 0)
 
@@ -109,6 +111,11 @@ final class TestNode: NetworkReceiver, @unchecked Sendable {
         eventLoop.preconditionInEventLoop()
         events.append(event)
         conditions.look()
+    }
+
+    func received(_ put: consuming BarePut, from client: ConnectionID) {
+        barePuts += 1
+        received(put.message, from: .client(client))
     }
 
     func received(_ message: Message, from origin: MessageOrigin) {

@@ -3,6 +3,7 @@
 //
 // What must hold: **a lent write that is taken leaves the machine as its request would have; of one that is not nothing is stored, minted or answered.**
 
+import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
 import CoterieTypes
@@ -16,35 +17,77 @@ extension NodeMachine {
     public func update(
         lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for token: ReplyToken, at now: Now
     ) -> Bool {
-        guard !plain.open.isEmpty, mayStorePlainly, underWay < limits.maxRequestsInFlight,
-            key.count <= limits.surelyAllowedKeyBytes,
-            operation.count <= min(PlainWrites.longestValue, limits.maxValueBytes)
+        guard mayTakeLent(key, bytes: operation.count),
+            let (batch, group) = openBatch(for: key, where: { $0.lending != nil }), let type = batch.lending
         else { return false }
-        let (now, partition) = (clocks.bounded(now), layout.partition(ofKey: key))
+        let now = clocks.bounded(now)
+        guard mayWritePlainly(in: group, isTyped: true, now),
+            let assignment = assignment(
+                of: key, in: group, observed: nil,
+                { type.assign(operation, over: $0, at: now.wall, into: &plain.payload) })
+        else { return false }
+        return mint(assignment, of: key, in: group, with: batch, for: .door(token), timeLeft: nil, now)
+    }
+
+    /// The same of `Input.connection` with the message of a put.
+    public func put(lent put: BarePut, from connection: ConnectionToken, at now: Now) -> Bool {
+        put.withBytes { key, value in
+            guard mayTakeLent(key, bytes: Content.bytes(ofBare: value.count)),
+                put.context?.count ?? 0 <= limits.maxContextEntries, remembered.isNew(put.id),
+                let (batch, group) = openBatch(
+                    for: key, where: { $0.takesBarePuts && $0.options.timeout == put.timeout })
+            else { return false }
+            let now = clocks.bounded(now)
+            guard !isOver(put.timeLeft, now), mayWritePlainly(in: group, isTyped: false, now) else { return false }
+            let assignment = assignment(of: key, in: group, observed: put.context) { own in
+                batch.plan.rule.put(over: own, observed: put.context, at: now.wall, into: &plain.payload) {
+                    Content.encode(bare: value, written: $1, into: &$0)
+                }
+            }
+            guard let assignment else { return false }
+            let target = ReplyTarget.connection(connection, put.id)
+            return mint(assignment, of: key, in: group, with: batch, for: target, timeLeft: put.timeLeft, now)
+        }
+    }
+
+    /// `bytes`: what `Limits.maxValueBytes` counts.
+    @inline(__always)
+    private func mayTakeLent(_ key: UnsafeRawBufferPointer, bytes: Int) -> Bool {
+        !plain.open.isEmpty && mayStorePlainly && underWay < limits.maxRequestsInFlight
+            && key.count <= limits.surelyAllowedKeyBytes && bytes <= min(PlainWrites.longestValue, limits.maxValueBytes)
+    }
+
+    /// The one of such writes that the key's would join, and its group there; nil also where that has no room.
+    @inline(__always)
+    private func openBatch(
+        for key: UnsafeRawBufferPointer, where isOfSuchWrites: (WriteBatch) -> Bool
+    ) -> (WriteBatch, Group)? {
+        let partition = layout.partition(ofKey: key)
         for place in plain.open.indices.reversed() {
             let batch = plain.open[place]
             let group = Group(partition: partition, n: batch.plan.group.n)
-            guard let type = batch.lending, reachesOwners(batch, of: group), batch.isOfBucket(of: key) else { continue }
-            guard !batch.isFull, mayWritePlainly(in: group, isTyped: true, now),
-                let assignment = assignment(
-                    of: key, in: group, observed: nil,
-                    { type.assign(operation, over: $0, at: now.wall, into: &plain.payload) })
-            else { return false }
-            return mint(assignment, of: key, in: group, with: batch, for: .door(token), timeLeft: nil, now)
+            guard isOfSuchWrites(batch), reachesOwners(batch, of: group), batch.isOfBucket(of: key) else { continue }
+            return batch.isFull ? nil : (batch, group)
         }
-        return false
+        return nil
     }
 
-    /// `handle` as behind a door that lends what it can: for simulations and tests.
+    /// `handle` as behind doors that lend what they can: for simulations and tests.
     package func handleLending(_ input: Input, at now: Now, into effects: inout Effects) {
-        if case .client(let token, let request) = input, case .update(let operation, nil, nil) = request.operation,
-            request.options == RequestOptions(),
-            request.key.bytes.withUnsafeReadableBytes({ key in
+        if plain.open.isEmpty || !lend(input, at: now) { handle(input, at: now, into: &effects) }
+    }
+
+    private func lend(_ input: Input, at now: Now) -> Bool {
+        switch input {
+        case .client(let token, let request):
+            guard case .update(let operation, nil, nil) = request.operation, request.options == RequestOptions()
+            else { return false }
+            return request.key.bytes.withUnsafeReadableBytes { key in
                 operation.withUnsafeReadableBytes { update(lent: key, by: $0, for: token, at: now) }
-            })
-        {
-            return
+            }
+        case .connection(let message, let connection):
+            return BarePut(message).map { put(lent: $0, from: connection, at: now) } ?? false
+        default: return false
         }
-        handle(input, at: now, into: &effects)
     }
 }
