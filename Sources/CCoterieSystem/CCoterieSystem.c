@@ -7,6 +7,7 @@
 #include <sched.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
@@ -66,15 +67,41 @@ int64_t coterie_thread_waits(void) {
 #endif
 }
 
-void coterie_thread_waits_its_turn(bool waits) {
-#if defined(SCHED_BATCH)
-    if (sched_getscheduler(0) != (waits ? SCHED_OTHER : SCHED_BATCH)) return;
-    struct sched_param none = {0};
-    sched_setscheduler(0, waits ? SCHED_BATCH : SCHED_OTHER, &none);
-#else
-    (void)waits;
-#endif
+#if defined(SYS_sched_setattr)
+/// The kernel's `sched_attr` in its first version, which older C libraries do not declare.
+struct scheduling {
+    uint32_t size, policy;
+    uint64_t flags;
+    int32_t nice;
+    uint32_t priority;
+    uint64_t slice, deadline, period;
+};
+
+/// Half of a millisecond. A thread interrupts those that have longer ones, and the usual slice is 0.7 ms at least.
+static const uint64_t short_slice = 500000;
+
+/// Of the calling thread, where it has the policy `from`. A slice of 0 is the usual one.
+static void change_scheduling(uint32_t from, uint32_t to, uint64_t slice) {
+    struct scheduling scheduling;
+    if (syscall(SYS_sched_getattr, 0, &scheduling, sizeof scheduling, 0) != 0 || scheduling.policy != from) return;
+    scheduling.policy = to;
+    scheduling.slice = slice;
+    syscall(SYS_sched_setattr, 0, &scheduling, 0);
 }
+
+void coterie_thread_takes_short_turns(void) { change_scheduling(SCHED_OTHER, SCHED_OTHER, short_slice); }
+
+void coterie_thread_waits_its_turn(bool waits) {
+    if (waits) {
+        change_scheduling(SCHED_OTHER, SCHED_BATCH, 0);
+    } else {
+        change_scheduling(SCHED_BATCH, SCHED_OTHER, short_slice);
+    }
+}
+#else
+void coterie_thread_takes_short_turns(void) {}
+void coterie_thread_waits_its_turn(bool waits) { (void)waits; }
+#endif
 
 void coterie_sleep(int64_t nanoseconds) { nanosleep(&(struct timespec){.tv_nsec = (long)nanoseconds}, NULL); }
 

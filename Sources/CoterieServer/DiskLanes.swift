@@ -47,6 +47,8 @@ final class DiskLanes: @unchecked Sendable {
         readAround = ReadAround(blockBytes: readAroundBytes)
         read = NIOThreadPool(numberOfThreads: readers)
         for pool in [write, sync, read, background] { pool.start() }
+        // Writes wait for these, and each time they need a processor for microseconds.
+        for pool in [write, sync] { pool.submit { if $0 == .active { coterie_thread_takes_short_turns() } } }
     }
 
     /// Performs what surely does not block; nil, and nothing done, where it might.

@@ -105,6 +105,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// Starts the machine; calls back once when it serves.
     func start(whenServing: @escaping @Sendable () -> Void) {
         self.whenServing = whenServing
+        coterie_thread_takes_short_turns()
         measure(machine.layout)
         feed(.start)
         network.touch()
@@ -315,7 +316,11 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             feed(.tickEnded)
         }
         if let tick, commit.maySleep(at: tick.last, underWay: machine.underWay) { sleepUntilCommit() }
-        if let tick, let waits = turns.change(at: tick.last, isAlone: !machine.layout.sharesHost(member)) {
+        if let tick,
+            let waits = turns.change(
+                at: tick.last, isOpenLoop: commit.isOpenLoop(at: tick.last), isAlone: !machine.layout.sharesHost(member)
+            )
+        {
             coterie_thread_waits_its_turn(waits)
         }
         tick = nil
@@ -350,7 +355,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     private func noteForCommit(_ input: borrowing Input, hasMinted: Bool, at now: Instant) {
         switch input {
-        case .client, .connection(.request, _): if hasMinted { commit.gather() } else { commit.hurry() }
+        case .client, .connection(.request, _):
+            turns.hasClients = true
+            if hasMinted { commit.gather() } else { commit.hurry() }
         case .peer(.storeReply, _), .peer(.adverts, _), .disk: break
         case .tickEnded: commit.tickEnded(at: now, underWay: machine.underWay)
         default: commit.hurry()

@@ -1,6 +1,7 @@
 // Nodes on one host wake each other all the time, and Linux lets who is woken interrupt who has woken it: then each handles a few
 // messages at a time, with caches that the other has just filled. Busy ones do more if they wait for their turn. One that has little to
-// do must not: behind a program that only computes it would wait for milliseconds.
+// do must not: behind a program that only computes it would wait for milliseconds. Nor does one that has no clients, or whose clients write at
+// their own pace: there to wait makes no more requests, only slower ones. These take short turns, which let them interrupt other programs.
 
 import CoteriePrimitives
 import CoterieRing
@@ -9,6 +10,8 @@ import CoterieRing
 struct TakingTurns {
     /// That the machine has handled since it was looked at.
     var inputs = 0
+    /// Whether a client's request was among them.
+    var hasClients = false
     private var looked = Instant(nanoseconds: 0)
     private var waits = false
 
@@ -18,10 +21,13 @@ struct TakingTurns {
 
     /// What it is to do from now on; nil: the same as before.
     /// - Parameter isAlone: whether no other member is on its host.
-    mutating func change(at now: Instant, isAlone: @autoclosure () -> Bool) -> Bool? {
+    mutating func change(at now: Instant, isOpenLoop: @autoclosure () -> Bool, isAlone: @autoclosure () -> Bool)
+        -> Bool?
+    {
         guard now - looked >= Self.interval else { return nil }
-        let wanted = Self.busy.nanoseconds * Int64(inputs) >= (now - looked).nanoseconds && !isAlone()
-        defer { (inputs, looked, waits) = (0, now, wanted) }
+        let isBusy = Self.busy.nanoseconds * Int64(inputs) >= (now - looked).nanoseconds
+        let wanted = isBusy && hasClients && !isOpenLoop() && !isAlone()
+        defer { (inputs, hasClients, looked, waits) = (0, false, now, wanted) }
         return wanted == waits ? nil : wanted
     }
 }

@@ -27,7 +27,11 @@ int coterie_data_sync(int fd);
 /// Returns -1 where the system cannot tell.
 int64_t coterie_thread_waits(void);
 
-/// Whether the calling thread, when it is woken, waits for its turn instead of interrupting who runs (Linux: SCHED_BATCH). Does nothing
+/// Has the calling thread ask for short slices of a processor, so that it may interrupt others when it is woken; its share stays the same
+/// (Linux since 6.12: EEVDF's `sched_runtime`). Does nothing elsewhere, and to a thread that has not the usual policy.
+void coterie_thread_takes_short_turns(void);
+
+/// Whether the calling thread, when it is woken, waits for its turn (Linux: SCHED_BATCH), or takes short turns again. Does nothing
 /// where the system has no such policy, and to a thread that has another one than these two.
 void coterie_thread_waits_its_turn(bool waits);
 
