@@ -163,11 +163,7 @@ extension Content {
     package static func encode(bare value: UnsafeRawBufferPointer, written: HybridTime, into out: inout ByteBuffer) {
         out.write(atMost: 21 + value.count) {
             $0.byte(formatVersion)
-            if !value.isEmpty {
-                $0.prefix(1, length: value.count)
-                $0.raw(value)
-            }
-            $0.present(2, fixed64: written.rawValue)
+            encodeFields(ofBare: value, written: written, into: &$0)
         }
     }
 
@@ -186,7 +182,15 @@ extension Content {
     /// The fields of value and time, which take at most 20 bytes beside the value's.
     @inlinable @inline(__always)
     package func encodeBare(into out: inout ByteWriter, written: HybridTime?) {
-        if value.readableBytes > 0 { out.present(1, bytes: value) }
+        value.withUnsafeReadableBytes { Self.encodeFields(ofBare: $0, written: written, into: &out) }
+    }
+
+    @inlinable @inline(__always)
+    static func encodeFields(ofBare value: UnsafeRawBufferPointer, written: HybridTime?, into out: inout ByteWriter) {
+        if !value.isEmpty {
+            out.prefix(1, length: value.count)
+            out.raw(value)
+        }
         if let written { out.present(2, fixed64: written.rawValue) }
     }
 

@@ -55,7 +55,6 @@ public struct BarePut {
 
     /// The fields are those of Codec+Request.swift. Where one stands twice the last counts, as there; but not where that would have to forget others.
     private mutating func read() throws(ProtobufError) -> Bool {
-        var hasOptions = false
         while try reader.next() {
             switch reader.field {
             case 1: id.origin = try reader.fixed64()
@@ -68,7 +67,7 @@ public struct BarePut {
             case 8 where value == nil:
                 guard let put = try reader.message(Self.put) else { return false }
                 (value, context) = put
-            case 10 where !exchange(&hasOptions, with: true):
+            case 10 where timeout == nil:
                 timeout = try reader.message(Self.timeout)
                 guard timeout != nil else { return false }
             default: return false

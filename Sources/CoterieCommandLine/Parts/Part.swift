@@ -194,6 +194,16 @@ extension Part {
     ]
 
     private static let doors = [
+        Part(name: "native: read a bare put", operations: 1_000) {
+            let put = ClientRequest(key: key(1), operation: .put(Content(value), context: nil, condition: nil))
+            var bytes = ByteBuffer()
+            Message.request(Request(id: requestID, epoch: Epoch(1), timeLeft: .seconds(1), request: put))
+                .encode(into: &bytes)
+            bytes.moveReaderIndex(forwardBy: Frame.headerBytes)
+            let frame = Frame(kind: .request, body: bytes)
+            precondition(BarePut(frame) != nil, "what is measured is a put that can be lent")
+            return { for _ in 0 ..< 1_000 { use(BarePut(frame)?.id) } }
+        },
         Part(name: "Redis: read a SET", operations: 1_000) {
             let command = ByteBuffer(string: "*3\r\n$3\r\nSET\r\n$12\r\nkey:00000001\r\n$3\r\nxxx\r\n")
             return {

@@ -28,7 +28,7 @@ struct Segment: Equatable, Sendable {
     /// Something in it could not be read: it is kept while keys point at it, as evidence that they are lost and not
     /// absent.
     var isUnreadable = false
-    /// False once that has failed: its file may have either name.
+    /// False once renaming its file to a spare one has failed: it may have either name then, and is removed under both.
     var mayBeSpared = true
 
     init(number: UInt32, length: Int, state: State) {
