@@ -24,6 +24,8 @@ struct CallTable: Sendable {
     private(set) var bytes = 0
     /// What the next call is to be numbered. Its place is free.
     private(set) var next: UInt64 = 1
+    /// The lowest number that waits; `next` where none does.
+    private(set) var oldest: UInt64 = 1
 
     var count: Int { slots.count - freeSlots.count }
     var capacity: Int { max(places.count, slots.count) }
@@ -81,6 +83,7 @@ struct CallTable: Sendable {
         places[place(sequence)] = Place()
         freeSlots.append(slot)
         bytes -= call.bytes
+        while oldest < next, self.slot(oldest) == nil { oldest += 1 }
         return call
     }
 

@@ -8,13 +8,16 @@ extension ClientMachine {
     /// Traps, with the values, where the machine contradicts itself. O(calls + connections).
     public func checkInvariants() {
         precondition(calls.count <= settings.maxPending, "\(calls.count) calls, at most \(settings.maxPending)")
+        var oldest = calls.next
         var outstanding: [LinkID: Int] = [:]
         var queued: [Int: Int] = [:]
         calls.forEach { call in
             for link in call.links { outstanding[link, default: 0] += 1 }
             if case .queued(let node) = call.phase { queued[node, default: 0] += 1 }
+            oldest = min(oldest, call.sequence)
             check(call)
         }
+        precondition(calls.oldest == oldest, "the oldest call is \(oldest), not \(calls.oldest)")
         for (index, node) in nodes.enumerated() {
             precondition(node.queued == queued[index, default: 0], "node \(index) counts \(node.queued) queued")
             precondition(

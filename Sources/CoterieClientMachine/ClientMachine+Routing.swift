@@ -64,13 +64,14 @@ extension ClientMachine {
     ) {
         let epoch = settings.routing == .owners ? layout?.epoch ?? Epoch(0) : Epoch(0)
         let hedgeAfter = settings.hedgeAfter
-        let origin = origin
+        let (origin, firstIncomplete) = (origin, calls.oldest << Call.refusalBits)
         let sent: (left: Call.Phase, attention: Instant)? = calls.update(sequence) { call in
             call.sends += 1
             let left = exchange(&call.phase, with: phase)
             let request = Request(
                 id: call.requestID(from: origin), epoch: epoch,
-                timeLeft: max(call.nodeDeadline - now, .milliseconds(1)), request: call.request)
+                timeLeft: max(call.nodeDeadline - now, .milliseconds(1)),
+                firstIncomplete: call.isWrite ? firstIncomplete : 0, request: call.request)
             effects.append(.send(link, .request(request)))
             return (left, call.attention(hedgeAfter: hedgeAfter))
         }

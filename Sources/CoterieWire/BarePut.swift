@@ -13,6 +13,7 @@ public struct BarePut {
     /// Those of its `Request`.
     public private(set) var id = RequestID(origin: 0, sequence: 0)
     public private(set) var timeLeft = TimeSpan.zero
+    public private(set) var firstIncomplete: UInt64 = 0
     /// That of its options.
     public private(set) var timeout: TimeSpan?
     /// What it replaces.
@@ -70,6 +71,7 @@ public struct BarePut {
             case 10 where timeout == nil:
                 timeout = try reader.message(Self.timeout)
                 guard timeout != nil else { return false }
+            case 13: firstIncomplete = try reader.varint()
             default: return false
             }
         }

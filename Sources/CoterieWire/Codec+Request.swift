@@ -11,12 +11,13 @@ extension Request {
     private static let shortValue = 1 << 10
 
     func encode(into out: inout ByteBuffer) {
-        out.write(atMost: 140 + request.key.bytes.readableBytes) {
+        out.write(atMost: 160 + request.key.bytes.readableBytes) {
             $0.field(1, fixed64: id.origin)
             $0.field(2, varint: id.sequence)
             $0.field(3, varint: epoch.rawValue)
             $0.field(4, zigzag: timeLeft.nanoseconds)
             $0.field(5, varint: forwarded ? 1 : 0)
+            $0.field(13, varint: firstIncomplete)
             $0.present(6, bytes: request.key.bytes)
             if !request.operation.isWrite { $0.prefix(7, length: 0) }
         }
@@ -63,6 +64,7 @@ extension Request {
         var epoch = Epoch(0)
         var timeLeft = TimeSpan.zero
         var forwarded = false
+        var firstIncomplete: UInt64 = 0
         var key: ObjectKey?
         var operation: Operation?
         var options = RequestOptions()
@@ -81,13 +83,14 @@ extension Request {
             case 10: options = try reader.message(RequestOptions.init(decoding:))
             case 11: operation = try Operation(update: reader.message())
             case 12: trace.append(try NamedValue(pair: reader.message()))
+            case 13: firstIncomplete = try reader.varint()
             default: try reader.skip()
             }
         }
         guard let key else { throw .missingField(6) }
         guard let operation else { throw .missingField(7) }
         self.init(
-            id: id, epoch: epoch, timeLeft: timeLeft, forwarded: forwarded,
+            id: id, epoch: epoch, timeLeft: timeLeft, forwarded: forwarded, firstIncomplete: firstIncomplete,
             request: ClientRequest(key: key, operation: operation, options: options, trace: trace))
     }
 }

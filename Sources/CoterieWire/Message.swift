@@ -148,13 +148,20 @@ public struct Request: Hashable, Sendable {
     public var timeLeft: TimeSpan
     /// Set by a node that passes it to an owner: an owner never passes it on again.
     public var forwarded: Bool
+    /// A client waits for none of its requests with a lower sequence, so their answers need not be remembered; 0: it does not tell.
+    /// (As in RIFL: Lee and others, "Implementing linearizability at large scale and low latency", 2015.)
+    public var firstIncomplete: UInt64
     public var request: ClientRequest
 
-    public init(id: RequestID, epoch: Epoch, timeLeft: TimeSpan, forwarded: Bool = false, request: ClientRequest) {
+    public init(
+        id: RequestID, epoch: Epoch, timeLeft: TimeSpan, forwarded: Bool = false, firstIncomplete: UInt64 = 0,
+        request: ClientRequest
+    ) {
         self.id = id
         self.epoch = epoch
         self.timeLeft = timeLeft
         self.forwarded = forwarded
+        self.firstIncomplete = firstIncomplete
         self.request = request
     }
 }

@@ -22,6 +22,22 @@ import Testing
         #expect(rig.refuses(node, 1, .timeout, .unknown) == [])
     }
 
+    @Test func aWriteTellsTheOldestCallThatWaits() {
+        var rig = Rig.connected()
+        let node = Rig.owners("k")[0]
+        func told() -> UInt64? {
+            _ = rig.put()
+            return rig.lastRequest.map { $0.firstIncomplete >> Call.refusalBits }
+        }
+        #expect([told(), told(), told()] == [1, 1, 1])
+        _ = rig.stored(node, 2)
+        #expect(told() == 1)
+        _ = rig.stored(node, 1)
+        #expect(told() == 3)
+        for call in 3 ... 5 as ClosedRange<UInt64> { _ = rig.stored(node, call) }
+        #expect(told() == 6 && rig.lastRequest?.firstIncomplete == rig.lastRequest?.id.sequence)
+    }
+
     @Test func anAnswerFromANodeThatWasNotAskedIsIgnored() {
         var rig = Rig.connected()
         let owners = Rig.owners("k")

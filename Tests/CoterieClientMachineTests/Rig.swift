@@ -17,6 +17,7 @@ struct Rig {
     /// The link that each endpoint's port was last connected by.
     var links: [Int: LinkID] = [:]
     var calls: UInt64 = 0
+    var lastRequest: Request?
 
     static let cluster = "test"
 
@@ -65,6 +66,7 @@ struct Rig {
             case .setTimer(let timer, let at): timers[timer] = (at.nanoseconds + 999_999) / 1_000_000
             case .cancelTimer(let timer): timers[timer] = nil
             case .connect(let id, let endpoint, _): links[endpoint.port] = id
+            case .send(_, .request(let request)): lastRequest = request
             default: break
             }
         }

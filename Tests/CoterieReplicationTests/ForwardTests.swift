@@ -137,6 +137,32 @@ import Testing
         #expect(cluster.call(1, get("k")).object?.siblings.count == 1)
     }
 
+    /// Copies that were on their way when their client went on: one of a write that was answered, one of a write still under way.
+    @Test(arguments: [true, false]) func whatAClientWaitsForNoMoreIsForgottenAndStillCountsOnce(isLent: Bool) throws {
+        let cluster = try TestCluster()
+        func write(_ number: UInt64, firstIncomplete: UInt64 = 0) -> Input {
+            let request = Request(
+                id: RequestID(origin: 7, sequence: number), epoch: Epoch(1), timeLeft: .seconds(5),
+                firstIncomplete: firstIncomplete,
+                request: put("k\(number)", "v") {
+                    $0.returnBody = !isLent
+                })
+            return .connection(.request(request), from: ConnectionToken(rawValue: 1))
+        }
+        func send(_ inputs: Input...) {
+            cluster.feed(inputs, to: MemberNumber(1))
+            cluster.settle()
+        }
+        send(write(1))
+        send(write(2), write(3), write(4, firstIncomplete: 3))
+        send(write(1), write(2), write(3), write(4))
+        let outcomes = (1 ... 4).map {
+            cluster.connectionReplies[RequestID(origin: 7, sequence: $0)]?.map(\.failure?.outcome)
+        }
+        #expect(outcomes == [[nil, .unknown], [nil, .unknown], [nil, nil], [nil, nil]])
+        #expect(cluster[1].machine.ownWrites == 4)
+    }
+
     /// Whoever heard that nothing was applied believes it: a copy that comes later must not be carried.
     @Test func aRefusedRequestIsRefusedAgainUnderItsNumber() throws {
         let cluster = try TestCluster()

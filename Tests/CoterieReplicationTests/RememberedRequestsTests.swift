@@ -9,10 +9,13 @@ import Testing
 
 @Suite struct RememberedRequestsTests {
     /// Requests of three senders, of which some overtake others and some come again.
-    @Test(arguments: [1, 7, 300]) func theLatestAreRemembered(limit: Int) {
+    @Test(arguments: [1, 7, 300], [false, true]) func theLatestAreRemembered(limit: Int, sendersGoOn: Bool) {
         var generator = SeededGenerator(seed: UInt64(limit))
         var remembered = RememberedRequests(limit: limit, bytes: 0)
-        var (list, gone): ([(id: RequestID, slot: UInt64)], [UInt64: UInt64]) = ([], [:])
+        var (list, gone): ([(id: RequestID, slot: UInt64)?], [UInt64: UInt64]) = ([], [:])
+        func forget(_ place: Int) {
+            if let id = list[place].take()?.id { gone[id.origin] = max(gone[id.origin] ?? 0, id.sequence) }
+        }
         for step in 0 ..< 2_000 as Range<UInt64> {
             func draw() -> RequestID {
                 let back = generator.below(generator.below(4) == 0 ? 2 * limit : 3)
@@ -20,17 +23,25 @@ import Testing
             }
             let id = draw()
             remembered.begin(id, slot: step)
-            if let place = list.firstIndex(where: { $0.id == id }) {
-                list[place].slot = step
+            if let place = list.firstIndex(where: { $0?.id == id }) {
+                list[place]?.slot = step
             } else {
                 list.append((id, step))
             }
             if list.count > limit {
-                let oldest = list.removeFirst().id
-                gone[oldest.origin] = max(gone[oldest.origin] ?? 0, oldest.sequence)
+                forget(0)
+                list.removeFirst()
             }
-            for asked in [id, list[0].id, draw()] {
-                #expect(remembered[asked] == list.first { $0.id == asked }.map { .underWay($0.slot) })
+            if sendersGoOn, generator.chance(1, in: 20) {
+                let bound = draw()
+                remembered.forget(before: bound.sequence, of: bound)
+                for (place, entry) in list.enumerated() {
+                    if let id = entry?.id, id.origin == bound.origin, id.sequence < bound.sequence { forget(place) }
+                }
+            }
+            let left = list.compactMap { $0 }
+            for asked in [id, left.first?.id ?? id, draw()] {
+                #expect(remembered[asked] == left.first { $0.id == asked }.map { .underWay($0.slot) })
                 #expect(
                     remembered.mayHaveForgotten(asked) == (gone[asked.origin].map { asked.sequence <= $0 } ?? false))
             }

@@ -23,7 +23,8 @@ struct BarePutTests {
         let put = Operation.put(Content(random.bytes(upTo: 9)), context: random.maybe { $0.vector() }, condition: nil)
         return Request(
             id: RequestID(origin: random.number(), sequence: random.number()), epoch: random.epoch(),
-            timeLeft: random.span(), request: ClientRequest(key: random.key(), operation: put, options: options))
+            timeLeft: random.span(), firstIncomplete: random.number(),
+            request: ClientRequest(key: random.key(), operation: put, options: options))
     }
 
     /// Whether the bytes pass for one; then it must have all of their request.
@@ -36,7 +37,11 @@ struct BarePutTests {
         let request = ClientRequest(
             key: try #require(ObjectKey(encoded: key)),
             operation: .put(Content(value), context: put.context, condition: nil), options: options)
-        #expect(decoded == Request(id: put.id, epoch: decoded.epoch, timeLeft: put.timeLeft, request: request))
+        #expect(
+            decoded
+                == Request(
+                    id: put.id, epoch: decoded.epoch, timeLeft: put.timeLeft, firstIncomplete: put.firstIncomplete,
+                    request: request))
         #expect(put.message == .request(decoded))
         return true
     }

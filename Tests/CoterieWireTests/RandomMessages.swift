@@ -188,7 +188,8 @@ struct RandomMessages {
             return .request(
                 Request(
                     id: RequestID(origin: number(), sequence: number()), epoch: epoch(), timeLeft: span(),
-                    forwarded: flag(), request: ClientRequest(key: key(), operation: operation(), options: options())))
+                    forwarded: flag(), firstIncomplete: number(),
+                    request: ClientRequest(key: key(), operation: operation(), options: options())))
         case .response:
             return .response(
                 Response(

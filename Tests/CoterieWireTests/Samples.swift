@@ -147,6 +147,13 @@ enum Samples {
                 request(.update(ByteBuffer(), context: VersionVector(), id: OperationID(client: 0, number: 0)))
             ),
             (
+                "first-incomplete",
+                .request(
+                    Request(
+                        id: id, epoch: Epoch(4), timeLeft: .zero, firstIncomplete: 40,
+                        request: ClientRequest(key: key, operation: .delete(context: nil, condition: nil))))
+            ),
+            (
                 "forwarded",
                 .request(
                     Request(

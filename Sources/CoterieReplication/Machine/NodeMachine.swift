@@ -380,6 +380,7 @@ public final class NodeMachine {
     ) {
         switch message {
         case .request(let request):
+            remembered.forget(before: request.firstIncomplete, of: request.id)
             arrive(
                 request.request, for: .connection(connection, request.id), timeLeft: request.timeLeft, id: request.id,
                 now, &effects)

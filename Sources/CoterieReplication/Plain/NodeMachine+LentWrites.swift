@@ -31,7 +31,8 @@ extension NodeMachine {
 
     /// The same of `Input.connection` with the message of a put.
     public func put(lent put: BarePut, from connection: ConnectionToken, at now: Now) -> Bool {
-        put.withBytes { key, value in
+        remembered.forget(before: put.firstIncomplete, of: put.id)
+        return put.withBytes { key, value in
             guard mayTakeLent(key, bytes: Content.bytes(ofBare: value.count)),
                 put.context?.count ?? 0 <= limits.maxContextEntries, remembered.isNew(put.id),
                 let (batch, group) = openBatch(

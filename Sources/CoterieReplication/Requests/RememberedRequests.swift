@@ -1,5 +1,6 @@
 // What this owner answered to the writes that came to it with a request id: one client write gets one dot, whatever
 // is retried on the way (INV 5). Bounded in number and bytes; what falls out can no longer be retried here and its sender says `unknown`.
+// A client tells which of its requests it waits for no more: those fall out at once, while their answers are still in the processor's caches.
 // To know what has fallen out takes a number for each origin, and these are never forgotten.
 
 import CoterieCausality
@@ -18,14 +19,15 @@ struct RememberedRequests {
     }
 
     private struct Entry {
-        let id: RequestID
+        /// In front, where `prefetchObject` looks for its answer.
         var memory: Memory
+        let id: RequestID
     }
 
     let limit: Int
     /// A ring: who begins takes the place of the one that began `limit` requests before. In pieces, since a large array stops
-    /// the event loop each time that it grows.
-    private var pieces: [[Entry]] = []
+    /// the event loop each time that it grows. Nil: it has fallen out before.
+    private var pieces: [[Entry?]] = []
     private static let pieceCount = 256
     private var begun = 0
     /// Where the next answer is looked for first: most come in the order of their requests.
@@ -45,7 +47,7 @@ struct RememberedRequests {
     }
 
     subscript(id: RequestID) -> Memory? {
-        place(of: id).map { pieces[$0 / Self.pieceCount][$0 % Self.pieceCount].memory }
+        place(of: id).flatMap { pieces[$0 / Self.pieceCount][$0 % Self.pieceCount]?.memory }
     }
 
     private func place(of id: RequestID) -> Int? { origin(of: id).flatMap { origins[$0].place(of: id.sequence) } }
@@ -55,7 +57,7 @@ struct RememberedRequests {
     }
 
     private func has(_ id: RequestID, at place: Int) -> Bool {
-        place < min(begun, limit) && pieces[place / Self.pieceCount][place % Self.pieceCount].id == id
+        place < min(begun, limit) && pieces[place / Self.pieceCount][place % Self.pieceCount]?.id == id
     }
 
     /// Remembers a request that begins. Amortised O(1) where its origin's requests come nearly in order.
@@ -78,19 +80,28 @@ struct RememberedRequests {
         }
     }
 
+    /// Lets the requests of this one's origin fall out that have a lower sequence than `bound`. O(their number).
+    mutating func forget(before bound: UInt64, of id: RequestID) {
+        guard bound > 0, let origin = origin(of: id) else { return }
+        while let (sequence, place) = origins[origin].first, sequence < bound {
+            origins[origin].forget(sequence)
+            pieces[place / Self.pieceCount][place % Self.pieceCount] = nil
+        }
+    }
+
     private mutating func replace(_ id: RequestID, by memory: Memory) {
         guard let place = has(id, at: behindAnswered) ? behindAnswered : place(of: id) else { return }
         behindAnswered = place + 1
-        pieces[place / Self.pieceCount][place % Self.pieceCount].memory = memory
+        pieces[place / Self.pieceCount][place % Self.pieceCount]?.memory = memory
     }
 
     private mutating func remember(_ id: RequestID, _ memory: Memory) {
         let place = place(of: id) ?? nextPlace(for: id)
         let (piece, index) = (place / Self.pieceCount, place % Self.pieceCount)
         if index < pieces[piece].count {
-            pieces[piece][index] = Entry(id: id, memory: memory)
+            pieces[piece][index] = Entry(memory: memory, id: id)
         } else {
-            pieces[piece].append(Entry(id: id, memory: memory))
+            pieces[piece].append(Entry(memory: memory, id: id))
         }
     }
 
@@ -99,11 +110,13 @@ struct RememberedRequests {
         let place = begun % limit
         let (piece, index) = (place / Self.pieceCount, place % Self.pieceCount)
         if begun >= limit {
-            let oldest = pieces[piece][index].id
-            if let origin = origin(of: oldest) { origins[origin].forget(oldest.sequence) }
             // Those that go next have long left the processor's caches.
             pieces[piece].prefetch(element: index + 12)
-            if index + 4 < pieces[piece].count { prefetchObject(of: pieces[piece][index + 4].memory, bytes: 320) }
+            if let oldest = pieces[piece][index]?.id, let origin = origin(of: oldest) {
+                origins[origin].forget(oldest.sequence)
+                origins[origin].giveRoomBack()
+                if index + 4 < pieces[piece].count { prefetchObject(of: pieces[piece][index + 4], bytes: 320) }
+            }
         } else if index == 0 {
             pieces.append([])
             pieces[piece].reserveCapacity(min(Self.pieceCount, limit))
@@ -138,6 +151,9 @@ private struct Origin {
     /// The highest sequence that fell out.
     private(set) var forgotten: UInt64?
 
+    /// That with the lowest sequence.
+    var first: (sequence: UInt64, place: Int)? { requests.first }
+
     func place(of sequence: UInt64) -> Int? {
         let index = index(of: sequence)
         return index < requests.count && requests[index].sequence == sequence ? requests[index].place : nil
@@ -158,7 +174,10 @@ private struct Origin {
     mutating func forget(_ sequence: UInt64) {
         if requests[0].sequence == sequence { requests.removeFirst() } else { requests.remove(at: index(of: sequence)) }
         forgotten = max(forgotten ?? 0, sequence)
-        // The room that a burst has needed is given back.
+    }
+
+    /// That which a burst has needed. Not while its client goes on: a pipeline fills it again at once.
+    mutating func giveRoomBack() {
         if 4 * requests.count < most { (requests, most) = (Deque(Array(requests)), requests.count) }
     }
 
