@@ -50,6 +50,9 @@ public final class LoopClient: @unchecked Sendable {
     /// pipeline's answers, and then it would wait for them. Writes gain more by sharing an fsync.
     static let readsInABatch = 192
     private var batchedReads = 0
+    /// So do so many requests in a row for one node, writes too: else that node, the other owners and this client would work by turns.
+    static let longestRow = 256
+    private var row = (node: 0, count: 0)
     private var whenClosed: [() -> Void] = []
     private var isClosed = false
     /// Called on the loop for each newer layout.
@@ -150,8 +153,8 @@ public final class LoopClient: @unchecked Sendable {
         step(consume input)
         while let next = inbox.popFirst() { step(next) }
         isBusy = false
-        guard batchedReads >= Self.readsInABatch else { return }
-        batchedReads = 0
+        guard batchedReads >= Self.readsInABatch || row.count >= Self.longestRow else { return }
+        (batchedReads, row.count) = (0, 0)
         network.flush()
     }
 
@@ -186,6 +189,7 @@ public final class LoopClient: @unchecked Sendable {
     }
 
     private func send(_ message: Message, over link: LinkID) {
+        row = (link.node, link.node == row.node ? row.count + 1 : 1)
         guard links[link]?.send(message) != true, case .request(let request) = message else { return }
         inbox.append(.notSent(link, request.id))
     }

@@ -178,13 +178,21 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         traffic.framesOut += 1
         outbound.prefetchRoom()
         if outbound.readableBytes > Self.fullBytes { beginNextBuffer() }
-        if patiently, settings.patience > .zero { waitForCompany() } else { markDirty() }
+        if patiently, settings.patience > .zero, unsentBytes < Self.companyBytes {
+            waitForCompany()
+        } else {
+            markDirty()
+        }
         if let pauseBytes, backlogBytes > pauseBytes { pauseReading() }
         return .accepted
     }
 
     /// A buffer grows no further beyond this: each time all of it would be copied, into memory that the system has to clear first.
     private static let fullBytes = 512 << 10
+
+    /// So many are company enough. To send them costs little beside what they bring, and far more at once would keep the other end's
+    /// processor for a millisecond.
+    static let companyBytes = 32 << 10
 
     /// What the channel has not been handed yet.
     private var unsentBytes: Int { full.bytes + outbound.readableBytes }

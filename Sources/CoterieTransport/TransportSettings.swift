@@ -25,7 +25,7 @@ public struct TransportSettings: Sendable {
     /// How long a client may take for one message; it is disconnected after twice that at the latest.
     public var frameTimeout = TimeSpan.seconds(120)
     /// How long a message that nobody waits for may wait for others to the same member. Who is not woken for it alone has more
-    /// time for requests. Zero: not at all.
+    /// time for requests. Zero: not at all. They leave as soon as they are 32 KiB.
     public var patience = TimeSpan.milliseconds(20)
     /// Inbound connections of clients, and as many again that have not said who they are.
     public var maxInboundConnections = 4_096

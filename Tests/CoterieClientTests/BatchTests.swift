@@ -13,41 +13,60 @@ import Testing
 @testable import CoterieClient
 
 @Suite struct BatchTests {
-    /// Never connects; counts flushes.
+    /// Takes all that is sent; counts flushes.
     private final class Network: ClientNetwork, ClientLink, CompletionReceiver {
         let eventLoop: any EventLoop
         let now = Now(monotonic: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
         var flushes = 0
+        var receivers: [LinkReceiver] = []
 
         init(_ eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
-        func connect(_ endpoint: Endpoint, _ hello: Hello, _ receiver: LinkReceiver) -> any ClientLink { self }
+        func connect(_ endpoint: Endpoint, _ hello: Hello, _ receiver: LinkReceiver) -> any ClientLink {
+            receivers.append(receiver)
+            return self
+        }
+
         func flush() { flushes += 1 }
         func schedule(at instant: Instant, _ body: @escaping () -> Void) -> Scheduled<Void> {
             eventLoop.scheduleTask(in: .hours(1)) {}
         }
-        func send(_ message: Message) -> Bool { false }
+        func send(_ message: Message) -> Bool { true }
         func hasMoved() -> Bool { false }
         func close() {}
         func completed(_ tag: UInt64, _ completion: Completion) {}
     }
 
-    @Test(arguments: [(isWrite: false, flushes: 2), (isWrite: true, flushes: 0)])
-    func manyReadsLeaveEarlyAndWritesTogether(isWrite: Bool, flushes: Int) async throws {
+    /// How often a client flushes while it takes so many calls. It is connected with all of so many nodes, and asks them in turn.
+    private func flushes(calls: Int, areWrites: Bool, nodes: Int) async throws -> Int {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
-        let counted = try await loop.submit {
+        return try await loop.submit {
             let network = Network(loop)
+            var settings = ClientSettings()
+            settings.routing = .seeds
             let client = LoopClient(
-                settings: ClientSettings(), seeds: [Endpoint(host: "nowhere", port: 1)], clusterName: nil,
+                settings: settings, seeds: (1 ... nodes).map { Endpoint(host: "nowhere", port: $0) }, clusterName: nil,
                 limits: Limits(), origin: 1, network: network, logger: Logger(label: "test"))
             client.start()
             defer { client.abort() }
+            for (place, receiver) in exchange(&network.receivers, with: []).enumerated() {
+                let speaker = Hello.Speaker.member(number: MemberNumber(UInt32(place + 1)), name: "n", nonce: 1)
+                receiver.up(Hello(clusterName: "c", speaker: speaker, epoch: Epoch(1), layoutDigest: 1))
+            }
             let request = ClientRequest(
                 key: ObjectKey(type: "default", bucket: "b", key: "k"),
-                operation: isWrite ? .put(Content(ByteBuffer()), context: nil, condition: nil) : .get)
-            for _ in 1 ..< 3 * LoopClient.readsInABatch { client.submit(request, tag: 0, to: network) }
+                operation: areWrites ? .put(Content(ByteBuffer()), context: nil, condition: nil) : .get)
+            for _ in 0 ..< calls { client.submit(request, tag: 0, to: network) }
             return network.flushes
         }.get()
-        #expect(counted == flushes)
+    }
+
+    @Test(arguments: [1, 3]) func manyReadsLeaveEarly(nodes: Int) async throws {
+        #expect(try await flushes(calls: 3 * LoopClient.readsInABatch - 1, areWrites: false, nodes: nodes) == 2)
+    }
+
+    @Test(arguments: [(nodes: 1, early: 3), (nodes: 3, early: 0)])
+    func writesLeaveTogetherUnlessAllAreForOneNode(nodes: Int, early: Int) async throws {
+        #expect(try await flushes(calls: 3 * LoopClient.longestRow + 9, areWrites: true, nodes: nodes) == early)
     }
 }

@@ -152,6 +152,17 @@ struct ConnectionTests {
         #expect(writes == 1)
     }
 
+    @Test func enoughOfThatIsCompanyForItself() throws {
+        connection.raiseLimits(maxFrameBytes: 1 << 20, maxBacklogBytes: 1 << 20, pauseBytes: nil)
+        var sent = 0
+        while connection.traffic.flushes == 0, sent < Connection.companyBytes {
+            _ = connection.send(.answer(1), patiently: true)
+            channel.embeddedEventLoop.run()
+            sent += frames([.answer(1)]).readableBytes
+        }
+        #expect(sent >= Connection.companyBytes && connection.traffic.bytesOut == sent)
+    }
+
     @Test func messagesArriveByteByByte() throws {
         for byte in frames([.get(1), .heartbeat(2), .get(3)]).readableBytesView {
             try channel.writeInbound(ByteBuffer(bytes: [byte]))
