@@ -163,15 +163,17 @@ extension GroupKnowledge {
 
     /// Clock and index, for a checkpoint: version, clock, count of entries as a varint, then dot, key length, key.
     func encoded() -> ByteBuffer {
-        var out = ByteBuffer(capacity: 16 + clock.encodedSize + 48 * index.count)
+        // The index's bytes include those of its keys.
+        let mostOfIndex = index.bytes + (ByteWriter.mostDotSize + 10) * index.count
+        var out = ByteBuffer(capacity: 16 + clock.encodedSize + mostOfIndex)
         out.writeInteger(Self.formatVersion)
         clock.encode(into: &out)
         out.writeVarint(UInt64(index.count))
-        index.visit { dot, key in
-            out.write(atMost: ByteWriter.mostDotSize + 10 + key.count) {
-                $0.dot(dot)
-                $0.varint(UInt64(key.count))
-                $0.raw(key)
+        out.write(atMost: mostOfIndex) { writer in
+            index.visit { dot, key in
+                writer.dot(dot)
+                writer.varint(UInt64(key.count))
+                writer.raw(key)
             }
         }
         return out
