@@ -15,6 +15,11 @@ ONE_NODE = "coterie, clients at one node"
 ALL_NODES = "coterie, clients at all nodes"
 
 
+def door_name(door, target):
+    """Of `coterie bench` at a door of ONE_NODE or ALL_NODES."""
+    return target.replace("coterie, clients", f"door {door}")
+
+
 class Target:
     """Processes that serve Redis' protocol, and the ports at which clients come. `directory`: of a local cluster."""
 

@@ -16,7 +16,7 @@ import time
 from functools import partial
 from statistics import median
 
-from clusters import ONE_NODE, beside_host, cluster, machine, redis_server, resident_bytes
+from clusters import ONE_NODE, beside_host, cluster, door_name, machine, redis_server, resident_bytes
 from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
 from marks import marks, ratios, show
 
@@ -63,25 +63,32 @@ def tell(step):
 
 
 def beside_redis(options, scratch):
-    with contextlib.ExitStack() as stack, contextlib.ExitStack() as closed_loops:
-
-        def three(name, until=closed_loops):
-            return until.enter_context(cluster(options.coterie, f"{scratch}/{name}", nodes=3))
-
-        redis, nodes = stack.enter_context(redis_server()), three("three")
-        report = {"idleBytes": median(map(resident_bytes, nodes.pids))}
-        runs = under_redis_benchmark([redis, nodes.through_one()] + ([] if options.quick else [nodes]), options)
+    with redis_server() as redis:
+        report = closed_loops(redis, options, scratch)
         if options.quick:
-            return report | {"loads": in_turn(runs, options)}
-        # Clusters of their own, so that each has as many keys, and the two that are compared meet only what they wrote themselves.
-        strings, native, values = Bench(options, three("strings", stack), "redis"), Bench(options, three("native")), three("values")
-        runs += through_doors([strings, native] + [Bench(options, values, door) for door in ("riak", "http")])
-        report["loads"] = in_turn(runs, options)
-        # Half a minute after their last write those nine nodes would compact their logs, beside the open loops.
-        closed_loops.close()
-        plain, fsyncing = (Bench(options, one, "redis") for one in (redis, stack.enter_context(redis_server(log_in=scratch))))
-        report["atHalf"] = at_half(report["loads"], strings, plain, fsyncing, options)
-        return report
+            return report
+        # Those clusters are gone: half a minute after their last write they would compact their logs, beside the open loops.
+        with cluster(options.coterie, f"{scratch}/open", nodes=3) as nodes, redis_server(log_in=scratch) as fsyncing:
+            benches = (Bench(options, one, "redis") for one in (nodes.through_one(), redis, fsyncing))
+            return report | {"atHalf": at_half(report["loads"], *benches, options)}
+
+
+def closed_loops(redis, options, scratch):
+    """Targets that are compared have clusters of their own: a key that was written through several nodes is dearer for ever."""
+    with contextlib.ExitStack() as stack:
+
+        def three(name):
+            return stack.enter_context(cluster(options.coterie, f"{scratch}/{name}", nodes=3))
+
+        one = three("one").through_one()
+        report = {"idleBytes": median(map(resident_bytes, one.pids))}
+        runs = under_redis_benchmark([redis, one] + ([] if options.quick else [three("all")]), options)
+        if not options.quick:
+            values = three("values")
+            doors = [(three("native-one").through_one(), "native"), (three("native"), "native"), (three("strings"), "redis")]
+            doors += [(values, "riak"), (values, "http")]
+            runs += through_doors([Bench(options, *door) for door in doors])
+        return report | {"loads": in_turn(runs, options)}
 
 
 def under_redis_benchmark(targets, options):
@@ -97,7 +104,7 @@ def under_redis_benchmark(targets, options):
 
 
 def through_doors(benches):
-    """The pipelined loads from `coterie bench`. The native client has as many requests under way on one connection to each node."""
+    """The pipelined loads from `coterie bench`. The native client has as many requests under way on one connection to each node that it asks."""
     runs = []
     for bench in benches:
         tell(f"warming up: door {bench.door}")
@@ -106,7 +113,7 @@ def through_doors(benches):
         for command, pipeline, _, _ in LOADS:
             if pipeline > 1:
                 flags = loaded("--connections", connections, "--pipeline", CLIENTS * pipeline // connections)
-                runs.append((command, pipeline, f"door {bench.door}", partial(bench.run, WORKLOADS[command], *flags)))
+                runs.append((command, pipeline, door_name(bench.door, bench.target.name), partial(bench.run, WORKLOADS[command], *flags)))
     return runs
 
 
@@ -158,7 +165,7 @@ def at_half(loads, nodes, redis, fsyncing, options):
         shape = ["--connections", CLIENTS, "--pipeline", load["pipeline"], "--burst", load["pipeline"]]
         flags = [WORKLOADS[load["command"]], *loaded(*shape, "--rate", rate)]
         peers = {"ofRedis": redis} | ({"ofRedisThatFsyncs": fsyncing} if load["command"] == "SET" else {})
-        runs = [partial(nodes.run, *flags, "--node", "n1")] + [partial(peer.run, *flags) for peer in peers.values()]
+        runs = [partial(bench.run, *flags) for bench in (nodes, *peers.values())]
         ours, *theirs = zip(*([beside_host(run) for run in runs] for _ in range(options.rounds)))
         rounds = [result["p99"] for result in ours]
         row = {"command": load["command"], "pipeline": load["pipeline"], "perSecond": rate, "p99Milliseconds": median(rounds), "rounds": rounds}

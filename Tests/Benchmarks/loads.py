@@ -5,7 +5,7 @@ import subprocess
 import sys
 import time
 
-from clusters import cluster, processor_seconds, resident_bytes
+from clusters import ONE_NODE, cluster, processor_seconds, resident_bytes
 
 KEYS = 100_000
 VALUE_BYTES = 100
@@ -92,6 +92,7 @@ class Bench:
         flags["--duration"] = f"{round(1_000 * self.options.seconds)}ms"
         flags["--pids"] = ",".join(map(str, self.target.pids))
         flags |= {"--data": self.target.directory} if self.target.directory else {"--node": f"127.0.0.1:{self.target.ports[0]}"}
+        flags |= {"--node": "n1"} if self.target.name == ONE_NODE else {}
         flags |= {} if self.door == "redis" else {"--type": "lww"}
         flags |= dict(zip(more[::2], more[1::2]))
         words = [str(word) for flag in flags.items() for word in flag if word]

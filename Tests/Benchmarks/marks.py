@@ -4,7 +4,7 @@ import operator
 from functools import partial
 from statistics import median
 
-from clusters import ALL_NODES, ONE_NODE, REDIS
+from clusters import ALL_NODES, ONE_NODE, REDIS, door_name
 from loads import LOADS
 
 
@@ -28,10 +28,9 @@ def marks(report):
         stolen = f"; the host took {row['stolenPercent']:.0f}%" if row["stolenPercent"] >= 1 else ""
         load = f"{name(row['command'], row['pipeline'])}, {row['perSecond']:,}/s (Redis: {row['ofRedis']:.1f} ms{fsyncing}{stolen})"
         at_most(f"p99 at half of {load}", row["rounds"], "ms", 3, 1)
-    for (command, pipeline, target), native in rates.items():
-        if target == "door native":
-            best = max((rates[command, pipeline, one] for one in (ONE_NODE, ALL_NODES)), key=median)
-            at_least(f"native client, against the faster {name(command, pipeline)}", ratios(native, best), "×", 1)
+    for (command, pipeline, target), rounds in rates.items():
+        if target in (ONE_NODE, ALL_NODES) and (native := rates.get((command, pipeline, door_name("native", target)))):
+            at_least(f"{door_name('native', target)}, against {name(command, pipeline)} there", ratios(native, rounds), "×", 1)
     at_most("memory of an idle node", report["idleBytes"] / 1e6, "MB", 40, 20)
     if "launchSeconds" in report:
         at_most("five nodes, from the launch until they serve", report["launchSeconds"], "s", 1, 0.3)
