@@ -41,6 +41,20 @@ import Testing
         #expect(shrinker.trials < 200)
     }
 
+    /// The first kind is the first to be left out.
+    @Test func aKindComesBackThatShowsItSooner() throws {
+        let plan = plan()
+        let quick = try #require(PlanChanges.OperationKind.allCases.first(where: plan.workload.mix.kinds.contains))
+        try #require(plan.workload.mix.kinds.count > 1)
+        var shrinker = Shrinker(plan, faultsDrawn: 0) { changes in
+            let workload = plan.changed(by: changes).workload
+            return Shrinker.Trial(
+                fails: workload.operations >= (workload.mix.kinds == [quick] ? 7 : 29), faultsDrawn: 0)
+        }
+        try shrinker.run()
+        #expect(shrinker.changes.mix == [quick] && shrinker.changes.operations == 7)
+    }
+
     @Test func whatNeedsAllOfItIsLeftAsItWas() throws {
         let plan = plan()
         var shrinker = Shrinker(plan, faultsDrawn: 5) { _ in Shrinker.Trial(fails: false, faultsDrawn: 5) }

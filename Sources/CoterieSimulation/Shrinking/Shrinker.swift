@@ -64,6 +64,7 @@ public struct Shrinker {
             try lessen(\.keys, from: current.workload.keysPerType, to: 1)
             try lessen(\.doors, from: current.workload.doorSessions, to: 0)
             try lessen(\.operations, from: current.workload.operations, to: 1)
+            try tryOtherOperations()
             try lessen(\.faults, from: min(faultsDrawn, current.faults.atMost), to: 0)
             try leaveOutFaults()
         } while changes != before && mayGoOn(trials)
@@ -129,6 +130,17 @@ public struct Shrinker {
         for type in current.workload.bucketTypes where current.workload.bucketTypes.count > 1 {
             let left = Set(current.workload.bucketTypes).subtracting([type])
             _ = try keep { $0.types = left }
+        }
+    }
+
+    /// A kind that was left out, since another shows the failure too, may show it in half as many operations.
+    private mutating func tryOtherOperations() throws {
+        let (half, leftOut) = (
+            current.workload.operations / 2, plan.workload.mix.kinds.subtracting(current.workload.mix.kinds)
+        )
+        guard half > 0 else { return }
+        for kind in PlanChanges.OperationKind.allCases where leftOut.contains(kind) {
+            if try keep({ ($0.mix, $0.operations) = ([kind], half) }) { return }
         }
     }
 
