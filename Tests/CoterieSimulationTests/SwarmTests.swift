@@ -129,6 +129,14 @@ import Testing
         expectOK(try SimulationRun(seed: 2_284_635_631_026, options: options).run())
     }
 
+    /// Seven voters with slow disks refused each other's ballots for minutes: none rested for long enough.
+    @Test func proposersThatDuelComeToAnEnd() throws {
+        var options = SimulationRun.Options()
+        options.changesLayouts = true
+        let changes = "operations=1 doors=130 kinds=stop mix=put types=default usual=limits,client,process,quorums"
+        try expectOK(seed: 985_890_671_780, options, with: changes)
+    }
+
     /// A client that had nothing more to ask went on checking a node for ever.
     @Test func healthChecksEndWithTheCalls() throws {
         expectOK(try SimulationRun(seed: 500_617, options: SimulationRun.Options()).run())

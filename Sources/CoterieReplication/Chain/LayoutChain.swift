@@ -349,7 +349,7 @@ struct LayoutChain {
         highest = max(highest, ballot.number)
         guard let attempt else { return }
         self.attempt = attempt.resting(
-            until: now + drawn(patience.nanoseconds << min(attempt.refusals, Self.mostDoublings)))
+            until: now + drawn(patience.nanoseconds << min(attempt.refusals, Self.mostDoublingsOfARest)))
         self.attempt?.refusals += 1
     }
 
@@ -358,4 +358,6 @@ struct LayoutChain {
     }
 
     private static let mostDoublings = 4
+    /// The rests of all voters together must leave a gap for one ballot, however slow their disks have become by all those ballots.
+    private static let mostDoublingsOfARest = mostDoublings + 3
 }
