@@ -55,6 +55,19 @@ import Testing
         #expect(shrinker.changes.mix == [quick] && shrinker.changes.operations == 7)
     }
 
+    @Test func aKindThatWasNeverThereStaysAway() throws {
+        let plan = plan()
+        let excluded = try #require(PlanChanges.OperationKind.allCases.first(where: plan.workload.mix.kinds.contains))
+        var changes = PlanChanges()
+        changes.mix = plan.workload.mix.kinds.subtracting([excluded])
+        var shrinker = Shrinker(plan, changes: changes, faultsDrawn: 0) { changes in
+            let workload = plan.changed(by: changes).workload
+            #expect(!workload.mix.kinds.contains(excluded))
+            return Shrinker.Trial(fails: workload.operations >= 29, faultsDrawn: 0)
+        }
+        try shrinker.run()
+    }
+
     @Test func whatNeedsAllOfItIsLeftAsItWas() throws {
         let plan = plan()
         var shrinker = Shrinker(plan, faultsDrawn: 5) { _ in Shrinker.Trial(fails: false, faultsDrawn: 5) }

@@ -184,7 +184,7 @@ struct LayoutChain {
         } else if let accepted = votes?.pledge.accepted {
             // Somebody proposes it, and is given the time to.
             let others = Attempt(.propose(accepted.layout), version: next, voters: voters, at: now)
-            attempt = others.resting(until: now + patience + drawn(patience.nanoseconds << Self.mostDoublings))
+            attempt = others.resting(until: now + patience + drawn(patience.nanoseconds << Self.doublingsOfAFirstWait))
         }
         timePassed(now, &effects)
     }
@@ -357,7 +357,8 @@ struct LayoutChain {
         TimeSpan(nanoseconds: 1 + Int64(random.below(Int(longest))))
     }
 
-    private static let mostDoublings = 4
+    /// Of `patience`: so long at most a voter leaves a layout that it has accepted to its proposer.
+    private static let doublingsOfAFirstWait = 4
     /// The rests of all voters together must leave a gap for one ballot, however slow their disks have become by all those ballots.
-    private static let mostDoublingsOfARest = mostDoublings + 3
+    private static let mostDoublingsOfARest = 7
 }

@@ -30,6 +30,8 @@ public struct Shrinker {
     /// Candidates that were run.
     public private(set) var trials = 0
     private var faultsDrawn: Int
+    /// Those with which it was known to fail: no others are tried.
+    private let operationKinds: Set<PlanChanges.OperationKind>
     private let mayGoOn: (Int) -> Bool
     private let attempt: (PlanChanges) throws -> Trial
 
@@ -45,6 +47,7 @@ public struct Shrinker {
         self.plan = plan
         self.changes = changes
         self.faultsDrawn = faultsDrawn
+        operationKinds = plan.changed(by: changes).workload.mix.kinds
         self.mayGoOn = mayGoOn
         self.attempt = attempt
     }
@@ -135,9 +138,7 @@ public struct Shrinker {
 
     /// A kind that was left out, since another shows the failure too, may show it in half as many operations.
     private mutating func tryOtherOperations() throws {
-        let (half, leftOut) = (
-            current.workload.operations / 2, plan.workload.mix.kinds.subtracting(current.workload.mix.kinds)
-        )
+        let (half, leftOut) = (current.workload.operations / 2, operationKinds.subtracting(current.workload.mix.kinds))
         guard half > 0 else { return }
         for kind in PlanChanges.OperationKind.allCases where leftOut.contains(kind) {
             if try keep({ ($0.mix, $0.operations) = ([kind], half) }) { return }
