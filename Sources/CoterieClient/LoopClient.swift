@@ -159,11 +159,8 @@ public final class LoopClient: @unchecked Sendable {
     }
 
     private func step(_ input: consuming ClientInput) {
-        switch input {
-        case .call(let id, _): waiters[Int(id.rawValue)].request = machine.nextRequestID
-        default: break
-        }
-        machine.handle(input, at: network.now, into: &effects)
+        if let id = input.callID { waiters[Int(id.rawValue)].request = machine.nextRequestID }
+        machine.handle(consume input, at: network.now, into: &effects)
         if machine.round != toldRound {
             toldRound = machine.round
             whenRoundMoved?(toldRound)
@@ -235,6 +232,16 @@ public final class LoopClient: @unchecked Sendable {
         case .suspected(let endpoint): logger.debug("silent", metadata: ["node": "\(endpoint)"])
         case .badLayout(let endpoint, let why):
             logger.debug("unusable layout", metadata: ["node": "\(endpoint)", "why": "\(why)"])
+        }
+    }
+}
+
+extension ClientInput {
+    /// Of a new call.
+    fileprivate var callID: CallID? {
+        switch self {
+        case .call(let id, _): id
+        default: nil
         }
     }
 }

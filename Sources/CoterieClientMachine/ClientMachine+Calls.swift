@@ -8,7 +8,9 @@ import NIOCore
 
 extension ClientMachine {
     /// Accepts a call, or ends it at once where nothing may be added.
-    mutating func take(_ id: CallID, _ request: ClientRequest, at now: Instant, into effects: inout [ClientEffect]) {
+    mutating func take(
+        _ id: CallID, _ request: consuming ClientRequest, at now: Instant, into effects: inout [ClientEffect]
+    ) {
         let bytes = request.operation.valueBytes
         guard stage == .running || stage == .ready else {
             return refuse(id, .closing, "the client is closing", into: &effects)
@@ -29,8 +31,8 @@ extension ClientMachine {
         let timeout = max(request.options.timeout ?? settings.defaultTimeout, .milliseconds(1))
         let sequence = calls.next
         let call = Call(
-            sequence: sequence, id: id, request: request, bytes: bytes, started: now, nodeDeadline: now + timeout,
-            deadline: now + timeout + settings.answerGrace)
+            sequence: sequence, id: id, request: consume request, bytes: bytes, started: now,
+            nodeDeadline: now + timeout, deadline: now + timeout + settings.answerGrace)
         let destination = destination(of: call)
         calls.insert(consume call)
         dispatch(sequence, to: destination, at: now, into: &effects)

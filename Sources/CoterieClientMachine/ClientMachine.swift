@@ -94,9 +94,9 @@ public struct ClientMachine: Sendable {
     public var connectionTrouble: String? { cannotReach && stage == .running ? unreachableText : nil }
 
     /// Moves by one input; what must be done is appended to `effects`, in order.
-    public mutating func handle(_ input: ClientInput, at now: Now, into effects: inout [ClientEffect]) {
+    public mutating func handle(_ input: consuming ClientInput, at now: Now, into effects: inout [ClientEffect]) {
         let now = now.monotonic
-        switch input {
+        switch consume input {
         case .call(let id, let request): take(id, request, at: now, into: &effects)
         case .received(let link, let message): receive(message, over: link, at: now, into: &effects)
         case .linkUp(let link, let hello): linkUp(link, hello, at: now, into: &effects)

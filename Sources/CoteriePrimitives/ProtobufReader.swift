@@ -22,9 +22,6 @@ public struct ProtobufReader {
         self.bytes = bytes
     }
 
-    /// All that it was given, however much is read.
-    package var whole: ByteBuffer { bytes }
-
     /// The number of the field that `next` came to.
     @inlinable public var field: Int { tag >> 3 }
 
@@ -53,6 +50,7 @@ public struct ProtobufReader {
 
     @usableFromInline @inline(never)
     mutating func readLong() throws(ProtobufError) {
+        if readWord() { return }
         var place = position
         guard let next = varint(at: &place) else { throw .truncated(field: field) }
         guard let type = ProtobufWireType(rawValue: UInt8(next & 7)), next >> 3 > 0, next >> 3 < 1 << 29 else {
@@ -66,10 +64,51 @@ public struct ProtobufReader {
         position = place
     }
 
+    /// A tag of one byte, with its varint if that has up to eight: at once, not byte by byte. False, and nothing read, of all others.
+    @inline(__always)
+    private mutating func readWord() -> Bool {
+        let (head, start) = (Int(raw[position]), position &+ 1)
+        guard head < 0x80, head >= 8 else { return false }
+        if head & 7 == Int(ProtobufWireType.fixed64.rawValue) {
+            (tag, position) = (head, start)
+            return true
+        }
+        // The types 0 and 2 have a varint.
+        guard head & 5 == 0, start < end, raw.count >= 8 else { return false }
+        // Near the end of the bytes their last eight are loaded, and zeros move in behind.
+        let from = min(start, raw.count &- 8)
+        let word = raw.loadUnaligned(fromByteOffset: from, as: UInt64.self).littleEndian &>> (8 &* (start &- from))
+        let lasts = ~word & 0x8080_8080_8080_8080
+        let length = lasts.trailingZeroBitCount / 8 &+ 1
+        guard lasts != 0, length <= end &- start else { return false }
+        // Groups of seven bits move together: two, four, eight.
+        var bits = word & (lasts ^ (lasts &- 1))
+        bits = bits & 0x007f_007f_007f_007f | (bits & 0x7f00_7f00_7f00_7f00) >> 1
+        bits = bits & 0x0000_3fff_0000_3fff | (bits & 0x3fff_0000_3fff_0000) >> 2
+        (tag, number, position) = (head, bits & 0x0fff_ffff | (bits >> 32) << 28, start &+ length)
+        return true
+    }
+
     /// Nil where it is cut off or does not fit 64 bits.
     @inline(__always)
     private func varint(at place: inout Int) -> UInt64? {
         UnsafeRawBufferPointer(start: raw.baseAddress, count: end).varint(at: &place)
+    }
+
+    /// What is left of the message, between two fields. The bytes live as long as the reader.
+    @inlinable package var unread: UnsafeRawBufferPointer { raw[in: position ..< end] }
+
+    /// Whether another field follows, and its tag is one byte with a lower number than `field`, which is at most 16.
+    @inlinable @inline(__always)
+    package func hasNext(below field: Int) -> Bool { position < end && Int(raw[position]) < field << 3 }
+
+    /// Moves behind whole fields, if the next ones are these bytes. O(their number).
+    @inlinable @inline(__always)
+    package mutating func skip(known fields: UnsafeRawBufferPointer) -> Bool {
+        defer { extendLifetime(bytes) }
+        guard commonPrefix(unread, fields) == fields.count else { return false }
+        position &+= fields.count
+        return true
     }
 
     @inlinable @inline(__always)

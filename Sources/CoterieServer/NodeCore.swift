@@ -253,7 +253,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     func received(_ message: Message, from origin: MessageOrigin) {
         switch origin {
         case .member(let member):
-            guard case .storeBatch(let batch) = message else { return arrive(.input(.peer(message, from: member))) }
+            guard case .storeBatch(let batch) = message else { return arrive(.peer(message, from: member)) }
             // It is a burst by itself.
             turns.inputs += batch.writes.list.count
             feed(.peer(message, from: member))
@@ -261,13 +261,15 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         case .client(let connection):
             if case .listPage(let page) = message { return list(page, for: connection) }
             if let spans, case .request(let request) = message { spans.received(request, from: connection) }
-            arrive(.input(.connection(message, from: ConnectionToken(rawValue: connection.rawValue))))
+            arrive(.connection(message, from: ConnectionToken(rawValue: connection.rawValue)))
         }
     }
 
-    func received(_ put: consuming BarePut, from client: ConnectionID) {
-        guard spans == nil else { return received(put.message, from: .client(client)) }
-        arrive(.put(put, from: ConnectionToken(rawValue: client.rawValue)))
+    func takesPut(_ frame: borrowing Frame, from client: ConnectionID) -> Bool {
+        guard spans == nil, let put = BarePut(frame) else { return false }
+        put.withBytes { key, _ in machine.expect(key, isWrite: true) }
+        add(.put(consume put, from: ConnectionToken(rawValue: client.rawValue)))
+        return true
     }
 
     /// A native client lists as the doors do: one page, one answer.
@@ -379,7 +381,14 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         return Now(monotonic: monotonic, wall: wall)
     }
 
-    private func arrive(_ arrival: consuming Arrival) {
+    private func arrive(_ input: consuming Input) {
+        machine.expect(input)
+        add(.input(input))
+    }
+
+    /// One that the machine expects.
+    @inline(__always)
+    private func add(_ arrival: consuming Arrival) {
         arrived.append(arrival)
         guard arrived.count == Prefetch.keysAtOnce else { return }
         handleArrived()
@@ -395,12 +404,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     private func handleArrived() {
-        for place in 0 ..< arrived.count {
-            switch arrived[place] {
-            case .input(let input): machine.expect(input)
-            case .put(let put, _): put.withBytes { key, _ in machine.expect(key, isWrite: true) }
-            }
-        }
         machine.prefetch()
         while let arrival = arrived.popFirst() {
             switch consume arrival {
@@ -482,7 +485,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             }
         case .setTimer(let name, let instant): set(name, instant)
         case .cancelTimer(let name): timers.removeValue(forKey: name)?.cancel()
-        case .note(let note): log(note)
+        case .note(let note): take(note)
         case .adopt(let layout):
             currentLayout.withLock { $0 = layout }
             network.updateLayout(layout)
@@ -523,78 +526,17 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         commitTimer.take()?.cancel()
     }
 
-    private func log(_ note: Note) {
+    private func take(_ note: Note) {
         switch note {
-        case .serving:
-            whenServing?()
-            whenServing = nil
-            logger.info("in service")
-        case .quarantined:
-            logger.warning("the store was lost: nothing is served until it is refilled by the other owners")
-        case .refillProgress(let done, let of):
-            // Some twenty lines, however many parts there are.
-            if done == of || done % max(1, of / 20) == 0 {
-                logger.info("refilling", metadata: ["done": "\(done)", "of": "\(of)"])
-            }
-        case .identityRenewed(let reason): logger.warning("new identity", metadata: ["reason": "\(reason)"])
-        case .writtenOff(let key): logger.warning("a lost record is written off", metadata: ["key": "\(key)"])
-        case .recordCorrupt(let fault):
-            logger.error(
-                "a record is corrupt",
-                metadata: ["file": "\(fault.file)", "offset": "\(fault.offset)", "reason": "\(fault.reason)"])
-        case .digestDisagrees(let group):
-            logger.error("the index is not what was stored", metadata: ["group": "\(group)"])
         case .writesRefused(let failure):
             // It is tried again twice a second; and the log may lie on the same full disk.
             guard refusal != "\(failure)" else { return }
             refusal = "\(failure)"
-            logger.error("writes are refused", metadata: ["reason": "\(failure)"])
-        case .writesAccepted:
-            refusal = nil
-            logger.notice("writes are accepted again")
-        case .manySiblings(let key, let count):
-            logger.warning("many siblings", metadata: ["key": "\(key)", "siblings": "\(count)"])
-        case .causalityFault(let key, let peer, let text):
-            logger.error(
-                "a message contradicts what is known",
-                metadata: ["key": "\(key)", "from": "\(peer)", "text": "\(text)"])
-        case .hintsDropped(let target, let waiting, let bytes):
-            logger.warning(
-                "the quota for hints is used up",
-                metadata: ["for": "\(target)", "waiting": "\(waiting)", "bytes": "\(bytes)"])
-        case .hintRefused(let key, let member, let code):
-            logger.warning(
-                "a hint is refused", metadata: ["key": "\(key)", "by": "\(member)", "code": "\(code)"])
-        case .layoutLearnt(let epoch): logger.notice("new layout", metadata: ["epoch": "\(epoch)"])
-        case .slotTakenOver(let move, let keys, let bytes):
-            logger.info("slot taken over", metadata: ["slot": "\(move)", "keys": "\(keys)", "bytes": "\(bytes)"])
-        case .partitionEmptied(let partition):
-            logger.info("what was left of a partition is removed", metadata: ["partition": "\(partition)"])
-        case .layoutRefused(let epoch, let reason):
-            logger.error(
-                "a new layout cannot be served; this node stays at the old one",
-                metadata: ["epoch": "\(epoch)", "reason": "\(reason)"])
-        case .proposalEnded(let text): logger.notice("\(text)")
-        case .joinOffered(let name, let endpoint):
-            logger.notice("a node asks to join; it is staged", metadata: ["name": "\(name)", "peer": "\(endpoint)"])
-        case .dismissed(let epoch):
-            logger.notice("this node has left the cluster, and stops", metadata: ["epoch": "\(epoch)"])
-            whenDismissed?()
-            whenDismissed = nil
-        case .memberChanged(let change):
-            logger.log(
-                level: change.to == .dead ? .notice : .info, "peer",
-                metadata: [
-                    "member": "\(change.member)", "state": "\(change.to)", "was": "\(change.from)",
-                    "because": "\(change.cause)",
-                ])
-        case .malformedGossip(let member, let reason):
-            logger.warning("gossip cannot be read", metadata: ["from": "\(member)", "reason": "\(reason)"])
-        case .clockIsWrong(let ahead):
-            logger.warning(
-                "this node's clock is not that of most others",
-                metadata: ["seconds_ahead": "\(ahead.milliseconds / 1_000)"])
-        case .clockIsRight: logger.notice("this node's clock is that of most others again")
+        case .writesAccepted: refusal = nil
+        case .serving: whenServing.take()?()
+        default: break
         }
+        note.write(to: logger)
+        if case .dismissed = note { whenDismissed.take()?() }
     }
 }

@@ -12,16 +12,14 @@ import NIOCore
 protocol ConnectionOwner: AnyObject {
     func connectionOpened(_ connection: Connection)
     func connection(_ connection: Connection, received message: Message)
-    /// In the place of its message, while the connection `expectsPut`.
-    func connection(_ connection: Connection, received put: consuming BarePut)
+    /// Asked before a frame is decoded, while the connection `expectsPut`. One that is taken is done with.
+    func connection(_ connection: Connection, takesPut frame: borrowing Frame) -> Bool
     /// Exactly once, the last call; also where `connectionOpened` never came.
     func connectionEnded(_ connection: Connection, _ end: ConnectionEnd)
 }
 
 extension ConnectionOwner {
-    func connection(_ connection: Connection, received put: consuming BarePut) {
-        self.connection(connection, received: put.message)
-    }
+    func connection(_ connection: Connection, takesPut frame: borrowing Frame) -> Bool { false }
 }
 
 /// The last handler of a channel. Confined to the channel's event loop.
@@ -52,7 +50,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     var identity = Identity.unknown
     /// As a client has introduced itself; kept where faults are allowed.
     var clientName = ""
-    /// Whether the next frame is first read as a `BarePut`; the owner's to set.
+    /// Whether the next frame is first offered as it is; the owner's to set.
     var expectsPut = false
     private(set) var traffic = Traffic()
     private(set) var remoteAddress = "unknown address"
@@ -65,6 +63,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private var context: ChannelHandlerContext?
     private var channel: (any Channel)?
     private var decoder: FrameDecoder
+    private var lastReceipt = LastReceipt()
     private var outbound = ByteBuffer()
     /// Earlier outbound buffers that have not left yet, the oldest first, and their bytes.
     private var full: (buffers: [ByteBuffer], bytes: Int) = ([], 0)
@@ -352,11 +351,10 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         while isOpen, !isPaused {
             do {
                 guard let frame = try decoder.next() else { return }
-                if expectsPut, let put = BarePut(frame) {
+                if expectsPut, owner.connection(self, takesPut: frame) {
                     traffic.framesIn += 1
-                    owner.connection(self, received: put)
                 } else {
-                    let message = try Message.decode(consume frame)
+                    let message = try Message.decode(consume frame, after: &lastReceipt)
                     traffic.framesIn += 1
                     owner.connection(self, received: message)
                 }

@@ -23,10 +23,10 @@ extension Network: ConnectionOwner {
         }
     }
 
-    func connection(_ connection: Connection, received put: consuming BarePut) {
+    func connection(_ connection: Connection, takesPut frame: borrowing Frame) -> Bool {
         guard case .client(let id) = connection.identity else { preconditionFailure("puts are expected of clients") }
         tick.touch()
-        receiver?.received(put, from: id)
+        return receiver?.takesPut(frame, from: id) == true
     }
 
     @inline(__always)

@@ -18,44 +18,43 @@ public struct BarePut {
     public private(set) var timeout: TimeSpan?
     /// What it replaces.
     public private(set) var context: VersionVector?
-    /// Has the frame's body, in which key and value lie.
-    private var reader: ProtobufReader
+    /// That of its frame, in which key and value lie.
+    private let body: ByteBuffer
     private var key = UnsafeRawBufferPointer(start: nil, count: 0)
     private var value: UnsafeRawBufferPointer?
 
     /// Nil of all other frames, malformed ones too. O(fields + the key's bytes).
     public init?(_ frame: borrowing Frame) {
         guard frame.kind == .request else { return nil }
-        reader = ProtobufReader(frame.body)
-        guard (try? read()) == true else { return nil }
+        body = frame.body
+        var reader = ProtobufReader(body)
+        guard (try? read(&reader)) == true else { return nil }
     }
 
     /// As its receiver would read the message: for simulations and tests.
     package init?(_ message: Message) {
         guard message.isPut else { return nil }
-        var bytes = ByteBuffer()
-        message.encode(into: &bytes)
-        bytes.moveReaderIndex(forwardBy: Frame.headerBytes)
-        self.init(Frame(kind: .request, body: bytes))
+        self.init(Frame(message))
     }
 
     /// Shows `body` the bytes of its `ObjectKey`, and those of its value.
     @inline(__always)
     public func withBytes<T>(_ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> T) -> T {
-        defer { extendLifetime(reader) }
+        defer { extendLifetime(self.body) }
         return body(key, value ?? UnsafeRawBufferPointer(start: nil, count: 0))
     }
 
     /// What `Message.decode` makes of its frame.
     public var message: Message {
-        guard let message = try? Message.decode(kind: .request, body: reader.whole) else {
+        guard let message = try? Message.decode(kind: .request, body: body) else {
             preconditionFailure("the put \(id) was read, and is no request")
         }
         return message
     }
 
     /// The fields are those of Codec+Request.swift. Where one stands twice the last counts, as there; but not where that would have to forget others.
-    private mutating func read() throws(ProtobufError) -> Bool {
+    @inline(__always)
+    private mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) -> Bool {
         while try reader.next() {
             switch reader.field {
             case 1: id.origin = try reader.fixed64()

@@ -11,46 +11,21 @@ extension Request {
     private static let shortValue = 1 << 10
 
     func encode(into out: inout ByteBuffer) {
-        out.write(atMost: 160 + request.key.bytes.readableBytes) {
-            $0.field(1, fixed64: id.origin)
-            $0.field(2, varint: id.sequence)
-            $0.field(3, varint: epoch.rawValue)
-            $0.field(4, zigzag: timeLeft.nanoseconds)
-            $0.field(5, varint: forwarded ? 1 : 0)
-            $0.field(13, varint: firstIncomplete)
-            $0.present(6, bytes: request.key.bytes)
-            if !request.operation.isWrite { $0.prefix(7, length: 0) }
-        }
         switch request.operation {
-        case .get: break
+        case .get: encode(into: &out, operationBytes: 2) { $0.prefix(7, length: 0) }
         case .put(let content, let context, nil) where content.isBare && content.value.readableBytes <= Self.shortValue:
-            out.write(atMost: 80 + content.value.readableBytes + (context.map(ByteWriter.size) ?? 0)) {
+            let mostBytes = 80 + content.value.readableBytes + ByteWriter.mostDotSize * (context?.count ?? 0)
+            encode(into: &out, operationBytes: mostBytes) {
                 $0.present(8) {
                     $0.present(1) { content.encodeBare(into: &$0, written: content.written) }
                     if let context { $0.present(2, vector: context) }
                 }
             }
-        case .put(let content, let context, let condition):
-            let size = content.expectedBytes
-            out.writeField(8, expecting: size + 4) {
-                $0.writeField(1, expecting: size) { content.encodeFields(into: &$0) }
-                $0.writeOptional(2, context)
-                $0.writeOptional(3, condition)
-            }
-        case .delete(let context, let condition):
-            out.writeField(9) {
-                $0.writeOptional(1, context)
-                $0.writeOptional(2, condition)
-            }
-        case .update(let operation, let context, let id):
-            let size = operation.readableBytes
-            out.writeField(11, expecting: size + 4) {
-                $0.writeField(1, bytes: operation)
-                $0.writeOptional(2, context)
-                if let id { $0.writeField(3) { id.encode(into: &$0) } }
-            }
+        case .put, .delete, .update:
+            out.write(atMost: mostHeadBytes, encodeHead)
+            request.operation.encode(into: &out)
+            out.write(atMost: mostOptionsBytes, encodeOptions)
         }
-        out.write(atMost: 20 + request.options.mostBytes) { $0.field(10) { request.options.encode(into: &$0) } }
         for pair in request.trace {
             out.writeField(12) {
                 $0.writeField(1, string: pair.name)
@@ -58,6 +33,33 @@ extension Request {
             }
         }
     }
+
+    /// In one piece. `operation` writes one field of at most `operationBytes`.
+    @inline(__always)
+    private func encode(into out: inout ByteBuffer, operationBytes: Int, operation: (inout ByteWriter) -> Void) {
+        out.write(atMost: mostHeadBytes + operationBytes + mostOptionsBytes) {
+            encodeHead(into: &$0)
+            operation(&$0)
+            encodeOptions(into: &$0)
+        }
+    }
+
+    private var mostHeadBytes: Int { 160 + request.key.bytes.readableBytes }
+    private var mostOptionsBytes: Int { 20 + request.options.mostBytes }
+
+    @inline(__always)
+    private func encodeHead(into out: inout ByteWriter) {
+        out.field(1, fixed64: id.origin)
+        out.field(2, varint: id.sequence)
+        out.field(3, varint: epoch.rawValue)
+        out.field(4, zigzag: timeLeft.nanoseconds)
+        out.field(5, varint: forwarded ? 1 : 0)
+        out.field(13, varint: firstIncomplete)
+        out.present(6, bytes: request.key.bytes)
+    }
+
+    @inline(__always)
+    private func encodeOptions(into out: inout ByteWriter) { out.field(10) { request.options.encode(into: &$0) } }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         var id = RequestID(origin: 0, sequence: 0)
@@ -110,6 +112,32 @@ extension NamedValue {
 }
 
 extension Operation {
+    /// Its field, of any size.
+    fileprivate func encode(into out: inout ByteBuffer) {
+        switch self {
+        case .get: out.writeField(7) { _ in }
+        case .put(let content, let context, let condition):
+            let size = content.expectedBytes
+            out.writeField(8, expecting: size + 4) {
+                $0.writeField(1, expecting: size) { content.encodeFields(into: &$0) }
+                $0.writeOptional(2, context)
+                $0.writeOptional(3, condition)
+            }
+        case .delete(let context, let condition):
+            out.writeField(9) {
+                $0.writeOptional(1, context)
+                $0.writeOptional(2, condition)
+            }
+        case .update(let operation, let context, let id):
+            let size = operation.readableBytes
+            out.writeField(11, expecting: size + 4) {
+                $0.writeField(1, bytes: operation)
+                $0.writeOptional(2, context)
+                if let id { $0.writeField(3) { id.encode(into: &$0) } }
+            }
+        }
+    }
+
     fileprivate init(put reader: inout ProtobufReader) throws(ProtobufError) {
         var content: Content?
         var context: VersionVector?

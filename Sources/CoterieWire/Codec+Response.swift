@@ -12,9 +12,9 @@ extension Response {
             encode(into: &out, resultBytes: size) { $0.present(3, object: object, size: size) }
         case .stored(let context, let object):
             let size = object?.encodedSize ?? 0
-            encode(into: &out, resultBytes: 40 + ByteWriter.size(context) + size) {
+            encode(into: &out, resultBytes: 50 + ByteWriter.mostDotSize * context.count + size) {
                 $0.present(4) {
-                    $0.present(1, vector: context)
+                    $0.present(1) { $0.vector(context) }
                     if let object { $0.present(2, object: object, size: size) }
                 }
             }
@@ -36,9 +36,9 @@ extension Response {
         }
     }
 
-    init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+    init(decoding reader: consuming ProtobufReader, after last: inout LastReceipt) throws(ProtobufError) {
         var fields = Fields()
-        try fields.read(&reader)
+        try fields.read(&reader, after: &last)
         guard let result = fields.result.take() else { throw .missingField(3) }
         guard fields.hasReceipt else { throw .missingField(6) }
         self.init(id: fields.id, reply: ClientReply(result: result, receipt: fields.receipt))
@@ -52,7 +52,7 @@ extension Response {
         var hasReceipt = false
 
         @inline(never)
-        mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
+        mutating func read(_ reader: inout ProtobufReader, after last: inout LastReceipt) throws(ProtobufError) {
             while try reader.next() {
                 switch reader.field {
                 case 1: id.origin = try reader.fixed64()
@@ -61,7 +61,10 @@ extension Response {
                 case 4: result = try reader.message(ClientResult.init(stored:))
                 case 5: result = .failed(try Failure(decoding: reader.message()))
                 case 6:
-                    try reader.message { (reader) throws(ProtobufError) in try receipt.read(&reader) }
+                    try reader.message { (reader) throws(ProtobufError) in
+                        if !hasReceipt { try last.readBeginning(of: &reader, into: &receipt) }
+                        while try reader.next() { try receipt.readField(&reader) }
+                    }
                     hasReceipt = true
                 default: try reader.skip()
                 }
@@ -126,31 +129,33 @@ extension Receipt {
         out.field(14, varint: round)
     }
 
-    /// Adds the fields to those that it has: a message that stands twice is merged, as protobuf has it.
-    fileprivate mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
-        while try reader.next() {
-            switch reader.field {
-            case 1: coordinator = try reader.member()
-            case 2: epoch = try reader.epoch()
-            case 3: asked.n = try reader.count()
-            case 4: asked.quorum = try reader.count()
-            case 5: asked.primary = try reader.count()
-            case 6: asked.durable = try reader.count()
-            case 7: asked.nodeConfirms = try reader.count()
-            case 8: met = try reader.count()
-            case 9: metPrimary = try reader.count()
-            case 10: metDurable = try reader.count()
-            case 11:
-                guard responders.count < Limits.maxResponders else { throw .valueOutOfRange(field: 11) }
-                if responders.isEmpty { responders.reserveCapacity(4) }
-                responders.append(try reader.message(Responder.init(decoding:)))
-            case 12: duration = try reader.span()
-            case 13:
-                written = try reader.withBytes { $0.wholeDot }
-                if written == nil { throw .valueOutOfRange(field: 13) }
-            case 14: round = try reader.varint()
-            default: try reader.skip()
-            }
+    /// Fields from this one on tell of the single request; those before it, of its quorum.
+    static let firstOwnField = 12
+
+    /// Adds the field to those that it has: a message that stands twice is merged, as protobuf has it.
+    @inline(__always)
+    mutating func readField(_ reader: inout ProtobufReader) throws(ProtobufError) {
+        switch reader.field {
+        case 1: coordinator = try reader.member()
+        case 2: epoch = try reader.epoch()
+        case 3: asked.n = try reader.count()
+        case 4: asked.quorum = try reader.count()
+        case 5: asked.primary = try reader.count()
+        case 6: asked.durable = try reader.count()
+        case 7: asked.nodeConfirms = try reader.count()
+        case 8: met = try reader.count()
+        case 9: metPrimary = try reader.count()
+        case 10: metDurable = try reader.count()
+        case 11:
+            guard responders.count < Limits.maxResponders else { throw .valueOutOfRange(field: 11) }
+            if responders.isEmpty { responders.reserveCapacity(4) }
+            responders.append(try reader.message(Responder.init(decoding:)))
+        case 12: duration = try reader.span()
+        case 13:
+            written = try reader.withBytes { $0.wholeDot }
+            if written == nil { throw .valueOutOfRange(field: 13) }
+        case 14: round = try reader.varint()
+        default: try reader.skip()
         }
     }
 }

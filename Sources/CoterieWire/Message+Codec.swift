@@ -16,6 +16,16 @@ public struct WireError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String { "a malformed \(kind): \(problem)" }
 }
 
+extension Frame {
+    /// As the message's receiver gets it. O(bytes).
+    package init(_ message: Message) {
+        var bytes = ByteBuffer()
+        message.encode(into: &bytes)
+        bytes.moveReaderIndex(forwardBy: Self.headerBytes)
+        self.init(kind: message.kind, body: bytes)
+    }
+}
+
 extension Message {
     /// Appends a whole frame and returns its bytes. Whether they are within the receiver's limit is the caller's to
     /// see. O(bytes).
@@ -78,7 +88,9 @@ extension Message {
             case .confirm: return .confirm(try Confirm(decoding: reader))
             case .confirmed: return .confirmed(try Confirmed(decoding: reader))
             case .request: return .request(try Request(decoding: reader))
-            case .response: return .response(try Response(decoding: reader))
+            case .response:
+                var none = LastReceipt()
+                return .response(try Response(decoding: reader, after: &none))
             case .hello: return .hello(try Hello(decoding: reader))
             case .refused: return .refused(try Refusal(decoding: reader))
             case .layoutRequest: return .layoutRequest(try LayoutRequest(decoding: reader))
@@ -114,5 +126,15 @@ extension Message {
 
     @inlinable public static func decode(_ frame: consuming Frame) throws(WireError) -> Message {
         try decode(kind: frame.kind, body: frame.body)
+    }
+
+    /// The same, and sooner done where an answer's receipt is like the last one of its connection.
+    public static func decode(_ frame: consuming Frame, after last: inout LastReceipt) throws(WireError) -> Message {
+        guard frame.kind == .response else { return try decode(frame) }
+        do {
+            return .response(try Response(decoding: ProtobufReader(frame.body), after: &last))
+        } catch {
+            throw WireError(kind: .response, problem: error)
+        }
     }
 }

@@ -113,9 +113,11 @@ final class TestNode: NetworkReceiver, @unchecked Sendable {
         conditions.look()
     }
 
-    func received(_ put: consuming BarePut, from client: ConnectionID) {
+    func takesPut(_ frame: borrowing Frame, from client: ConnectionID) -> Bool {
+        guard let put = BarePut(frame) else { return false }
         barePuts += 1
         received(put.message, from: .client(client))
+        return true
     }
 
     func received(_ message: Message, from origin: MessageOrigin) {

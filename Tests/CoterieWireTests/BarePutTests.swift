@@ -10,12 +10,7 @@ import NIOCore
 import Testing
 
 struct BarePutTests {
-    private func body(of request: Request) -> ByteBuffer {
-        var bytes = ByteBuffer()
-        Message.request(request).encode(into: &bytes)
-        bytes.moveReaderIndex(forwardBy: Frame.headerBytes)
-        return bytes
-    }
+    private func body(of request: Request) -> ByteBuffer { Frame(.request(request)).body }
 
     private func bare(_ random: inout RandomMessages) -> Request {
         var options = RequestOptions()

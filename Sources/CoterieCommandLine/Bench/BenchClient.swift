@@ -10,7 +10,7 @@ import NIOCore
 struct BenchRequest {
     let key: ObjectKey
     /// Nil: it is read.
-    let value: ByteBuffer?
+    var value: ByteBuffer?
     /// What a put replaces.
     var context: VersionVector?
 }
@@ -47,7 +47,7 @@ protocol BenchClient: AnyObject, Sendable {
 
     /// Begins to connect. `receiver` is retained until `close`.
     func start(for receiver: any BenchReceiver)
-    func submit(_ request: BenchRequest, tag: Int)
+    func submit(_ request: consuming BenchRequest, tag: Int)
     /// Waits for no answer.
     func close() -> EventLoopFuture<Void>
 }

@@ -147,8 +147,6 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
     private func submit(_ operation: RequestMix.Operation, _ key: Int, _ start: Int64) {
         let flight = Flight(
             start: start, key: Int32(truncatingIfNeeded: key), operation: operation, isMeasured: measures(at: start))
-        var request = BenchRequest(key: keys[key], value: flight.isRead ? nil : drawValue())
-        if !flight.isRead, !plan.isBlind { request.context = contexts[key] }
         let slot: Int
         if let free = freeFlights.popLast() {
             slot = free
@@ -158,7 +156,10 @@ final class BenchWorker: BenchReceiver, @unchecked Sendable {
             flights.append(flight)
         }
         underWay += 1
-        client.submit(request, tag: slot)
+        client.submit(
+            BenchRequest(
+                key: keys[key], value: flight.isRead ? nil : drawValue(),
+                context: flight.isRead || plan.isBlind ? nil : contexts[key]), tag: slot)
     }
 
     private func drawValue() -> ByteBuffer {

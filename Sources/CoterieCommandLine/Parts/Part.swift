@@ -196,13 +196,22 @@ extension Part {
     private static let doors = [
         Part(name: "native: read a bare put", operations: 1_000) {
             let put = ClientRequest(key: key(1), operation: .put(Content(value), context: nil, condition: nil))
-            var bytes = ByteBuffer()
-            Message.request(Request(id: requestID, epoch: Epoch(1), timeLeft: .seconds(1), request: put))
-                .encode(into: &bytes)
-            bytes.moveReaderIndex(forwardBy: Frame.headerBytes)
-            let frame = Frame(kind: .request, body: bytes)
+            let frame = Frame(.request(Request(id: requestID, epoch: Epoch(1), timeLeft: .seconds(1), request: put)))
             precondition(BarePut(frame) != nil, "what is measured is a put that can be lent")
             return { for _ in 0 ..< 1_000 { use(BarePut(frame)?.id) } }
+        },
+        Part(name: "native: read a put's answer", operations: 1_000) {
+            let receipt = Receipt(
+                coordinator: MemberNumber(1), epoch: Epoch(1), asked: AskedQuorum(n: 3, quorum: 2), met: 2,
+                metPrimary: 2, metDurable: 2,
+                responders: [1, 2].map { Responder(member: MemberNumber($0), role: .primary, answer: .durable) },
+                duration: .milliseconds(1), written: dot, round: 7)
+            let reply = ClientReply(result: .stored(context: VersionVector([dot]), object: nil), receipt: receipt)
+            let frame = Frame(.response(Response(id: requestID, reply: reply)))
+            return {
+                var last = LastReceipt()
+                for _ in 0 ..< 1_000 { use(try Message.decode(frame, after: &last)) }
+            }
         },
         Part(name: "Redis: read a SET", operations: 1_000) {
             let command = ByteBuffer(string: "*3\r\n$3\r\nSET\r\n$12\r\nkey:00000001\r\n$3\r\nxxx\r\n")

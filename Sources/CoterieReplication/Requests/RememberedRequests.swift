@@ -70,8 +70,7 @@ struct RememberedRequests {
     /// applied believes it, and a copy of the request that is still on its way must not be carried then.
     mutating func finish(_ id: RequestID, with reply: ClientReply) {
         replace(id, by: .answered(reply))
-        guard case .stored(_, let object?) = reply.result else { return }
-        let bytes = object.memory
+        guard let bytes = reply.returnedBytes else { return }
         objects.append((id, bytes))
         room -= bytes
         while room < 0 || objects.count > limit, let oldest = objects.popFirst() {
@@ -148,6 +147,8 @@ private struct Origin {
     private var requests: Deque<(sequence: UInt64, place: Int)> = []
     /// For how many the queue has had to have room.
     private var most = 0
+    /// No higher sequence was ever here.
+    private var highest: UInt64 = 0
     /// The highest sequence that fell out.
     private(set) var forgotten: UInt64?
 
@@ -155,17 +156,18 @@ private struct Origin {
     var first: (sequence: UInt64, place: Int)? { requests.first }
 
     func place(of sequence: UInt64) -> Int? {
+        guard sequence <= highest else { return nil }
         let index = index(of: sequence)
         return index < requests.count && requests[index].sequence == sequence ? requests[index].place : nil
     }
 
     /// One that is not there.
     mutating func add(_ sequence: UInt64, at place: Int) {
-        let index = index(of: sequence)
-        if index == requests.count {
+        if sequence > highest {
+            highest = sequence
             requests.append((sequence, place))
         } else {
-            requests.insert((sequence, place), at: index)
+            requests.insert((sequence, place), at: index(of: sequence))
         }
         most = max(most, requests.count)
     }
@@ -189,5 +191,15 @@ private struct Origin {
             step *= 2
         }
         return (max(0, end - step + 1) ..< end).partitionPoint { requests[$0].sequence < sequence }
+    }
+}
+
+extension ClientReply {
+    /// The memory of the object that a write's answer brings along; nil where there is none.
+    fileprivate var returnedBytes: Int? {
+        switch result {
+        case .stored(_, nil), .object, .failed: nil
+        case .stored(_, let object?): object.memory
+        }
     }
 }

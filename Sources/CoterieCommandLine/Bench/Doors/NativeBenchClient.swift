@@ -28,9 +28,12 @@ final class NativeBenchClient: BenchClient, CompletionReceiver, @unchecked Senda
         client.start()
     }
 
-    func submit(_ request: BenchRequest, tag: Int) {
+    func submit(_ request: consuming BenchRequest, tag: Int) {
         let operation: Operation =
-            request.value.map { .put(Content($0), context: request.context, condition: nil) } ?? .get
+            switch request.value.take() {
+            case let value?: .put(Content(value), context: request.context.take(), condition: nil)
+            case nil: .get
+            }
         client.submit(
             ClientRequest(key: request.key, operation: operation, options: options), tag: UInt64(tag), to: self)
     }
