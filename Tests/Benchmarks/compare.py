@@ -21,8 +21,8 @@ from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
 from marks import marks, ratios, show
 
 WORKLOADS = {"SET": "put", "GET": "get"}
-# Twelve segments of each node's log.
-WRITES_UNTIL_STEADY = 3_000_000
+# Nearly four checkpoints of each node's log.
+WRITES_UNTIL_STEADY = 5_000_000
 
 
 def main():

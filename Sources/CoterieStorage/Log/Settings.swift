@@ -56,13 +56,13 @@ extension LogEngine {
         /// Small sealed segments (below an eighth of `segmentBytes`; each start of a process leaves one) are joined
         /// when there are this many. Default 8.
         public var smallSegmentLimit = 8
-        /// The files of up to so many segments that have gone are kept, and new ones are written over them; 0: none. Default 4. They are removed when
-        /// the store is idle or its disk is full.
-        public var spareSegments = 4
+        /// The files of up to so many segments that have gone are kept, and new ones are written over them; 0: none. Default 6: as many as go with one
+        /// checkpoint, and two. They are removed when the store is idle or its disk is full.
+        public var spareSegments = 6
         /// A checkpoint of the index is written once so many bytes were logged since the last one, and at least
-        /// `checkpointShare` times the size of that one. Default 64 MiB. It bounds what opening must replay, and how
-        /// long compacted segments stay.
-        public var checkpointBytes = 64 << 20
+        /// `checkpointShare` times the size of that one. Default 256 MiB. It bounds what opening must replay, and how
+        /// long compacted segments stay; but each checkpoint keeps requests waiting for a few milliseconds.
+        public var checkpointBytes = 256 << 20
         /// See `checkpointBytes`. Default 3: checkpoints cost at most a third of what is logged.
         public var checkpointShare = 3
         /// How much of a checkpoint is written in one step, in bytes. Default 256 KiB.
