@@ -236,6 +236,7 @@ profile: deps
 	python3 Tests/Benchmarks/large_collections.py $(COTERIE) 300 3000
 	$(call on-a-cluster,--nodes 3,bench --duration 5s)
 	$(call on-a-cluster,--nodes 3,bench --duration 5s --workload put --type lww --blind --connections 1 --pipeline 800)
+	$(call on-a-cluster,--nodes 3,bench --duration 3s --workload put --type lww --blind --connections 1 --pipeline 800 --node n1)
 	$(call on-a-cluster,--nodes 3,bench --duration 3s --workload get --type lww --blind --connections 1 --pipeline 800)
 	$(call on-a-cluster,--nodes 3,bench --duration 3s --workload put --door redis --node n1 --blind --pipeline 16 --burst 16 --rate 40000)
 	$(call on-a-cluster,--nodes 5,storage rebalance --keys 20000)
