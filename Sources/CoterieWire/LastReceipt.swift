@@ -22,7 +22,8 @@ public struct LastReceipt: Sendable {
     @inline(__always)
     mutating func readBeginning(of reader: inout ProtobufReader, into next: inout Receipt) throws(ProtobufError) {
         let all = reader.unread
-        if withUnsafeBytes(of: &bytes, { [count] in reader.skip(known: $0[in: 0 ..< count]) }) { next = receipt }
+        let isKnown = count > 0 && withUnsafeBytes(of: &bytes) { [count] in reader.skip(known: $0[in: 0 ..< count]) }
+        if isKnown { next = receipt }
         if reader.hasNext(below: Receipt.firstOwnField) { try readAnew(all, with: &reader, into: &next) }
     }
 
