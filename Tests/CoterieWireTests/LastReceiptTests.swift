@@ -61,6 +61,17 @@ struct LastReceiptTests {
         #expect(refused > 0)
     }
 
+    /// The second is like the last one, and must not take the place of the first.
+    @Test func aReceiptThatStandsTwiceHasTheRespondersOfBoth() throws {
+        var receipt = Receipt(coordinator: MemberNumber(1), epoch: Epoch(1))
+        receipt.responders = [Responder(member: MemberNumber(2), role: .primary, answer: .durable)]
+        let once = Array(buffer: frame(receipt).body)
+        var last = LastReceipt()
+        let message = try Message.decode(Frame(kind: .response, body: ByteBuffer(bytes: once + once)), after: &last)
+        receipt.responders += receipt.responders
+        #expect(try message == Message.decode(frame(receipt)))
+    }
+
     @Test func receiptsThatAreAlikeShareTheirResponders() throws {
         var receipt = Receipt(coordinator: MemberNumber(1), epoch: Epoch(1), asked: AskedQuorum(n: 3, quorum: 2))
         receipt.responders = [1, 2].map { Responder(member: MemberNumber($0), role: .primary, answer: .durable) }
