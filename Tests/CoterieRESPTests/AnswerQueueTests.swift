@@ -45,6 +45,8 @@ import Testing
                 commands[place].isReleased = true
             }
             #expect(queue.isReady == (commands.first?.isAnswered ?? false))
+            // Too high a count would do no harm that shows, but make reads slow for ever.
+            #expect(queue.heldWrites == commands.filter { $0.isWrite && !$0.isReleased }.flatMap(\.keys).count)
             guard draws.chance(1, in: 2) else { continue }
             while let (answer, _) = queue.next() {
                 let number: Int64? = if case .integer(let number) = answer { number } else { nil }

@@ -52,6 +52,8 @@ struct AnswerQueue: ~Copyable {
     private var first: Ticket = 0
     /// Those that others may have to wait for, in the order of their tickets.
     private var holds = UniqueDeque<Hold>()
+    /// How many of them are of writes, and not released: only for those a read may have to wait.
+    private(set) var heldWrites = 0
     private var touchingEverything: Ticket?
     /// Not answered yet.
     private(set) var open = 0
@@ -66,7 +68,8 @@ struct AnswerQueue: ~Copyable {
     /// So many keys are under way at once, but for one command that has more: each further one is compared with all.
     private static let mostHolds = 4_096
 
-    /// Whether a command may begin now. O(keys of the command + keys of those under way that others wait for).
+    /// Whether a command may begin now. O(keys of the command + keys of those under way that others wait for); the latter
+    /// do not count for a read among reads.
     func admits(_ reach: Reach) -> Bool {
         switch reach {
         case .nothing: return true
@@ -80,6 +83,7 @@ struct AnswerQueue: ~Copyable {
 
     private func admits(isWrite: Bool, _ touches: (KeyMark) -> Bool) -> Bool {
         guard touchingEverything == nil, holds.count < Self.mostHolds else { return false }
+        guard isWrite || heldWrites > 0 else { return true }
         for place in 0 ..< holds.count {
             let hold = holds[place]
             if hold.isWrite || isWrite, !hold.isReleased, touches(hold.key) { return false }
@@ -94,17 +98,23 @@ struct AnswerQueue: ~Copyable {
         switch reach {
         case .nothing: break
         case .everything: touchingEverything = ticket
-        case .key(let key, let isWrite): holds.append(Hold(key: key, isWrite: isWrite, ticket: ticket))
+        case .key(let key, let isWrite): hold(key, isWrite: isWrite, for: ticket)
         case .keys(let keys, let isWrite):
-            for key in keys { holds.append(Hold(key: key, isWrite: isWrite, ticket: ticket)) }
+            for key in keys { hold(key, isWrite: isWrite, for: ticket) }
         }
         return ticket
+    }
+
+    private mutating func hold(_ key: KeyMark, isWrite: Bool, for ticket: Ticket) {
+        holds.append(Hold(key: key, isWrite: isWrite, ticket: ticket))
+        if isWrite { heldWrites += 1 }
     }
 
     /// Nobody has to wait for the command any more, though it is not answered yet. O(log holds).
     mutating func release(_ ticket: Ticket) {
         var place = (0 ..< holds.count).partitionPoint { holds[$0].ticket < ticket }
         while place < holds.count, holds[place].ticket == ticket {
+            if holds[place].isWrite, !holds[place].isReleased { heldWrites -= 1 }
             holds[place].isReleased = true
             place += 1
         }
