@@ -3,8 +3,8 @@
 
 /// Rules of section 4 that are not kept. Always empty but in tests: the configuration has no name for it.
 public struct OmittedRules: OptionSet, Hashable, Sendable {
-    public let rawValue: UInt32
-    public init(rawValue: UInt32) { self.rawValue = rawValue }
+    public let rawValue: UInt64
+    public init(rawValue: UInt64) { self.rawValue = rawValue }
 
     /// Rule 1: a node lives on under its store's first identity, with the counters that the store knows (INV 1).
     public static let incarnation = OmittedRules(rawValue: 1 << 8)
