@@ -80,27 +80,14 @@ struct scheduling {
 /// Half of a millisecond. A thread interrupts those that have longer ones, and the usual slice is 0.7 ms at least.
 static const uint64_t short_slice = 500000;
 
-/// Of the calling thread, where it has the policy `from`. A slice of 0 is the usual one.
-static void change_scheduling(uint32_t from, uint32_t to, uint64_t slice) {
+void coterie_thread_takes_short_turns(void) {
     struct scheduling scheduling;
-    if (syscall(SYS_sched_getattr, 0, &scheduling, sizeof scheduling, 0) != 0 || scheduling.policy != from) return;
-    scheduling.policy = to;
-    scheduling.slice = slice;
+    if (syscall(SYS_sched_getattr, 0, &scheduling, sizeof scheduling, 0) != 0 || scheduling.policy != SCHED_OTHER) return;
+    scheduling.slice = short_slice;
     syscall(SYS_sched_setattr, 0, &scheduling, 0);
-}
-
-void coterie_thread_takes_short_turns(void) { change_scheduling(SCHED_OTHER, SCHED_OTHER, short_slice); }
-
-void coterie_thread_waits_its_turn(bool waits) {
-    if (waits) {
-        change_scheduling(SCHED_OTHER, SCHED_BATCH, 0);
-    } else {
-        change_scheduling(SCHED_BATCH, SCHED_OTHER, short_slice);
-    }
 }
 #else
 void coterie_thread_takes_short_turns(void) {}
-void coterie_thread_waits_its_turn(bool waits) { (void)waits; }
 #endif
 
 void coterie_sleep(int64_t nanoseconds) { nanosleep(&(struct timespec){.tv_nsec = (long)nanoseconds}, NULL); }

@@ -74,9 +74,6 @@ struct CommitDelay {
 
     var due: Instant { lastCommit + longest }
 
-    /// Whether writes still come whatever is under way: without any, the load is not judged again.
-    func isOpenLoop(at now: Instant) -> Bool { load == .openLoop && now - lastCommit < longest * Self.delaysInWindow }
-
     /// Whether nothing is to be expected until `due` but writes that would wait: the node need not be woken for each.
     func maySleep(at now: Instant, underWay: Int) -> Bool {
         load == .openLoop && now < due && !isHurried && underWay == gathered

@@ -7,7 +7,6 @@
 import CCoterieSystem
 import CoterieMembership
 import CoteriePrimitives
-import CoterieRESP
 import CoterieReplication
 import CoterieRing
 import CoterieStorage
@@ -38,7 +37,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var effects = Effects()
     /// Messages that wait, at most until the tick's end, so that the machine learns of several before it handles the first. Every other
     /// input comes behind them.
-    private var arrived = UniqueDeque<Arrival>()
+    private var arrived = UniqueDeque<Input>()
     /// What effects have led to at once: the machine takes it when it is done with what it handles.
     private var following: [Input] = []
     private var isHandling = false
@@ -46,13 +45,12 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var tick: (began: Instant, last: Instant)?
     /// That of the last input, where it was a plain write: eight in a row share a look at the clock, which takes a tenth of one.
     private var keptTime: Now?
-    private var turns = TakingTurns()
     private var commit: CommitDelay
     private var commitTimer: Scheduled<Void>?
     /// What was to be sent while writes were gathered, in its order.
     private var held: [(message: Message, member: MemberNumber, patiently: Bool)] = []
     /// Who waits for an answer, and who for a part of a listing, by token. Tokens do not outlive the process.
-    private var waiting = SlotTable<Asker>(life: 0)
+    private var waiting = SlotTable<@Sendable (ClientReply) -> Void>(life: 0)
     private var listing = SlotTable<@Sendable (ListedPage.Status) -> Void>(life: 0)
     /// The time of day, and when it was read.
     private var wall = WallTime(milliseconds: 0)
@@ -71,11 +69,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// The layout that the machine acts on, for whoever asks from another thread.
     private let currentLayout: Mutex<Layout>
     private(set) var transitions = TransitionMeter()
-
-    private enum Arrival {
-        case input(Input)
-        case put(BarePut, from: ConnectionToken)
-    }
 
     init(
         eventLoop: any EventLoop, member: Member, machine: NodeMachine, network: Network, lanes: DiskLanes,
@@ -142,26 +135,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         }
         network.touch()
         return machine.ownWrites != ownWrites
-    }
-
-    /// See `RESPNode.update`.
-    func update(
-        lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for lender: any Lender, _ ticket: UInt64
-    ) -> Bool {
-        endLongTick()
-        if !arrived.isEmpty { handleArrived() }
-        guard spans == nil else { return false }
-        precondition(!isHandling, "the machine is entered once at a time")
-        let (now, token) = (keptTime ?? now, waiting.reserve())
-        guard machine.update(lent: key, by: operation, for: ReplyToken(rawValue: token), at: now) else {
-            waiting.release(token)
-            keptTime = now
-            return false
-        }
-        waiting.put(.lender(lender, ticket: ticket), at: token)
-        noteLentWrite(at: now)
-        network.touch()
-        return true
     }
 
     /// Advice, see `NodeMachine.expect`.
@@ -245,7 +218,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var messageTimes: MessageTimes { machine.messageTimes }
 
     private func token(_ done: @escaping @Sendable (ClientReply) -> Void) -> ReplyToken {
-        ReplyToken(rawValue: waiting.insert(.function(done)))
+        ReplyToken(rawValue: waiting.insert(done))
     }
 
     // MARK: NetworkReceiver
@@ -253,9 +226,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     func received(_ message: Message, from origin: MessageOrigin) {
         switch origin {
         case .member(let member):
-            guard case .storeBatch(let batch) = message else { return arrive(.peer(message, from: member)) }
+            guard case .storeBatch = message else { return arrive(.peer(message, from: member)) }
             // It is a burst by itself.
-            turns.inputs += batch.writes.list.count
             feed(.peer(message, from: member))
             endLongTick()
         case .client(let connection):
@@ -263,13 +235,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             if let spans, case .request(let request) = message { spans.received(request, from: connection) }
             arrive(.connection(message, from: ConnectionToken(rawValue: connection.rawValue)))
         }
-    }
-
-    func takesPut(_ frame: borrowing Frame, from client: ConnectionID) -> Bool {
-        guard spans == nil, let put = BarePut(frame) else { return false }
-        put.withBytes { key, _ in machine.expect(key, isWrite: true) }
-        add(.put(consume put, from: ConnectionToken(rawValue: client.rawValue)))
-        return true
     }
 
     /// A native client lists as the doors do: one page, one answer.
@@ -318,13 +283,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             feed(.tickEnded)
         }
         if let tick, commit.maySleep(at: tick.last, underWay: machine.underWay) { sleepUntilCommit() }
-        if let tick,
-            let waits = turns.change(
-                at: tick.last, isOpenLoop: commit.isOpenLoop(at: tick.last), isAlone: !machine.layout.sharesHost(member)
-            )
-        {
-            coterie_thread_waits_its_turn(waits)
-        }
         tick = nil
     }
 
@@ -358,7 +316,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private func noteForCommit(_ input: borrowing Input, hasMinted: Bool, at now: Instant) {
         switch input {
         case .client, .connection(.request, _):
-            turns.hasClients = true
             if hasMinted { commit.gather() } else { commit.hurry() }
         case .peer(.storeReply, _), .peer(.adverts, _), .disk: break
         case .tickEnded: commit.tickEnded(at: now, underWay: machine.underWay)
@@ -383,13 +340,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     private func arrive(_ input: consuming Input) {
         machine.expect(input)
-        add(.input(input))
-    }
-
-    /// One that the machine expects.
-    @inline(__always)
-    private func add(_ arrival: consuming Arrival) {
-        arrived.append(arrival)
+        arrived.append(input)
         guard arrived.count == Prefetch.keysAtOnce else { return }
         handleArrived()
         endLongTick()
@@ -405,20 +356,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     private func handleArrived() {
         machine.prefetch()
-        while let arrival = arrived.popFirst() {
-            switch consume arrival {
-            case .input(let input): enter(input)
-            case .put(let put, let connection): enter(put, from: connection)
-            }
-        }
-    }
-
-    private func enter(_ put: BarePut, from connection: ConnectionToken) {
-        precondition(!isHandling, "the machine is entered once at a time")
-        let now = keptTime ?? now
-        if machine.put(lent: put, from: connection, at: now) { return noteLentWrite(at: now) }
-        keptTime = now
-        enter(.connection(put.message, from: connection))
+        while let input = arrived.popFirst() { enter(input) }
     }
 
     private func feed(_ input: Input) {
@@ -443,21 +381,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         let (ownWrites, plainWrites) = (machine.ownWrites, machine.plainWrites)
         machine.handle(input, at: now, into: &effects)
         noteForCommit(input, hasMinted: machine.ownWrites != ownWrites, at: now.monotonic)
-        noteInput(at: now, isPlainWrite: machine.plainWrites != plainWrites)
-        while let effect = effects.next() { perform(effect) }
-    }
-
-    @inline(__always)
-    private func noteLentWrite(at now: Now) {
-        noteInput(at: now, isPlainWrite: true)
-        commit.gather()
-    }
-
-    @inline(__always)
-    private func noteInput(at now: Now, isPlainWrite: Bool) {
         tick = (tick?.began ?? now.monotonic, now.monotonic)
-        turns.inputs += 1
-        keptTime = isPlainWrite && !machine.plainWrites.isMultiple(of: 8) ? now : nil
+        keptTime = machine.plainWrites != plainWrites && !machine.plainWrites.isMultiple(of: 8) ? now : nil
+        while let effect = effects.next() { perform(effect) }
     }
 
     private func perform(_ effect: consuming Effect) {

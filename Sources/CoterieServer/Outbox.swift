@@ -1,7 +1,6 @@
 // What is on its way to somebody on the same event loop: the machine's answers, above all. They are handed over outside of it, all of
 // a tick at once, since whoever takes one may ask again.
 
-import CoterieRESP
 import CoterieTransport
 import CoterieWire
 import DequeModule
@@ -12,21 +11,14 @@ protocol Parcel: Sendable {
     consuming func deliver()
 }
 
-/// Who waits for the answer to a request.
-enum Asker: Sendable {
-    case function(@Sendable (ClientReply) -> Void)
-    case lender(any Lender, ticket: UInt64)
-}
-
 /// An answer of the machine, with whoever asked.
 enum Answer: Parcel {
-    case reply(ClientReply, to: Asker)
+    case reply(ClientReply, to: @Sendable (ClientReply) -> Void)
     case listed(ListedPage.Status, to: @Sendable (ListedPage.Status) -> Void)
 
     consuming func deliver() {
         switch consume self {
-        case .reply(let reply, .function(let done)): done(reply)
-        case .reply(let reply, .lender(let lender, let ticket)): lender.answered(ticket, reply)
+        case .reply(let reply, let done): done(reply)
         case .listed(let status, let done): done(status)
         }
     }

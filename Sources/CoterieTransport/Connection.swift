@@ -12,14 +12,8 @@ import NIOCore
 protocol ConnectionOwner: AnyObject {
     func connectionOpened(_ connection: Connection)
     func connection(_ connection: Connection, received message: Message)
-    /// Asked before a frame is decoded, while the connection `expectsPut`. One that is taken is done with.
-    func connection(_ connection: Connection, takesPut frame: borrowing Frame) -> Bool
     /// Exactly once, the last call; also where `connectionOpened` never came.
     func connectionEnded(_ connection: Connection, _ end: ConnectionEnd)
-}
-
-extension ConnectionOwner {
-    func connection(_ connection: Connection, takesPut frame: borrowing Frame) -> Bool { false }
 }
 
 /// The last handler of a channel. Confined to the channel's event loop.
@@ -50,8 +44,6 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     var identity = Identity.unknown
     /// As a client has introduced itself; kept where faults are allowed.
     var clientName = ""
-    /// Whether the next frame is first offered as it is; the owner's to set.
-    var expectsPut = false
     private(set) var traffic = Traffic()
     private(set) var remoteAddress = "unknown address"
     private(set) var wasOpened = false
@@ -63,7 +55,6 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private var context: ChannelHandlerContext?
     private var channel: (any Channel)?
     private var decoder: FrameDecoder
-    private var lastReceipt = LastReceipt()
     private var outbound = ByteBuffer()
     /// Earlier outbound buffers that have not left yet, the oldest first, and their bytes.
     private var full: (buffers: [ByteBuffer], bytes: Int) = ([], 0)
@@ -351,13 +342,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         while isOpen, !isPaused {
             do {
                 guard let frame = try decoder.next() else { return }
-                if expectsPut, owner.connection(self, takesPut: frame) {
-                    traffic.framesIn += 1
-                } else {
-                    let message = try Message.decode(consume frame, after: &lastReceipt)
-                    traffic.framesIn += 1
-                    owner.connection(self, received: message)
-                }
+                let message = try Message.decode(consume frame)
+                traffic.framesIn += 1
+                owner.connection(self, received: message)
             } catch {
                 refuse(Refusal(.malformed, "\(error)"))
                 return

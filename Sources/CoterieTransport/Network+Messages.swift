@@ -23,12 +23,6 @@ extension Network: ConnectionOwner {
         }
     }
 
-    func connection(_ connection: Connection, takesPut frame: borrowing Frame) -> Bool {
-        guard case .client(let id) = connection.identity else { preconditionFailure("puts are expected of clients") }
-        tick.touch()
-        return receiver?.takesPut(frame, from: id) == true
-    }
-
     @inline(__always)
     private func receive(_ message: Message, from peer: Peer, _ connection: Connection) {
         switch message {
@@ -49,8 +43,6 @@ extension Network: ConnectionOwner {
     private func receive(_ message: Message, from client: ConnectionID, _ connection: Connection) {
         switch message {
         case .request, .layoutRequest, .joinRequest, .listPage:
-            // Only one that follows another can join its batch; and a client that reads is spared the try.
-            connection.expectsPut = message.isPut
             tick.touch()
             receiver?.received(message, from: .client(client))
         case .heartbeat(let heartbeat): if !heartbeat.isReply { answer(heartbeat, connection) }

@@ -24,8 +24,6 @@ public enum MessageOrigin: Hashable, Sendable {
 public protocol NetworkReceiver: AnyObject {
     /// From a member any message but hello and refused; from a client a request or a layout request.
     func received(_ message: Message, from origin: MessageOrigin)
-    /// A frame that follows a client's put, and may be a `BarePut`. Where it is not taken, as by default, its message is received.
-    func takesPut(_ frame: borrowing Frame, from client: ConnectionID) -> Bool
     /// Both hellos are exchanged: from now on messages to and from it pass.
     func memberConnected(_ member: MemberNumber, hello: Hello)
     /// The other half of `memberConnected`: what was sent and not answered may or may not have arrived.
@@ -42,8 +40,6 @@ public protocol NetworkReceiver: AnyObject {
 }
 
 extension NetworkReceiver {
-    public func takesPut(_ frame: borrowing Frame, from client: ConnectionID) -> Bool { false }
-
     public func memberRefused(_ member: MemberNumber, _ refusal: Refusal, byUs: Bool) {}
     public func memberUnreached(_ member: MemberNumber, _ reason: String) {}
 }

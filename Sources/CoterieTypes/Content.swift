@@ -116,16 +116,13 @@ public struct Content: Hashable, Sendable {
 extension Content {
     /// The bytes of the value and of all that goes with it: what limits count. O(metadata).
     public var bytes: Int {
-        if isBare { return Self.bytes(ofBare: value.readableBytes) }
+        if isBare { return value.readableBytes + Self.defaultContentType.utf8.count }
         var sum = value.readableBytes + contentType.utf8.count + charset.utf8.count + contentEncoding.utf8.count
         for pair in metadata { sum += pair.name.utf8.count + pair.value.utf8.count }
         for pair in indexes { sum += pair.name.utf8.count + pair.value.utf8.count }
         for link in links { sum += link.bucket.utf8.count + link.key.utf8.count + link.tag.utf8.count }
         return sum
     }
-
-    /// The same of a bare one with so long a value.
-    package static func bytes(ofBare length: Int) -> Int { length + defaultContentType.utf8.count }
 }
 
 /// A payload that is not a content.
@@ -158,15 +155,6 @@ extension Content {
         encodeFields(into: &out, behind: Self.formatVersion, written: written)
     }
 
-    /// The same of a bare one.
-    @inlinable @inline(__always)
-    package static func encode(bare value: UnsafeRawBufferPointer, written: HybridTime, into out: inout ByteBuffer) {
-        out.write(atMost: 21 + value.count) {
-            $0.byte(formatVersion)
-            encodeFields(ofBare: value, written: written, into: &$0)
-        }
-    }
-
     /// Appends the fields alone, as they stand within another message.
     public func encodeFields(into out: inout ByteBuffer) { encodeFields(into: &out, behind: nil, written: written) }
 
@@ -182,13 +170,8 @@ extension Content {
     /// The fields of value and time, which take at most 20 bytes beside the value's.
     @inlinable @inline(__always)
     package func encodeBare(into out: inout ByteWriter, written: HybridTime?) {
-        value.withUnsafeReadableBytes { Self.encodeFields(ofBare: $0, written: written, into: &out) }
-    }
-
-    @inlinable @inline(__always)
-    static func encodeFields(ofBare value: UnsafeRawBufferPointer, written: HybridTime?, into out: inout ByteWriter) {
-        if !value.isEmpty {
-            out.prefix(1, length: value.count)
+        if value.readableBytes > 0 {
+            out.prefix(1, length: value.readableBytes)
             out.raw(value)
         }
         if let written { out.present(2, fixed64: written.rawValue) }

@@ -36,9 +36,9 @@ extension Response {
         }
     }
 
-    init(decoding reader: consuming ProtobufReader, after last: inout LastReceipt) throws(ProtobufError) {
+    init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         var fields = Fields()
-        try fields.read(&reader, after: &last)
+        try fields.read(&reader)
         guard let result = fields.result.take() else { throw .missingField(3) }
         guard fields.hasReceipt else { throw .missingField(6) }
         self.init(id: fields.id, reply: ClientReply(result: result, receipt: fields.receipt))
@@ -52,7 +52,7 @@ extension Response {
         var hasReceipt = false
 
         @inline(never)
-        mutating func read(_ reader: inout ProtobufReader, after last: inout LastReceipt) throws(ProtobufError) {
+        mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
             while try reader.next() {
                 switch reader.field {
                 case 1: id.origin = try reader.fixed64()
@@ -62,7 +62,6 @@ extension Response {
                 case 5: result = .failed(try Failure(decoding: reader.message()))
                 case 6:
                     try reader.message { (reader) throws(ProtobufError) in
-                        if !hasReceipt { try last.readBeginning(of: &reader, into: &receipt) }
                         while try reader.next() { try receipt.readField(&reader) }
                     }
                     hasReceipt = true
@@ -128,9 +127,6 @@ extension Receipt {
         if let written { out.present(13) { $0.dot(written) } }
         out.field(14, varint: round)
     }
-
-    /// Fields from this one on tell of the single request; those before it, of its quorum.
-    static let firstOwnField = 12
 
     /// Adds the field to those that it has: a message that stands twice is merged, as protobuf has it.
     @inline(__always)

@@ -88,9 +88,7 @@ extension Message {
             case .confirm: return .confirm(try Confirm(decoding: reader))
             case .confirmed: return .confirmed(try Confirmed(decoding: reader))
             case .request: return .request(try Request(decoding: reader))
-            case .response:
-                var none = LastReceipt()
-                return .response(try Response(decoding: reader, after: &none))
+            case .response: return .response(try Response(decoding: reader))
             case .hello: return .hello(try Hello(decoding: reader))
             case .refused: return .refused(try Refusal(decoding: reader))
             case .layoutRequest: return .layoutRequest(try LayoutRequest(decoding: reader))
@@ -126,15 +124,5 @@ extension Message {
 
     @inlinable public static func decode(_ frame: consuming Frame) throws(WireError) -> Message {
         try decode(kind: frame.kind, body: frame.body)
-    }
-
-    /// The same, and sooner done where an answer's receipt is like the last one of its connection.
-    public static func decode(_ frame: consuming Frame, after last: inout LastReceipt) throws(WireError) -> Message {
-        guard frame.kind == .response else { return try decode(frame) }
-        do {
-            return .response(try Response(decoding: ProtobufReader(frame.body), after: &last))
-        } catch {
-            throw WireError(kind: .response, problem: error)
-        }
     }
 }

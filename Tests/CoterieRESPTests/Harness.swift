@@ -30,8 +30,6 @@ final class NodeBehindDoor: RESPNode {
         /// Of each announcement: how many requests had come before it, and which of its keys were to be written.
         var announced: [(after: Int, writes: [Bool])] = []
         var expected: [Bool] = []
-        /// How many writes it was lent.
-        var lent = 0
     }
 
     init(limits: Limits = Limits()) { fake = FakeNode(limits: limits) }
@@ -61,18 +59,6 @@ final class NodeBehindDoor: RESPNode {
         }
         return reply
     }
-
-    /// As a node does, it takes some and not others.
-    func update(
-        lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for lender: any Lender, _ ticket: UInt64
-    ) -> Bool {
-        change { $0.lent += 1 }
-        guard state.withLock({ $0.isOwner && $0.lent % 3 != 1 }) else { return false }
-        let update = CoterieWire.Operation.update(ByteBuffer(copying: operation), context: nil, id: nil)
-        return perform(ClientRequest(key: ObjectKey(copying: key), operation: update)) { lender.answered(ticket, $0) }
-    }
-
-    var lent: Int { state.withLock { $0.lent } }
 
     func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { change { $0.expected.append(isWrite) } }
     func prefetch() { change { $0.announced.append((fake.requests.count, exchange(&$0.expected, with: []))) } }

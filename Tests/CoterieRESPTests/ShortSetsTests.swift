@@ -1,4 +1,4 @@
-// A `SET` whose bytes are lent to the node is the request that it would have been, and keeps its place among the others.
+// A short `SET`, which the reader recognises early, is the same request as any other, and keeps its place among the others.
 
 import CoterieFakeNode
 import CoterieRing
@@ -20,15 +20,13 @@ import Testing
         #expect(try client.say(pipeline(sets)) == String(repeating: "+OK\r\n", count: sets.count))
         let expected = sets.map { client.client.writing(ByteBuffer(string: $0[1]), .assign(ByteBuffer(string: $0[2]))) }
         #expect(client.node.fake.requests == expected)
-        #expect(client.node.lent == 45, "the last are too long")
     }
 
-    @Test func oneWithOptionsIsNotLent() throws {
+    @Test func itTakesTheOptionsOfItsConnection() throws {
         let client = try Conversation()
         let sets = [["SET", "a", "1"], ["SET", "b", "1"]]
         _ = try client.say(pipeline([["COTERIE.OPT", "W", "3"]] + sets + [["COTERIE.OPT", "DEFAULT"]] + sets))
         #expect(client.node.fake.requests.map(\.options.w) == [.count(3), .count(3), nil, nil])
-        #expect(client.node.lent == 2)
     }
 
     @Test(arguments: [true, false]) func itWaitsForAReadOfItsKeyAndIsWaitedForUnlessTheNodeHasMadeIt(isOwner: Bool)

@@ -138,14 +138,15 @@ import Testing
     }
 
     /// Copies that were on their way when their client went on: one of a write that was answered, one of a write still under way.
-    @Test(arguments: [true, false]) func whatAClientWaitsForNoMoreIsForgottenAndStillCountsOnce(isLent: Bool) throws {
+    @Test(arguments: [true, false]) func whatAClientWaitsForNoMoreIsForgottenAndStillCountsOnce(isBatched: Bool) throws
+    {
         let cluster = try TestCluster()
         func write(_ number: UInt64, firstIncomplete: UInt64 = 0) -> Input {
             let request = Request(
                 id: RequestID(origin: 7, sequence: number), epoch: Epoch(1), timeLeft: .seconds(5),
                 firstIncomplete: firstIncomplete,
                 request: put("k\(number)", "v") {
-                    $0.returnBody = !isLent
+                    $0.returnBody = !isBatched
                 })
             return .connection(.request(request), from: ConnectionToken(rawValue: 1))
         }

@@ -67,16 +67,6 @@ import Testing
         #expect(node.longestWait <= .milliseconds(1))
     }
 
-    @Test func anOpenLoopEndsWithItsWrites() {
-        var node = Node()
-        node.run(arrivals(perSecond: 10_000))
-        #expect(node.delay.isOpenLoop(at: node.now))
-        node.run(arrivals(perSecond: 0, reads: 10_000))
-        #expect(!node.delay.isOpenLoop(at: node.now))
-        node.run(clients(50))
-        #expect(!node.delay.isOpenLoop(at: node.now))
-    }
-
     @Test(arguments: [(2_000, 0), (10_000, 1_000)]) func noneWaitsWhereTheyAreFewOrAmongReads(writes: Int, reads: Int) {
         var node = Node()
         node.run(arrivals(perSecond: 10_000))

@@ -56,26 +56,6 @@ struct ClientTests {
         try await node.stop()
     }
 
-    @Test func aBarePutBehindAPutComesAsItLies() async throws {
-        func put(_ sequence: UInt64, condition: Condition? = nil) -> Message {
-            guard case .request(var request) = Message.get(sequence) else { return .get(sequence) }
-            request.request.operation = .put(Content(ByteBuffer(string: "v")), context: nil, condition: condition)
-            return .request(request)
-        }
-        let node = try await node()
-        let raw = try await RawConnection.connect(to: node.endpoint)
-        let requests = [put(1), put(2), put(3, condition: .absent), put(4), .get(5), put(6), put(7)]
-        var bytes = ByteBuffer()
-        for message in [.helloClient()] + requests { message.encode(into: &bytes) }
-        try await raw.say(bytes)
-        try await node.wait("all requests") { $0.messages.count == requests.count }
-        #expect(try await node.run { $0.messages } == requests)
-        #expect(try await node.run { $0.barePuts } == 3)
-        #expect(try await node.statistics().clientTraffic.framesIn == 8)
-        try await raw.close()
-        try await node.stop()
-    }
-
     @Test func helloAndRequestArriveByteByByte() async throws {
         let node = try await node()
         let raw = try await RawConnection.connect(to: node.endpoint)

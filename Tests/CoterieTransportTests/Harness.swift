@@ -58,8 +58,6 @@ final class TestNode: NetworkReceiver, @unchecked Sendable {
     let network: Network
     let conditions: Conditions
     var events: [Event] = []
-    /// How many of the messages have come as bare puts.
-    var barePuts = 0
     var respond: ((TestNode, Message, MessageOrigin) -> Void)?
     private(set) var endpoint = Endpoint(host: "", port: 0)
 
@@ -111,13 +109,6 @@ final class TestNode: NetworkReceiver, @unchecked Sendable {
         eventLoop.preconditionInEventLoop()
         events.append(event)
         conditions.look()
-    }
-
-    func takesPut(_ frame: borrowing Frame, from client: ConnectionID) -> Bool {
-        guard let put = BarePut(frame) else { return false }
-        barePuts += 1
-        received(put.message, from: .client(client))
-        return true
     }
 
     func received(_ message: Message, from origin: MessageOrigin) {

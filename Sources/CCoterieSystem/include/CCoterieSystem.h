@@ -31,10 +31,6 @@ int64_t coterie_thread_waits(void);
 /// (Linux since 6.12: EEVDF's `sched_runtime`). Does nothing elsewhere, and to a thread that has not the usual policy.
 void coterie_thread_takes_short_turns(void);
 
-/// Whether the calling thread, when it is woken, waits for its turn (Linux: SCHED_BATCH), or takes short turns again. Does nothing
-/// where the system has no such policy, and to a thread that has another one than these two.
-void coterie_thread_waits_its_turn(bool waits);
-
 /// Blocks the calling thread for so many nanoseconds, below a second, or until a signal comes.
 void coterie_sleep(int64_t nanoseconds);
 

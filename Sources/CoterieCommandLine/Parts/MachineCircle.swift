@@ -19,7 +19,6 @@ final class MachineCircle {
         var outboxes: [ByteBuffer]
     }
 
-    private let lends: Bool
     private var nodes: [Node] = []
     private var effects = Effects()
     private var now: Int64 = 1_000_000_000
@@ -27,9 +26,7 @@ final class MachineCircle {
     private(set) var replies: [ClientReply] = []
 
     /// Three nodes that serve.
-    /// - Parameter lends: whether requests come as from a door that lends what it can.
-    init(lends: Bool = false) throws {
-        self.lends = lends
+    init() throws {
         let members = (1 ... 3).map { number in
             Member(
                 number: MemberNumber(UInt32(number)), name: "n\(number)",
@@ -88,11 +85,7 @@ final class MachineCircle {
     private func handle(_ input: Input, _ place: Int) {
         let now = Now(
             monotonic: Instant(nanoseconds: now), wall: WallTime(milliseconds: 1_700_000_000_000 + now / 1_000_000))
-        if lends {
-            nodes[place].machine.handleLending(input, at: now, into: &effects)
-        } else {
-            nodes[place].machine.handle(input, at: now, into: &effects)
-        }
+        nodes[place].machine.handle(input, at: now, into: &effects)
         while let effect = effects.next() { perform(effect, place) }
     }
 

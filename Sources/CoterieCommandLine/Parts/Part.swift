@@ -56,7 +56,6 @@ extension Part {
         },
         writes("put") { ClientRequest(key: key($0), operation: .put(Content(value), context: nil, condition: nil)) },
         writes("update: a SET", set),
-        writes("update: a lent SET", areLent: true, set),
         ofAField("hash of 1,000: HGET") { _ in .get },
         ofAField("hash of 1,000: HSET") { assigning([$0]) },
     ]
@@ -88,11 +87,9 @@ extension Part {
         }
     }
 
-    private static func writes(
-        _ name: String, areLent: Bool = false, _ request: @escaping @Sendable (Int) -> ClientRequest
-    ) -> Part {
+    private static func writes(_ name: String, _ request: @escaping @Sendable (Int) -> ClientRequest) -> Part {
         Part(name: name, operations: 320) {
-            let circle = try MachineCircle(lends: areLent)
+            let circle = try MachineCircle()
             let batches = stride(from: 0, to: 320, by: 16).map { ($0 ..< $0 + 16).map(request) }
             return { for batch in batches { circle.perform(batch) } }
         }
@@ -194,11 +191,10 @@ extension Part {
     ]
 
     private static let doors = [
-        Part(name: "native: read a bare put", operations: 1_000) {
+        Part(name: "native: read a put", operations: 1_000) {
             let put = ClientRequest(key: key(1), operation: .put(Content(value), context: nil, condition: nil))
             let frame = Frame(.request(Request(id: requestID, epoch: Epoch(1), timeLeft: .seconds(1), request: put)))
-            precondition(BarePut(frame) != nil, "what is measured is a put that can be lent")
-            return { for _ in 0 ..< 1_000 { use(BarePut(frame)?.id) } }
+            return { for _ in 0 ..< 1_000 { use(try Message.decode(frame)) } }
         },
         Part(name: "native: read a put's answer", operations: 1_000) {
             let receipt = Receipt(
@@ -208,10 +204,7 @@ extension Part {
                 duration: .milliseconds(1), written: dot, round: 7)
             let reply = ClientReply(result: .stored(context: VersionVector([dot]), object: nil), receipt: receipt)
             let frame = Frame(.response(Response(id: requestID, reply: reply)))
-            return {
-                var last = LastReceipt()
-                for _ in 0 ..< 1_000 { use(try Message.decode(frame, after: &last)) }
-            }
+            return { for _ in 0 ..< 1_000 { use(try Message.decode(frame)) } }
         },
         Part(name: "Redis: read a SET", operations: 1_000) {
             let command = ByteBuffer(string: "*3\r\n$3\r\nSET\r\n$12\r\nkey:00000001\r\n$3\r\nxxx\r\n")

@@ -37,7 +37,7 @@ extension RESPClient {
         }
     }
 
-    private func set(_ key: ObjectKey, _ value: ByteBuffer) -> Step {
+    func set(_ key: ObjectKey, _ value: ByteBuffer) -> Step {
         .write(writing(key, .assign(value))) { (reply) throws(RESPError) in
             try Self.checkWritten(reply)
             return .answer(.ok)

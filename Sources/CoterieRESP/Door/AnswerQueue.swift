@@ -19,10 +19,7 @@ enum Reach: Sendable {
 struct KeyMark: Hashable {
     private let value: UInt64
 
-    /// Of a key's bytes.
-    init(_ key: UnsafeRawBufferPointer) { value = quickHash(key) }
-
-    init(_ key: borrowing ObjectKey) { self = key.bytes.withUnsafeReadableBytes { Self($0) } }
+    init(_ key: borrowing ObjectKey) { value = key.bytes.withUnsafeReadableBytes { quickHash($0) } }
 }
 
 /// The commands of one connection that are not answered yet, and the answers that wait for earlier ones.

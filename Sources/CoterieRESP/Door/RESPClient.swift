@@ -23,8 +23,7 @@ final class RESPClient: @unchecked Sendable {
     var name = ByteBuffer()
     var library = ByteBuffer()
     /// Quorums that the client has chosen, for reads and for writes.
-    var options = RequestOptions() { didSet { hasOptions = options != RequestOptions() } }
-    private(set) var hasOptions = false
+    var options = RequestOptions()
     /// What the last command that asked for a key was worth.
     var lastReceipt: Receipt?
     /// What a GET makes of its reply: made once, not for each.

@@ -5,11 +5,6 @@ import CoterieRing
 import CoterieWire
 import NIOCore
 
-/// Who has lent a node the bytes of a write, and waits for its answer.
-public protocol Lender: AnyObject, Sendable {
-    func answered(_ ticket: UInt64, _ reply: ClientReply)
-}
-
 /// The node behind the door, for one event loop: everything is called there, and answers there, never before the call returns.
 public protocol RESPNode: AnyObject, Sendable {
     /// The member that this node is.
@@ -23,12 +18,6 @@ public protocol RESPNode: AnyObject, Sendable {
     /// - Returns: whether it is known to be a write that this node has made itself, so that whatever it is asked from now on comes after it.
     func perform(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool
 
-    /// `perform` of an update without context, id and options, whose bytes and those of its `ObjectKey` last only for this call.
-    /// - Returns: whether this node has made the write. Else nothing is done, and no answer comes.
-    func update(
-        lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for lender: any Lender, _ ticket: UInt64
-    ) -> Bool
-
     /// Advice: a request for the key with these bytes is likely to come soon. It changes no answer.
     func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool)
 
@@ -41,10 +30,6 @@ public protocol RESPNode: AnyObject, Sendable {
 }
 
 extension RESPNode {
-    public func update(
-        lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for lender: any Lender, _ ticket: UInt64
-    ) -> Bool { false }
-
     public func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) {}
     public func prefetch() {}
 }

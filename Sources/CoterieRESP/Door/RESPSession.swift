@@ -14,7 +14,7 @@ import NIOCore
 import Synchronization
 
 /// A client's connection. Confined to its event loop.
-final class RESPSession: ChannelDuplexHandler, Lender, @unchecked Sendable {
+final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -33,8 +33,6 @@ final class RESPSession: ChannelDuplexHandler, Lender, @unchecked Sendable {
     private var entries = 0
     /// Commands that were read, and whose turn has not come.
     private var ahead = UniqueDeque<Turn>()
-    /// Of those among them that are `Turn.set`.
-    private var sets = ShortSets()
     private var context: ChannelHandlerContext?
     private var isBeginning = false
     /// It has had the event loop for long enough: others have their turn before it goes on.
@@ -188,8 +186,11 @@ final class RESPSession: ChannelDuplexHandler, Lender, @unchecked Sendable {
                 perform(client.get(key), answers.begin(reach, client.version))
                 if slice.isOver(lookingEvery: 4) { return rest() }
                 continue
-            case .set(let place):
-                guard beginSet(at: place) else { return ahead.prepend(.set(place)) }
+            case .set(let key, let value):
+                let reach = Reach.key(KeyMark(key), isWrite: true)
+                guard answers.admits(reach) else { return ahead.prepend(.set(key, value)) }
+                client.door.commands.add(1, ordering: .relaxed)
+                perform(client.set(key, value), answers.begin(reach, client.version))
                 if slice.isOver(lookingEvery: 8) { return rest() }
                 continue
             }
@@ -209,36 +210,6 @@ final class RESPSession: ChannelDuplexHandler, Lender, @unchecked Sendable {
         perform(step, answers.begin(reach, client.version))
     }
 
-    /// False where it has to wait for an earlier command.
-    private func beginSet(at place: ShortSets.Place) -> Bool {
-        let reach = Reach.key(sets.look(at: place) { key, _ in KeyMark(key) }, isWrite: true)
-        guard answers.admits(reach) else { return false }
-        client.door.commands.add(1, ordering: .relaxed)
-        let next = answers.begun
-        if !client.hasOptions, sets.look(at: place, { client.node.update(lent: $0, by: $1, for: self, next) }) {
-            // Nobody has to wait for it.
-            _ = answers.begin(.nothing, client.version)
-        } else {
-            let ticket = answers.begin(reach, client.version)
-            let isMade = client.node.perform(sets.request(at: place, client.options)) { self.answered(ticket, $0) }
-            if isMade { answers.release(ticket) }
-        }
-        return true
-    }
-
-    /// Of such a `SET`.
-    func answered(_ ticket: AnswerQueue.Ticket, _ reply: ClientReply) {
-        client.lastReceipt = reply.receipt
-        guard context != nil else { return }
-        do throws(RESPError) {
-            try RESPClient.checkWritten(reply)
-            answers.answer(ticket, .ok)
-        } catch {
-            answers.answer(ticket, .error(error))
-        }
-        beginSoon()
-    }
-
     private func rest() {
         isResting = true
         roster.resting.runLater {
@@ -251,9 +222,8 @@ final class RESPSession: ChannelDuplexHandler, Lender, @unchecked Sendable {
     func readAhead() {
         let waiting = reader.waiting
         guard waiting > 0, ahead.isEmpty else { return }
-        sets.removeAll()
         while !isEnding, ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
-            if reader.nextUsual(atMost: ShortSets.longest, readAhead) { continue }
+            if reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
             do throws(ProtocolFault) {
                 guard let words = try reader.next() else { break }
                 ahead.append(Turn(words, roster))
@@ -267,16 +237,13 @@ final class RESPSession: ChannelDuplexHandler, Lender, @unchecked Sendable {
     /// A `GET`, or with a value a `SET`.
     @inline(__always)
     private func readAhead(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer?) {
-        if let value {
-            let place = sets.add(name, value, in: RESPClient.bucket)
-            sets.look(at: place) { key, _ in roster.expect(key, isWrite: true) }
-            ahead.append(.set(place))
-        } else {
-            let key = ObjectKey(in: RESPClient.bucket, key: name)
-            roster.expect(key, isWrite: false)
-            ahead.append(.get(key))
-        }
+        let key = ObjectKey(in: RESPClient.bucket, key: name)
+        roster.expect(key, isWrite: value != nil)
+        if let value { ahead.append(.set(key, ByteBuffer(copying: value))) } else { ahead.append(.get(key)) }
     }
+
+    /// A longer value stays in the receive buffer instead of being copied.
+    private static let longestCopiedCommand = 2 << 10
 
     /// What is read ahead is not counted among the bytes that clients hold.
     private static let mostAhead = (commands: Prefetch.keysAtOnce, bytes: 4 << 10)

@@ -27,14 +27,10 @@ final class Roster: @unchecked Sendable {
         if due.count == 1 { eventLoop.execute { self.serve() } }
     }
 
-    /// The bytes of the key of a command that was read.
-    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) {
-        node.expect(key, isWrite: isWrite)
-        expected += 1
-    }
-
+    /// Notes the key of a command that was read.
     func expect(_ key: borrowing ObjectKey, isWrite: Bool) {
-        key.bytes.withUnsafeReadableBytes { expect($0, isWrite: isWrite) }
+        key.bytes.withUnsafeReadableBytes { node.expect($0, isWrite: isWrite) }
+        expected += 1
     }
 
     /// Has the node look for all that is expected.

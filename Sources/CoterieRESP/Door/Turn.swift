@@ -8,7 +8,7 @@ enum Turn: ~Copyable {
     case command(Command, Arguments, Reach)
     case get(ObjectKey)
     /// Of a short value, without options.
-    case set(ShortSets.Place)
+    case set(ObjectKey, ByteBuffer)
     /// It is answered with this.
     case refusal(RESPError)
     /// And nothing behind it is looked at.

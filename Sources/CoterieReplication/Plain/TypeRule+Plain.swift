@@ -28,28 +28,17 @@ extension TypeRule {
     ) -> Bool? {
         switch operation {
         case .put(let content, let observed, _):
-            return put(over: own, observed: observed, at: now, into: &payload) {
-                content.encode(into: &$0, written: $1)
-            }
+            let isUnseen = own.dot.map { observed?.covers($0) != true } ?? false
+            if isUnseen, case .siblings = self { return nil }
+            let latest = own.dot == nil ? nil : Content.written(inUsual: own.payload)
+            guard own.dot == nil || latest != nil else { return nil }
+            payload.clear()
+            content.encode(into: &payload, written: .next(at: now, after: latest))
+            return isUnseen
         case .update(let bytes, _, _):
             return bytes.withUnsafeReadableBytes { assigning?.assign($0, over: own, at: now, into: &payload) }
         case .get, .delete: return nil
         }
-    }
-
-    /// The same of a put. `encode` appends its content, as written at that time.
-    @inline(__always)
-    func put(
-        over own: borrowing SoleObject, observed: VersionVector?, at now: WallTime,
-        into payload: inout ByteBuffer, _ encode: (inout ByteBuffer, HybridTime) -> Void
-    ) -> Bool? {
-        let isUnseen = own.dot.map { observed?.covers($0) != true } ?? false
-        if isUnseen, case .siblings = self { return nil }
-        let latest = own.dot == nil ? nil : Content.written(inUsual: own.payload)
-        guard own.dot == nil || latest != nil else { return nil }
-        payload.clear()
-        encode(&payload, .next(at: now, after: latest))
-        return isUnseen
     }
 
     /// Nil where an object of this payload alone is not plain.

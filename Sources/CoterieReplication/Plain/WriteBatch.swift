@@ -42,10 +42,6 @@ final class WriteBatch {
     /// The place of their bucket type in it.
     let type: Int
     let round: UInt64
-    /// Their type, where lent writes may join them: those are its assignments, and have no options.
-    let lending: (any Assigning.Type)?
-    /// Whether lent puts may join them that have their timeout: they have no other option.
-    let takesBarePuts: Bool
     let haste: Haste
     /// Whether fallbacks may stand in for owners.
     let hasFallbacks: Bool
@@ -65,10 +61,6 @@ final class WriteBatch {
         hasFallbacks: Bool, after last: (writes: Int, bytes: Int)
     ) {
         bucketPrefix = request.key.prefixes.bucket
-        lending = request.isWritten(as: RequestOptions()) ? plan.rule.assigning : nil
-        var bare = RequestOptions()
-        bare.timeout = request.options.timeout
-        takesBarePuts = !plan.rule.isTyped && request.isWritten(as: bare)
         options = request.options
         operation = plan.rule.isTyped ? Self.update : Self.put
         self.plan = plan

@@ -131,9 +131,6 @@ struct RememberedRequests {
         return place
     }
 
-    /// Whether it has certainly not been here.
-    func isNew(_ id: RequestID) -> Bool { place(of: id) == nil && !mayHaveForgotten(id) }
-
     /// Whether a request that is not remembered may have been carried and fallen out since: then it must not be carried
     /// again. An origin counts its requests upwards, so what is above all that fell out has not been here.
     func mayHaveForgotten(_ id: RequestID) -> Bool {

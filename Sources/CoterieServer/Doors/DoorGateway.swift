@@ -34,12 +34,6 @@ final class DoorGateway: RiakNode, RESPNode, @unchecked Sendable {
         core.ask(request, done)
     }
 
-    func update(
-        lent key: UnsafeRawBufferPointer, by operation: UnsafeRawBufferPointer, for lender: any Lender, _ ticket: UInt64
-    ) -> Bool {
-        core.update(lent: key, by: operation, for: lender, ticket)
-    }
-
     func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { core.expect(key, isWrite: isWrite) }
     func prefetch() { core.prefetch() }
 

@@ -229,7 +229,7 @@ extension World {
 
     private func handleOne(_ input: Input, by machine: NodeMachine, of node: SimulatedNode, at time: Now) {
         guard node.state == .up else { return }
-        machine.handleLending(input, at: time, into: &node.effects)
+        machine.handle(input, at: time, into: &node.effects)
         // A process that has ended says nothing more.
         while let effect = node.effects.next() { if node.state == .up { perform(effect, of: node) } }
     }

@@ -311,7 +311,7 @@ final class TestCluster {
         let node = nodes[member]!
         guard node.isUp else { return }
         var effects = Effects()
-        for input in inputs { node.machine.handleLending(input, at: now(of: member), into: &effects) }
+        for input in inputs { node.machine.handle(input, at: now(of: member), into: &effects) }
         node.machine.handle(.tickEnded, at: now(of: member), into: &effects)
         while let effect = effects.next() { perform(effect, of: node) }
     }
