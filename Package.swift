@@ -113,7 +113,8 @@ let package = Package(
             "HTTP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "Hummingbird", package: "hummingbird"),
+                .product(name: "Hummingbird", package: "hummingbird"), deque,
+                .product(name: "NIOHTTP1", package: "swift-nio"),
             ]),
         module(
             "Riak", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "HTTP"],
