@@ -54,7 +54,7 @@ import Testing
             members(5), members(6), partitions: 256,
             sizes: PlanSizes(bytesPerSlot: 1 << 20, bytesPerSecond: 32 << 20))
         let page = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../Sources/CoterieServer/Documentation.docc/Rebalancing.md")
+            .appending(path: "../../docs/operating/resize.md")
         let text = try String(contentsOf: page, encoding: .utf8)
         #expect(text.contains("```\n" + lines.joined(separator: "\n") + "\n```"), "\(lines.joined(separator: "\n"))")
     }

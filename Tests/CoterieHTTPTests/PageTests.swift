@@ -11,7 +11,7 @@ import Testing
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
         let page = try String(
-            contentsOf: root.appending(path: "Sources/CoterieHTTP/Documentation.docc/HTTP.md"), encoding: .utf8)
+            contentsOf: root.appending(path: "docs/clients/http.md"), encoding: .utf8)
         let start = try #require(page.range(of: "## Paths\n"))
         let end = try #require(page.range(of: "\n## ", range: start.upperBound ..< page.endIndex))
         return page[start.upperBound ..< end.lowerBound].split(separator: "\n").filter { $0.hasPrefix("| `") }.map {
@@ -49,7 +49,7 @@ import Testing
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
         let page = try String(
-            contentsOf: root.appending(path: "Sources/CoterieServer/Documentation.docc/Riak.md"), encoding: .utf8)
+            contentsOf: root.appending(path: "docs/clients/riak.md"), encoding: .utf8)
         let rows = page.split(separator: "\n").filter { $0.hasPrefix("| ") && $0.contains("`/") }
         let named = rows.flatMap { $0.split(separator: "`").filter { $0.hasPrefix("/") }.map(String.init) }
         let known = Resource.known.split(separator: ", ").map(String.init)

@@ -70,9 +70,9 @@ import Testing
     @Test func theDocumentationShowsTheTable() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
-        let page = root.appendingPathComponent("Sources/CoterieServer/Documentation.docc/Simulation.md")
+        let page = root.appendingPathComponent("docs/internals/simulator.md")
         let rows = MutantTable.text.split(separator: "\n").map { "| \($0) |" }.joined(separator: "\n")
         let text = try String(contentsOf: page, encoding: .utf8)
-        #expect(text.contains(rows + "\n\n"), "Simulation.md shall have exactly these rows:\n\(rows)")
+        #expect(text.contains(rows + "\n\n"), "simulator.md shall have exactly these rows:\n\(rows)")
     }
 }

@@ -13,7 +13,7 @@ import Testing
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
         let page = try String(
-            contentsOf: root.appending(path: "Sources/CoterieServer/Documentation.docc/Redis.md"), encoding: .utf8)
+            contentsOf: root.appending(path: "docs/clients/redis.md"), encoding: .utf8)
         for group in Command.Group.allCases {
             let names = Command.all.filter { $0.group == group }.map { "`\($0.name)`" }.joined(separator: " ")
             #expect(page.contains("| \(group.rawValue) | \(names) |"), "| \(group.rawValue) | \(names) |")

@@ -10,7 +10,7 @@ struct PageTests {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
         let page = try String(
-            contentsOf: root.appending(path: "Sources/CoterieServer/Documentation.docc/Riak.md"), encoding: .utf8)
+            contentsOf: root.appending(path: "docs/clients/riak.md"), encoding: .utf8)
         let start = try #require(page.range(of: "## \(title)\n"))
         let end = try #require(page.range(of: "\n## ", range: start.upperBound ..< page.endIndex))
         return page[start.upperBound ..< end.lowerBound].split(separator: "\n")
@@ -19,7 +19,7 @@ struct PageTests {
 
     /// Whatever is not there, or otherwise than in Riak, has a reason.
     @Test func eachDifferenceHasItsReason() throws {
-        for (title, columns) in [("What is not there, and why", 2), ("What differs, and why", 3)] {
+        for (title, columns) in [("What is not supported", 2), ("What differs", 3)] {
             let rows = try section(title)
             #expect(rows.count > 3)
             for row in rows {
@@ -28,9 +28,9 @@ struct PageTests {
         }
     }
 
-    /// The last column of "What there is" names the codes of messages: all that are served, and no other.
+    /// The last column of "What is supported" names the codes of messages: all that are served, and no other.
     @Test func thePageNamesTheMessagesThatThereAre() throws {
-        let named = try section("What there is").flatMap { cells in
+        let named = try section("What is supported").flatMap { cells in
             cells.last?.split(whereSeparator: { !$0.isNumber }).compactMap { UInt8($0) } ?? []
         }
         #expect(named.sorted() == RequestCode.allCases.map(\.rawValue).sorted())

@@ -11,7 +11,7 @@ import Testing
 
     init() throws {
         page = try String(
-            contentsOfFile: "\(Repository.root)/Sources/CoterieServer/Documentation.docc/Scenarios.md", encoding: .utf8)
+            contentsOfFile: "\(Repository.root)/docs/reference/scenarios.md", encoding: .utf8)
     }
 
     @Test(arguments: ActionName.allCases)

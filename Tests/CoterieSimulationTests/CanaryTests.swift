@@ -22,13 +22,13 @@ import Testing
     @Test func theDocumentationTellsWithinHowMany() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
-        let page = root.appendingPathComponent("Sources/CoterieServer/Documentation.docc/Simulation.md")
+        let page = root.appendingPathComponent("docs/internals/simulator.md")
         let text = try String(contentsOf: page, encoding: .utf8)
         for bug in PlantedBug.all {
             let row = text.split(separator: "\n").first { $0.hasPrefix("| \(bug.name) |") }
             #expect(
                 row?.hasSuffix("| \(bug.seeds) |") == true,
-                "Simulation.md shall tell \(bug.seeds) seeds for \(bug.name)"
+                "simulator.md shall tell \(bug.seeds) seeds for \(bug.name)"
             )
         }
     }
