@@ -31,6 +31,7 @@
 # make connections   10,000 idle connections to one node (CONNECTIONS=n)
 # make deps       what a fresh machine needs: checks Swift, installs zlib's headers or names them
 # make browser    Chromium and its driver, which the test of the cart's page needs: installs them or names them
+# make redis-cli  Redis' command line, which the tests of the manual's examples need: installs it or names it
 # make clean      removes build products (never a cluster's data)
 
 SHELL := /bin/bash
@@ -92,7 +93,7 @@ endef
 # The crash test of the store kills a process of its own: this program, so many times.
 crashing = COTERIE_CRASH_WRITER='$(1) storage crash-writer' COTERIE_CRASH_ROUNDS=$(or $(COTERIE_CRASH_ROUNDS),$(2))
 
-# A node allocates and frees all the time, at which jemalloc takes less than glibc (Optimisations.md): it is linked in where it is
+# A node allocates and frees all the time, at which jemalloc takes less than glibc: it is linked in where it is
 # installed. As one object, since the static runtime hides from libc what comes from archives; libc's strdup would allocate
 # elsewhere than the program frees.
 MERGED := $(PRODUCTS)/jemalloc.o
@@ -117,7 +118,7 @@ $$(if [ $(OS) = Linux ] && [ -x "$(TOOLCHAIN)ld.lld" ]; then \
 endef
 
 # Whether two accesses to one variable overlap is watched at run time in the debug build, with which all tests run. To watch it here too takes an
-# eighth of a node's instructions (Optimisations.md).
+# eighth of a node's instructions.
 UNWATCHED := -Xswiftc -enforce-exclusivity=unchecked
 
 # These flags of the compiler, for SwiftPM; none where the compiler does not take them.
@@ -126,7 +127,7 @@ $$(if echo 'func f() {}' | $(SWIFT)c -O $(1) -emit-ir -o /dev/null - 2>/dev/null
 endef
 
 # Values are copied and destroyed by code of their own, not through the runtime's tables; LLVM sees a module at once, not file by
-# file (Optimisations.md). What is private to a module then has its object file in the name under which it is counted: without the path.
+# file. What is private to a module then has its object file in the name under which it is counted: without the path.
 DIRECT := -Xfrontend -disable-type-layout -Xfrontend -enable-single-module-llvm-emission \
     -Xllvm -static-func-full-module-prefix=false
 # The optimiser follows each field of a struct by itself, however many there are: else it copies the whole to look at one.
@@ -145,7 +146,7 @@ made="$(UNWATCHED) $(DIRECT) $(FIELDWISE) $(TRIMMED) $(PROCESSOR) $(2)"; mkdir -
 	    [ ! -e $(1)/release ] || find $(1)/release/ -name '*.o' -delete; echo "$$made" > $(1)/made-with; fi
 endef
 
-# How often each part of the program runs (`make profile`): the compiler lays what is rare out of the way (Optimisations.md). One that
+# How often each part of the program runs (`make profile`): the compiler lays what is rare out of the way. One that
 # cannot read this does without.
 # The time is spread over so many places that more of them count as frequent than usual: all but the last thousandth.
 PROFILE := Tests/Benchmarks/coterie.profdata
@@ -154,7 +155,7 @@ profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(PROFILE)) \
 
 .PHONY: help run demo release build test check lint format bench parts profile start-order scale sim random races digests scenario \
     scenario-processes soak deletes trouble rebalance catch-up restarts lab collections clients riak-client redis-tools connections python \
-    deps browser clean
+    deps browser redis-cli clean
 
 help:
 	@sed -n 's/^# make /make /p' Makefile
@@ -348,8 +349,8 @@ collections: release
 # Other people's clients, against clusters of their own: what they were made for is what they find.
 clients: riak-client redis-tools
 
-# Both protocols, twice: the second time while a node is killed and started again and again. The client comes from PyPI into a
-# folder of its own.
+# The manual's example; then the client's tests over both protocols, twice: the second time while a node is killed and started again
+# and again. The client comes from PyPI into a folder of its own.
 RIAK_CLIENT := $(PRODUCTS)/riak-client
 riak-client: release python
 	@[ -x $(RIAK_CLIENT)/bin/python ] || python3 -m venv $(RIAK_CLIENT)
@@ -357,6 +358,7 @@ riak-client: release python
 	@data=$$(mktemp -d); trouble=; \
 	trap 'touch '$$data'/over; wait $$trouble || true; $(COTERIE) local down --data '$$data'/c >/dev/null 2>&1 || true; rm -rf '$$data EXIT; \
 	$(COTERIE) local up --data $$data/c --nodes 3 --base-port 7700 --detach >/dev/null; \
+	sed -n '/^```python$$/,/^```$$/p' docs/clients/riak.md | sed '/^```/d; s/8201/8801/' | $(RIAK_CLIENT)/bin/python -; \
 	for round in calm trouble; do \
 	    if [ $$round = trouble ]; then \
 	        echo "again, while n3 is killed and started again and again"; \
@@ -445,6 +447,10 @@ browser:
 	        echo "chromedriver is missing: sudo apt-get install chromium-driver"; exit 1; \
 	    fi; \
 	fi
+
+# Without it the pages that use it are left out.
+redis-cli:
+	$(call needs,redis-cli,redis-tools)
 
 clean:
 	rm -rf $(PRODUCTS)
