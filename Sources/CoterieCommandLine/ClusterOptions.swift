@@ -33,7 +33,8 @@ public struct ClusterOptions: ParsableArguments {
         let listed = data == nil ? environment["COTERIE_NODES", default: ""] : ""
         var cluster: KnownCluster?
         if !listed.isEmpty {
-            cluster = try KnownCluster(list: listed)
+            // An address in --node needs no list, so a malformed one must not stop it.
+            cluster = node?.contains(":") == true ? try? KnownCluster(list: listed) : try KnownCluster(list: listed)
         } else if let file = try readDirectory() {
             cluster = file
         }

@@ -14,7 +14,11 @@ public struct CommandFailure: Error, CustomStringConvertible, Sendable {
     }
 
     public init(_ error: SettingsError) {
-        self.init(error.exitStatus, error.description)
+        self.init(error.exitStatus, error.description.printable)
+    }
+
+    init(_ error: UserFile.Failure) {
+        self.init(error.isMalformed ? .badData : .ioError, error.description)
     }
 
     public var description: String { message }

@@ -56,7 +56,7 @@ public struct KnownCluster: Sendable {
     /// A list `HOST:PORT,HOST:PORT`.
     init(list: String) throws {
         source = "COTERIE_NODES"
-        nodes = try list.split(whereSeparator: { $0 == "," || $0 == " " }).map { text in
+        nodes = try list.split(whereSeparator: { $0 == "," || $0.isWhitespace }).map { text in
             KnownNode(address: try Self.address(String(text), from: "COTERIE_NODES"))
         }
         guard !nodes.isEmpty else {

@@ -4,10 +4,15 @@
 import Foundation
 
 /// Asks the system. Blocks for some tens of microseconds.
-struct FreeMemory: Sendable {
+package struct FreeMemory: Sendable {
     /// The text of a file; nil where there is none.
     var text: @Sendable (_ path: String) -> String? = { path in
         FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// The most bytes that this process can have: the machine's memory, or the limit of a control group.
+    package static var capacity: Int {
+        FreeMemory().groups.map(\.limit).reduce(Int(clamping: ProcessInfo.processInfo.physicalMemory), min)
     }
 
     /// Whether an eighth is free of the machine's memory, and of every limit that this process is under. False where the system does

@@ -62,7 +62,7 @@ struct CartCommand: AsyncParsableCommand {
         func run() async throws {
             try await CartCommand.with(arguments) { cart in
                 try await cart.add(item, amount)
-                Output.standard.line("\(cart.name) has put in \(CartText.text(amount, item))")
+                Output.standard.line("\(cart.name.printable) has put in \(CartText.text(amount, item))")
             }
         }
     }
@@ -88,10 +88,11 @@ struct CartCommand: AsyncParsableCommand {
         func run() async throws {
             try await CartCommand.with(arguments) { cart in
                 guard try await cart.remove(item, amount) else {
-                    throw CommandFailure(.notFound, "there is no \(item) in the cart of \(cart.name)")
+                    throw CommandFailure(
+                        .notFound, "there is no \(item.printable) in the cart of \(cart.name.printable)")
                 }
-                let what = amount.map { CartText.text($0, item) } ?? item
-                Output.standard.line("\(cart.name) has taken out \(what)")
+                let what = amount.map { CartText.text($0, item) } ?? item.printable
+                Output.standard.line("\(cart.name.printable) has taken out \(what)")
             }
         }
     }
@@ -138,13 +139,13 @@ struct CartCommand: AsyncParsableCommand {
             try await CartCommand.with(arguments) { cart in
                 let items = try await cart.checkout()
                 guard !items.isEmpty else {
-                    throw CommandFailure(.notFound, "the cart of \(cart.name) is empty")
+                    throw CommandFailure(.notFound, "the cart of \(cart.name.printable) is empty")
                 }
                 if json {
                     let report = CartReport(cart: cart.name, items: items, checkedOut: true)
                     Output.standard.line(try JSONText.of(report))
                 } else {
-                    Output.standard.line("\(cart.name) has bought \(CartText.text(items))")
+                    Output.standard.line("\(cart.name.printable) has bought \(CartText.text(items))")
                 }
             }
         }

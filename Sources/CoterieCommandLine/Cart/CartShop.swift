@@ -63,13 +63,13 @@ struct CartShop {
         if isInteractive { output.line(output.styled(Order.verbs, .dim)) }
         try await show()
         while true {
-            if isInteractive { output.write(output.styled("\(cart.name)> ", .bold)) }
+            if isInteractive { output.write(output.styled("\(cart.name.printable)> ", .bold)) }
             guard let line = readLine() else { break }
             do {
                 if try await !perform(Order(line)) { return }
             } catch let error as CoterieError {
                 // The next one may work: the network may be back.
-                Output.error.line("\(error.code): \(error.message)")
+                Output.error.line("\(error.code): \(error.message.printable)")
             }
         }
         if isInteractive { output.line() }
@@ -82,7 +82,7 @@ struct CartShop {
             try await cart.add(item, amount)
             try await show()
         case .remove(let item, let amount):
-            if try await !cart.remove(item, amount) { output.line("there is no \(item) in the cart") }
+            if try await !cart.remove(item, amount) { output.line("there is no \(item.printable) in the cart") }
             try await show()
         case .show: try await show()
         case .checkout:
@@ -91,7 +91,7 @@ struct CartShop {
             return items.isEmpty
         case .help: output.line(Order.verbs)
         case .leave: return false
-        case .unclear(let why): output.line(why)
+        case .unclear(let why): output.line(why.printable)
         }
         return true
     }

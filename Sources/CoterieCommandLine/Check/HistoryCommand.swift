@@ -45,6 +45,11 @@ struct HistoryJudgeCommand: ParsableCommand {
     var lostDisks = 0
     @Option(help: ArgumentHelp("How many siblings a key may have.", valueName: "count")) var siblings = 300
 
+    func validate() throws {
+        try require("lost-disks", lostDisks, in: 0 ... 1_000)
+        try require("siblings", siblings, in: 1 ... 1_000_000)
+    }
+
     func run() throws {
         let history = try History(file: file, .json)
         var promise = Promise()
@@ -59,7 +64,11 @@ struct HistoryJudgeCommand: ParsableCommand {
             return output.line(output.styled("All laws hold.", .bold, .green))
         }
         output.line(output.styled("\(violations.count) violations:", .bold, .red))
-        for violation in violations { output.line(violation.excerpt(of: history)) }
+        for violation in violations {
+            // The first line of an excerpt names the key.
+            let heading = violation.description
+            output.line(heading.printable + violation.excerpt(of: history).dropFirst(heading.count))
+        }
         throw CommandFailure(.promiseBroken, "")
     }
 }
@@ -88,16 +97,18 @@ struct HistoryConvertCommand: ParsableCommand {
 extension History {
     /// Reads a file; errors name it and the line.
     init(file: String, _ form: HistoryForm) throws {
-        guard let bytes = FileManager.default.contents(atPath: file) else {
-            throw CommandFailure(.ioError, "cannot read \(file)")
-        }
+        let bytes: [UInt8]
+        do { bytes = try UserFile.bytes(at: file, limit: 2 << 30) } catch { throw CommandFailure(error) }
         do throws(HistoryFormatError) {
             switch form {
             case .json: try self.init(jsonLines: ByteBuffer(bytes: bytes))
             case .edn: try self.init(jepsenEDN: ByteBuffer(bytes: bytes))
             }
         } catch {
-            throw CommandFailure(.badData, "\(file): \(error)")
+            throw CommandFailure(.badData, "\(file): \(error)".printable)
+        }
+        guard !records.isEmpty else {
+            throw CommandFailure(.badData, "\(file): the history has no operations, so nothing was checked")
         }
     }
 

@@ -47,9 +47,7 @@ struct RingCommand: AsyncParsableCommand {
                 place.slot.map { output.styled("primary, slot \($0)", .green) } ?? output.styled("fallback", .dim)
             columns.add(["\(index + 1)", place.name, role, place.zone, place.peer, place.http])
         }
-        let name =
-            lookup.type == "default"
-            ? "\(lookup.bucket)/\(lookup.key)" : "\(lookup.type)/\(lookup.bucket)/\(lookup.key)"
+        let name = KeyName(type: lookup.type, bucket: lookup.bucket, key: lookup.key).text
         return [
             "\(name): hash \(lookup.hash), partition \(lookup.partition), n=\(lookup.n), epoch \(lookup.epoch)"
         ] + columns.lines(on: output)

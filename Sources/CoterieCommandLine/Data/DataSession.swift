@@ -54,7 +54,7 @@ struct DataSession {
     }
 
     private func failure(_ error: CoterieError) -> CommandFailure {
-        var message = error.message
+        var message = error.message.printable
         if error.code == .unreachable {
             message =
                 (cluster.isChosen

@@ -13,12 +13,12 @@ struct KeyName {
     let key: String
 
     /// `bucket/key`, with the type in front where it is not the default.
-    var text: String { (type == "default" ? "" : "\(type)/") + "\(bucket)/\(key)" }
+    var text: String { ((type == "default" ? "" : "\(type)/") + "\(bucket)/\(key)").printable }
 
     /// As the arguments of a command.
     var arguments: String {
-        let quoted = [bucket, key].map(LocalDirectory.shellQuoted).joined(separator: " ")
-        return quoted + (type == "default" ? "" : " --type \(LocalDirectory.shellQuoted(type))")
+        let quoted = [bucket, key].map(\.shellQuoted).joined(separator: " ")
+        return quoted + (type == "default" ? "" : " --type \(type.shellQuoted)")
     }
 }
 
@@ -34,7 +34,7 @@ enum DataText {
         for (index, value) in values.enumerated() {
             columns.add([
                 "\(index + 1)", vtags[index], value.written.map { WallClockText.of($0.wall) } ?? "-",
-                value.contentType, "\(value.value.readableBytes)", preview(value.value),
+                value.contentType.printable, "\(value.value.readableBytes)", preview(value.value),
             ])
         }
         return [
@@ -58,7 +58,7 @@ enum DataText {
         let line = text.map { $0.isNewline ? "\\n" : $0 == "\t" ? "\\t" : String($0) }
         let isCut = line.count > shown || value.readableBytes > head.readableBytes
         let printable = line.prefix(shown).joined().unicodeScalars
-            .map { $0.properties.generalCategory == .control ? "·" : String($0) }.joined()
+            .map { $0.isControl ? "·" : String($0) }.joined()
         return "\"\(printable)\"" + (isCut ? "…" : "")
     }
 

@@ -11,8 +11,9 @@ struct GetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "get", abstract: "Read a key.",
         discussion: """
-            A single value goes to standard output as it was stored, byte for byte; that of a replicated type as JSON. Concurrent values are listed as \
-            siblings, with the command that resolves them. A key that is not there ends with exit code 3.
+            A single value goes to a file or a pipe byte for byte; on a terminal its control characters are escaped. \
+            The value of a replicated type is printed as JSON. Concurrent values are listed as siblings, with the \
+            command that resolves them. Exits with 3 if the key does not exist.
 
             Examples:
               coterie get carts alice
@@ -105,10 +106,7 @@ struct GetCommand: AsyncParsableCommand {
 
     private func show(_ fetched: Fetched) {
         if let value = fetched.only {
-            let bytes = Array(value.value.readableBytesView)
-            Output.standard.write(bytes: bytes)
-            // For a person the prompt goes to a line of its own; a file gets what was stored.
-            if Output.standard.isTerminal, bytes.last != UInt8(ascii: "\n") { Output.standard.line() }
+            Output.standard.write(value: Array(value.value.readableBytesView))
         } else if !fetched.isEmpty {
             let lines = DataText.siblings(
                 fetched.values, vtags: fetched.vtags, context: fetched.context.text, of: name, flags: cluster.repeated,
@@ -137,7 +135,7 @@ struct GetCommand: AsyncParsableCommand {
 extension ClusterOptions {
     /// The flags that another command needs to find the same cluster, with a space before each.
     var repeated: String {
-        (data.map { " --data \(LocalDirectory.shellQuoted($0))" } ?? "")
-            + (node.map { " --node \(LocalDirectory.shellQuoted($0))" } ?? "")
+        (data.map { " --data \($0.shellQuoted)" } ?? "")
+            + (node.map { " --node \($0.shellQuoted)" } ?? "")
     }
 }

@@ -20,7 +20,6 @@ struct PutCommand: AsyncParsableCommand {
               coterie put carts alice "milk, eggs" --context AQEB…
               coterie put photos cat - --content-type image/jpeg < cat.jpg
               coterie put carts alice milk --w all --receipt
-              coterie put locks leader n1 --if-absent
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -42,12 +41,14 @@ struct PutCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "Show the values as they are afterwards.")
     var returnBody = false
 
-    @Flag(name: .long, help: "Only where a quorum read just before finds no value.")
+    @Flag(
+        name: .long, help: "Store only if a preceding quorum read finds no value. Two concurrent puts can both succeed."
+    )
     var ifAbsent = false
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Only where a quorum read just before finds exactly this context.", valueName: "context"))
+        help: ArgumentHelp("Store only if a preceding quorum read finds exactly this context.", valueName: "context"))
     var ifUnmodified: String?
 
     func validate() throws {

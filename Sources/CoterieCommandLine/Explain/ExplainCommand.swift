@@ -76,7 +76,8 @@ struct ExplainCommand: AsyncParsableCommand {
                 text = await Namesakes.hint(bucket, key, besides: type, session.client)
             }
         }
-        throw CommandFailure(.notFound, text.isEmpty ? "" : "nothing is known of \(bucket)/\(key)\(text)")
+        throw CommandFailure(
+            .notFound, text.isEmpty ? "" : "nothing is known of \(bucket.printable)/\(key.printable)\(text)")
     }
 
     /// All owners at once, in their order.

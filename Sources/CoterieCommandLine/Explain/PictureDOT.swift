@@ -9,13 +9,13 @@ enum PictureDOT {
         let name = KeyName(type: picture.bucketType, bucket: picture.bucket, key: picture.key).text
         lines.append("  label=\(quoted("\(name) (\(picture.datatype))"));")
         for replica in picture.replicas {
-            let text = replica.trouble ?? replica.value?.line ?? "nothing live"
+            let text = (replica.trouble ?? replica.value?.line ?? "nothing live").printable
             let style = replica.trouble == nil ? "solid" : "dashed"
             lines.append(
                 "  \(quoted(replica.node)) [shape=box, style=\(style), label=\(quoted("\(replica.node)\n\(text)"))];")
         }
         for event in picture.events {
-            let text = [event.label, event.says, event.written].compactMap { $0 }.joined(separator: "\n")
+            let text = [event.label, event.says, event.written].compactMap { $0?.printable }.joined(separator: "\n")
             let look = event.isLive ? "style=filled, fillcolor=palegreen" : "style=dashed"
             lines.append("  \(quoted(event.label)) [\(look), label=\(quoted(text))];")
         }
@@ -45,6 +45,8 @@ enum PictureDOT {
             switch scalar {
             case "\"": result += "\\\""
             case "\\": result += "\\\\"
+            // Graphviz decodes entities in labels.
+            case "&": result += "&amp;"
             case "\n": result += "\\n"
             default: result.unicodeScalars.append(scalar)
             }

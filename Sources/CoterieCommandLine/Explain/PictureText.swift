@@ -26,7 +26,7 @@ struct PictureText {
         for replica in picture.replicas {
             let node = replica.node + String(repeating: " ", count: width - replica.node.count)
             if let trouble = replica.trouble {
-                lines.append("\(output.styled(node, .red))  does not tell: \(trouble)")
+                lines.append("\(output.styled(node, .red))  does not tell: \(trouble.printable)")
                 continue
             }
             let lacks = replica.lacks.isEmpty ? "" : output.styled("  lacks \(list(replica.lacks))", .yellow)
@@ -40,7 +40,7 @@ struct PictureText {
             return replica.knowsNothing
                 ? "nothing: never written here, or deleted and forgotten" : "nothing live; what was seen is known"
         }
-        let text = value.line
+        let text = value.line.printable
         return text.count > 100 ? text.prefix(99) + "…" : text
     }
 
@@ -63,7 +63,7 @@ struct PictureText {
                 [
                     graph.gutters[index] + output.styled(mark(event.isLive ? .live : .gone), style),
                     output.styled(event.label, style),
-                    (event.says ?? "-") + (event.isShown ? "" : output.styled(" (hidden)", .yellow)),
+                    (event.says?.printable ?? "-") + (event.isShown ? "" : output.styled(" (hidden)", .yellow)),
                     event.written ?? "-", replaced(by: event),
                 ] + event.standings.map(mark))
         }

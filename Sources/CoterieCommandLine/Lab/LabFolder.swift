@@ -38,12 +38,12 @@ struct LabFolder: Sendable {
     }
 
     func read() throws -> LabResults {
-        guard let bytes = FileManager.default.contents(atPath: results) else {
+        guard FileManager.default.fileExists(atPath: results) else {
             throw CommandFailure(
                 .usage, "\(path): there is no results.json; coterie lab run --output \(path) makes one")
         }
-        guard let read = try? JSONDecoder().decode(LabResults.self, from: bytes),
-            read.format == LabResults.currentFormat
+        let file = try JSONFile(results)
+        guard let read = try? file.decode(LabResults.self), read.format == LabResults.currentFormat
         else { throw CommandFailure(.badData, "\(results): these are no results that this version can read") }
         return read
     }

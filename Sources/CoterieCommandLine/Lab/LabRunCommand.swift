@@ -185,11 +185,11 @@ extension LabRunCommand {
     /// To measure the same again.
     private func command(_ choice: Choice) -> String {
         var words = ["coterie lab run --sweep \(sweep) --nodes \(choice.nodes)"]
-        words.append("--workload \(LocalDirectory.shellQuoted(workload))")
-        if let faults { words.append("--faults \(LocalDirectory.shellQuoted(faults))") }
+        words.append("--workload \(workload.shellQuoted)")
+        if let faults { words.append("--faults \(faults.shellQuoted)") }
         words.append("--duration \(duration) --rate \(Figures.short(rate)) --timeout \(timeout)")
         words.append("--keys \(choice.plan.keys) --value-size \(choice.plan.valueSize)")
-        words.append("--latency \(LocalDirectory.shellQuoted(latency)) --seed \(seed)")
+        words.append("--latency \(latency.shellQuoted) --seed \(seed)")
         if history { words.append("--history") }
         return words.joined(separator: " ")
     }

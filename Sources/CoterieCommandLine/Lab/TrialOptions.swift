@@ -1,6 +1,7 @@
 // From which latencies a command reasons, and how many trials it makes of them, on how many threads.
 
 import ArgumentParser
+import CoterieHTTP
 import CoterieLab
 import CoteriePrimitives
 import CoterieServer
@@ -90,34 +91,23 @@ struct LatencyOptions: ParsableArguments {
     static func profile(_ latency: String) throws -> LatencyProfile {
         let published = LatencyProfile.published
         if let known = published.first(where: { $0.name == latency.lowercased() }) { return known }
-        guard let bytes = FileManager.default.contents(atPath: latency) else {
+        guard FileManager.default.fileExists(atPath: latency) else {
             throw CommandFailure(
                 .usage,
                 "--latency \(latency): neither a file nor one of \(names)"
                     + NearestName.suggestion(for: latency, among: published.map(\.name)))
         }
-        var profile: LatencyProfile
-        do {
-            profile = try JSONDecoder().decode(LatencyProfile.self, from: bytes)
-        } catch {
-            throw CommandFailure(.badData, "\(latency): \(text(of: error))")
+        let file = try JSONFile(latency)
+        var profile = try file.decode(LatencyProfile.self)
+        if case .object(let members) = file.root {
+            for name in members.keys.sorted() where !LatencyProfile.fieldNames.contains(name) {
+                let suggestion = NearestName.suggestion(for: name, among: LatencyProfile.fieldNames)
+                Output.error.line("\(latency): \(name.quoted) is not known and is ignored\(suggestion)")
+            }
         }
         if profile.name == "given" { profile.name = URL(fileURLWithPath: latency).lastPathComponent }
+        profile.name = profile.name.printable
         if let problem = profile.problem { throw CommandFailure(.badData, "\(latency): \(problem)") }
         return profile
-    }
-
-    /// What is wrong and where, without the decoder's own words for it.
-    private static func text(of error: any Error) -> String {
-        func place(_ path: [any CodingKey]) -> String {
-            path.isEmpty
-                ? "" : path.map { $0.intValue.map { "[\($0)]" } ?? $0.stringValue }.joined(separator: ".") + ": "
-        }
-        switch error as? DecodingError {
-        case .keyNotFound(let key, let context): return "\(place(context.codingPath))\"\(key.stringValue)\" is missing"
-        case .typeMismatch(_, let context), .valueNotFound(_, let context), .dataCorrupted(let context):
-            return place(context.codingPath) + context.debugDescription
-        default: return "\(error)"
-        }
     }
 }

@@ -92,18 +92,7 @@ struct LocalDirectory: Hashable, Sendable {
     }
 
     /// ` --data DIR` where it is not the default, for commands that are shown.
-    var flag: String { path == KnownCluster.defaultDirectory ? "" : " --data \(Self.shellQuoted(path))" }
-
-    static func shellQuoted(_ text: String) -> String {
-        let plain = text.utf8.allSatisfy { byte in
-            byte >= UInt8(ascii: "a") && byte <= UInt8(ascii: "z")
-                || byte >= UInt8(ascii: "A") && byte <= UInt8(ascii: "Z")
-                || byte >= UInt8(ascii: "0") && byte <= UInt8(ascii: "9")
-                || [UInt8(ascii: "/"), UInt8(ascii: "."), UInt8(ascii: "-"), UInt8(ascii: "_"), UInt8(ascii: ":")]
-                    .contains(byte)
-        }
-        return plain && !text.isEmpty ? text : "'" + text.replacing("'", with: "'\\''") + "'"
-    }
+    var flag: String { path == KnownCluster.defaultDirectory ? "" : " --data \(path.shellQuoted)" }
 }
 
 /// Held as long as a `coterie local up` runs; the kernel takes it back with the process.

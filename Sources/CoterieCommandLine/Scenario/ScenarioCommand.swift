@@ -49,7 +49,7 @@ extension Scenario {
         do throws(ScenarioError) {
             self = try ScenarioFile.read(file)
         } catch {
-            throw CommandFailure(.badData, error.description)
+            throw CommandFailure(.badData, error.description.printable)
         }
     }
 }
@@ -72,7 +72,7 @@ struct ScenarioCheckCommand: ParsableCommand {
             do throws(ScenarioError) {
                 _ = try ScenarioFile.read(file)
             } catch {
-                problems.append(error.description)
+                problems.append(error.description.printable)
             }
         }
         guard problems.isEmpty else { throw CommandFailure(.badData, problems.joined(separator: "\n")) }
@@ -97,7 +97,7 @@ struct ScenarioListCommand: ParsableCommand {
         for scenario in scenarios {
             let only = scenario.stages == ScenarioStage.allCases ? "" : " (\(scenario.stages[0].rawValue) only)"
             let padding = String(repeating: " ", count: width - scenario.path.count)
-            Output.standard.line("\(scenario.path)\(padding)  \(scenario.title)\(only)")
+            Output.standard.line("\(scenario.path.printable)\(padding)  \(scenario.title.printable)\(only)")
         }
     }
 }

@@ -42,45 +42,30 @@ struct ScenarioResult {
         let seconds = "\(time.milliseconds / 1_000).\(time.milliseconds % 1_000 / 100)"
         let clock = stage == .simulator ? "s of virtual time" : "s"
         var lines = [
-            "\(mark)  \(scenario.title): seed \(seed), \(requests) requests (\(ok) ok, \(refused) refused, "
+            "\(mark)  \(scenario.title.printable): seed \(seed), \(requests) requests (\(ok) ok, \(refused) refused, "
                 + "\(unknown) unknown), \(seconds) \(clock)"
         ]
         guard status != .ok else { return lines }
         lines += violations.map { "  promise broken: \($0)" }
         lines += pending.map { "  not at rest: \($0)" }
-        lines += unmet.map { "  \(scenario.path):\($0)" }
+        lines += unmet.map { "  \(scenario.path):\($0)".printable }
         lines.append(
-            "  replay: \(ProgramName.text) scenario run \(LocalDirectory.shellQuoted(scenario.path)) "
+            "  replay: \(ProgramName.text) scenario run \(scenario.path.shellQuoted) "
                 + "--on \(stage.rawValue) --seed \(seed) --trace")
         return lines
     }
 
     /// One JSON object on one line.
     private var json: String {
-        let texts: ([String]) -> String = { "[\($0.map(Self.quoted).joined(separator: ","))]" }
+        let texts: ([String]) -> String = { "[\($0.map(\.quoted).joined(separator: ","))]" }
         let fields = [
-            "\"file\":\(Self.quoted(scenario.path))", "\"title\":\(Self.quoted(scenario.title))",
-            "\"stage\":\(Self.quoted(stage.rawValue))", "\"seed\":\(seed)", "\"status\":\(status.rawValue)",
-            "\"verdict\":\(Self.quoted("\(status)"))", "\"requests\":\(requests)", "\"ok\":\(ok)",
+            "\"file\":\(scenario.path.quoted)", "\"title\":\(scenario.title.quoted)",
+            "\"stage\":\(stage.rawValue.quoted)", "\"seed\":\(seed)", "\"status\":\(status.rawValue)",
+            "\"verdict\":\("\(status)".quoted)", "\"requests\":\(requests)", "\"ok\":\(ok)",
             "\"refused\":\(refused)", "\"unknown\":\(unknown)", "\"milliseconds\":\(time.milliseconds)",
             "\"violations\":\(texts(violations))", "\"pending\":\(texts(pending))",
             "\"unmet\":\(texts(unmet.map(\.description)))",
         ]
         return "{\(fields.joined(separator: ","))}"
-    }
-
-    private static func quoted(_ text: String) -> String {
-        var out = "\""
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "\"": out += "\\\""
-            case "\\": out += "\\\\"
-            case "\n": out += "\\n"
-            case "\t": out += "\\t"
-            case _ where scalar.value < 0x20: out += " "
-            default: out.unicodeScalars.append(scalar)
-            }
-        }
-        return out + "\""
     }
 }

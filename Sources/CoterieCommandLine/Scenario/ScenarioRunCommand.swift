@@ -46,7 +46,7 @@ struct ScenarioRunCommand: AsyncParsableCommand {
         for scenario in try paths.scenarios() {
             guard scenario.isPlayable(on: on) else {
                 left += 1
-                if !json { Output.standard.line("--  \(scenario.title): not for \(on.rawValue)") }
+                if !json { Output.standard.line("--  \(scenario.title.printable): not for \(on.rawValue)") }
                 continue
             }
             let first = seed ?? scenario.seed

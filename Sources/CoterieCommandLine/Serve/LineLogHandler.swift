@@ -45,13 +45,13 @@ struct LineLogHandler: LogHandler {
             let tail = fields.map { " " + output.styled("\($0.0)=", .dim) + Self.logfmt($0.1) }.joined()
             let name = level.rawValue.uppercased().padding(toLength: 8, withPad: " ", startingAt: 0)
             return "\(output.styled(String(time.dropFirst(11).dropLast()), .dim)) "
-                + "\(output.styled(name, Self.style(of: level))) \(Self.oneLine(message))\(tail)"
+                + "\(output.styled(name, Self.style(of: level))) \(message.printable)\(tail)"
         case .logfmt:
             let tail = fields.map { " \($0.0)=\(Self.logfmt($0.1))" }.joined()
             return "time=\(time) level=\(level.rawValue) msg=\(Self.logfmt(message))\(tail)"
         case .json:
             let pairs = [("time", time), ("level", level.rawValue), ("msg", message)] + fields
-            return "{" + pairs.map { "\(Self.json($0.0)):\(Self.json($0.1))" }.joined(separator: ",") + "}"
+            return "{" + pairs.map { "\($0.0.quoted):\($0.1.quoted)" }.joined(separator: ",") + "}"
         }
     }
 
@@ -76,46 +76,11 @@ struct LineLogHandler: LogHandler {
             + "\(two(parts.tm_hour)):\(two(parts.tm_min)):\(two(parts.tm_sec)).\(fraction)Z"
     }
 
-    /// Control characters escaped, so that nothing that is logged can begin a line of its own.
-    private static func oneLine(_ text: String) -> String {
-        guard text.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) else { return text }
-        return text.unicodeScalars.map { scalar in
-            switch scalar {
-            case "\n": "\\n"
-            case "\t": "\\t"
-            case "\r": "\\r"
-            default:
-                scalar.value < 0x20 || scalar.value == 0x7F
-                    ? "\\u{\(String(scalar.value, radix: 16))}" : String(scalar)
-            }
-        }.joined()
-    }
-
-    /// Bare where it has no space, quote or equals sign; else quoted.
+    /// Quoted where a parser could take part of it for another field.
     private static func logfmt(_ text: String) -> String {
-        let flat = oneLine(text)
-        guard flat.isEmpty || flat.contains(where: { $0 == " " || $0 == "\"" || $0 == "=" }) else { return flat }
-        return "\"" + flat.replacing("\"", with: "\\\"") + "\""
-    }
-
-    private static func json(_ text: String) -> String {
-        var result = "\""
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "\"": result += "\\\""
-            case "\\": result += "\\\\"
-            case "\n": result += "\\n"
-            case "\r": result += "\\r"
-            case "\t": result += "\\t"
-            default:
-                if scalar.value < 0x20 {
-                    let digits = String(scalar.value, radix: 16)
-                    result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-                } else {
-                    result.unicodeScalars.append(scalar)
-                }
-            }
+        let isBare = text.unicodeScalars.allSatisfy {
+            !$0.isControl && !$0.properties.isWhitespace && $0 != "\"" && $0 != "=" && $0 != "\\"
         }
-        return result + "\""
+        return isBare && !text.isEmpty ? text : text.quoted
     }
 }

@@ -19,15 +19,19 @@ struct DigestsCommand: ParsableCommand {
     @Option(help: ArgumentHelp("A file with the digests that are wanted.", valueName: "file"), completion: .file())
     var compare: String?
 
+    func validate() throws { try require("seeds", seeds, in: 1 ... 100_000) }
+
     func run() throws {
         guard let compare else {
             for line in try SeedDigests.lines(seeds) { Output.standard.line(line) }
             return
         }
-        guard let bytes = FileManager.default.contents(atPath: compare) else {
-            throw CommandFailure(.ioError, "--compare \(compare): cannot be read")
+        let text: String
+        do { text = try UserFile.text(at: compare, limit: 16 << 20) } catch { throw CommandFailure(error) }
+        let wanted = text.split(whereSeparator: \.isNewline).map(String.init)
+        guard !wanted.isEmpty else {
+            throw CommandFailure(.badData, "\(compare): has no digests, so nothing was compared")
         }
-        let wanted = String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
         let found = try SeedDigests.lines(UInt64(wanted.count))
         let differing = zip(wanted, found).filter { $0 != $1 }
         guard !differing.isEmpty else {

@@ -27,11 +27,30 @@ struct GrowthCommand: ParsableCommand {
     @Flag(help: "One JSON object, for scripts.") var json = false
 
     func validate() throws {
-        for count in nodes where !(4 ... 1_000).contains(count) {
-            throw ValidationError("--nodes \(count): 4 to 1000")
+        try require("partitions", partitions, in: LayoutLimits.partitions)
+        try require("seconds", seconds, in: 1 ... 10_000)
+        let limit = min(Self.maxBytes, FreeMemory.capacity)
+        for count in nodes {
+            try require("nodes", count, in: 4 ... 1_000)
+            let needed = Self.estimatedBytes(nodes: count, partitions: partitions(for: count))
+            guard needed <= limit else {
+                throw ValidationError(
+                    "--nodes \(count) with \(partitions(for: count)) partitions needs about \(needed >> 20) MiB of memory, "
+                        + "and the limit is \(limit >> 20) MiB: give fewer --nodes or --partitions")
+            }
         }
-        if seconds < 1 { throw ValidationError("--seconds \(seconds): at least 1") }
     }
+
+    /// The most memory that a run may take, on any machine.
+    private static let maxBytes = 16 << 30
+
+    /// Each simulated node has a connection to every other, and layout tables with a cell for each partition and member.
+    /// Fitted to two runs: 1.2 GB for 100 nodes with 4,096 partitions, and 15 GB for 1,000 nodes with 1,024.
+    private static func estimatedBytes(nodes: Int, partitions: Int) -> Int {
+        nodes * (nodes * (1_000 + 12 * partitions) + 1_700 * partitions)
+    }
+
+    private func partitions(for nodes: Int) -> Int { partitions ?? max(LayoutLimits.defaultPartitions, 4 * nodes) }
 
     func run() throws {
         var measured: [Row] = []
@@ -49,7 +68,7 @@ struct GrowthCommand: ParsableCommand {
     }
 
     private func measure(_ count: Int) throws -> Row {
-        let partitions = partitions ?? max(LayoutLimits.defaultPartitions, 4 * count)
+        let partitions = partitions(for: count)
         let cluster: GrowthRun
         do {
             cluster = try GrowthRun(nodes: count, partitions: partitions)

@@ -26,7 +26,7 @@ struct LawsCommand: AsyncParsableCommand {
     private static let share = 500
 
     func validate() throws {
-        if histories < 1 { throw ValidationError("--histories \(histories): at least 1") }
+        try require("histories", histories, in: 1 ... 100_000_000)
     }
 
     func run() async throws {

@@ -48,7 +48,7 @@ struct SimFlags: ParsableArguments {
     @Option(help: .hidden) var trapAt: UInt64?
 
     func validate() throws {
-        if let operations, operations < 1 { throw ValidationError("--operations \(operations): at least 1") }
+        try require("operations", operations, in: 1 ... 10_000_000)
         if members, !layouts { throw ValidationError("--members goes with --layouts") }
         if members, twoBadDisks {
             throw ValidationError("--two-bad-disks does not go with --members: the two might become most of the voters")

@@ -61,7 +61,7 @@ struct SimRunCommand: ParsableCommand {
             throw CommandFailure(
                 .failed,
                 "\(file) is not for the simulator: \(ProgramName.text) scenario run "
-                    + "\(LocalDirectory.shellQuoted(file)) --on processes")
+                    + "\(file.shellQuoted) --on processes")
         }
         let result = try SimulatorStage.play(scenario, seed: seed, trace: askedTrace)
         result.tell(on: .standard, asJSON: json)

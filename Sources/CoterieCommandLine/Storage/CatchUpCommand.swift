@@ -30,6 +30,8 @@ struct CatchUpCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How long catching up may take.", valueName: "seconds")) var patience = 300
 
     func validate() throws {
+        try require("value-bytes", valueBytes, in: 0 ... 16 << 20)
+        try require("patience", patience, in: 0 ... 1_000_000)
         guard (1 ... 100_000_000).contains(present) else {
             throw ValidationError("--present \(present): allowed are 1 to 100000000")
         }

@@ -36,6 +36,7 @@ struct CollectionsCommand: AsyncParsableCommand {
     private static let batch = 1_000
 
     func validate() throws {
+        try require("patience", patience, in: 0 ... 1_000_000)
         guard sizes.allSatisfy({ (1 ... 1_000_000).contains($0) }) else {
             throw ValidationError("--sizes: allowed are 1 to 1000000")
         }

@@ -34,6 +34,8 @@ struct TroubleCommand: AsyncParsableCommand {
     @Flag(help: "Tell what is not healed yet, once a second.") var verbose = false
 
     func validate() throws {
+        try require("parted", parted, in: 0 ... 1_000_000)
+        try require("patience", patience, in: 0 ... 1_000_000)
         for (name, value, allowed) in [("keys", keys, 16 ... 1_000_000), ("away", away, 1 ... 3_600)]
         where !allowed.contains(value) {
             throw ValidationError("--\(name) \(value): allowed are \(allowed.lowerBound) to \(allowed.upperBound)")

@@ -20,6 +20,7 @@ public struct Columns: Sendable {
 
     /// The lines, the header's titles dim on a terminal.
     public func lines(on output: Output) -> [String] {
+        let rows = rows.map { cells in cells.map { $0.escapingControls(keepingStyles: output.hasColor) } }
         let widths = alignments.indices.map { column in rows.map { Self.width(of: $0[column]) }.max() ?? 0 }
         return rows.enumerated().map { index, cells in
             var line = ""

@@ -38,7 +38,17 @@ public struct Output: Sendable {
     }
 
     /// Writes the text and a line's end, in one call, so that lines of several writers do not mix.
-    public func line(_ text: String = "") { write(text + "\n") }
+    /// Control characters are escaped, except newlines, tabs and styles. Users' text must be `printable` already.
+    public func line(_ text: String = "") {
+        write(text.escapingControls(keepingLayout: true, keepingStyles: hasColor) + "\n")
+    }
+
+    /// Writes a stored value: byte for byte to a file or a pipe; to a terminal as text that ends its line.
+    func write(value: [UInt8]) {
+        guard isTerminal else { return write(bytes: value) }
+        let text = String(decoding: value, as: UTF8.self).replacing("\r\n", with: "\n")
+        write(text.escapingControls(keepingLayout: true) + (text.hasSuffix("\n") ? "" : "\n"))
+    }
 
     /// Writes the text as it is.
     public func write(_ text: String) { write(bytes: Array(text.utf8)) }

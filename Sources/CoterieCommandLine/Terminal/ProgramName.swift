@@ -18,6 +18,6 @@ enum ProgramName {
         if let found, URL(fileURLWithPath: found).resolvingSymlinksInPath().path == own { return name }
         let base = folder.hasSuffix("/") ? folder : folder + "/"
         let shown = executable.hasPrefix(base) ? String(executable.dropFirst(base.count)) : executable
-        return LocalDirectory.shellQuoted(shown.contains("/") ? shown : "./" + shown)
+        return (shown.contains("/") ? shown : "./" + shown).shellQuoted
     }
 }

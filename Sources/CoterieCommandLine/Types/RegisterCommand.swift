@@ -53,7 +53,9 @@ struct RegisterCommand: AsyncParsableCommand {
         @OptionGroup var arguments: TypedKeyArguments
 
         func run() async throws {
-            try await RegisterCommand.request(arguments).read(hasNothing: true) { $0.map { [$0.shownLine] } ?? [] }
+            try await RegisterCommand.request(arguments).read(hasNothing: true, isVerbatim: true) {
+                $0.map { [$0.shownText] } ?? []
+            }
         }
     }
 }

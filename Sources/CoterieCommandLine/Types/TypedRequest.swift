@@ -73,7 +73,10 @@ struct TypedRequest<T: ReplicatedType> {
 
     /// Reads the value and prints what `lines` makes of it. Ends with exit code 3 where the type has no value of nothing
     /// (`hasNothing`), or where `lines` is nil: what was asked for is not in it.
-    func read(hasNothing: Bool = false, _ show: (T.Value) throws -> [String]?) async throws {
+    /// - Parameter isVerbatim: the line is a stored value, which a file or a pipe gets unchanged.
+    func read(
+        hasNothing: Bool = false, isVerbatim: Bool = false, _ show: (T.Value) throws -> [String]?
+    ) async throws {
         try await DataSession.run(arguments.cluster, flags, isWrite: false) { session in
             let found = try await key(session).read(options: flags.options)
             let lines = try show(found.value)
@@ -83,8 +86,10 @@ struct TypedRequest<T: ReplicatedType> {
                     name, datatype: T.name, found: found.isThere, value: try json(found.value),
                     context: found.context.text, receipt: ReceiptReport(found.receipt, isWrite: false, names: names))
                 Output.standard.line(try JSONText.of(report))
+            } else if isVerbatim {
+                for line in lines ?? [] { Output.standard.write(value: Array((line + "\n").utf8)) }
             } else {
-                for line in lines ?? [] { Output.standard.line(line) }
+                for line in lines ?? [] { Output.standard.line(line.printable) }
             }
             receipt(found.receipt, found.context.text, isWrite: false, session)
             if lines == nil || hasNothing && !found.isThere {
@@ -116,7 +121,7 @@ struct TypedRequest<T: ReplicatedType> {
             let done = "removed \(count) \(noun)\(count == 1 ? "" : "s")"
             return (
                 try await key.update(operation, seen: seen.context, id: id, options: options),
-                missing.isEmpty ? done : "\(done); not there: \(missing.joined(separator: ", "))"
+                missing.isEmpty ? done : "\(done); not there: \(missing.joined(separator: ", ").printable)"
             )
         }
     }
@@ -138,7 +143,7 @@ struct TypedRequest<T: ReplicatedType> {
                 Output.standard.line(try JSONText.of(report))
             } else {
                 Output.standard.line("\(name.text): \(done)")
-                if let value = updated.value { Output.standard.line(try json(value).line) }
+                if let value = updated.value { Output.standard.line(try json(value).line.printable) }
             }
             receipt(updated.receipt, nil, isWrite: true, session)
         }
@@ -214,8 +219,12 @@ struct TypedReport: Encodable {
 }
 
 extension ByteBuffer {
-    /// As a line: text as it is, other bytes as base64 in the form of JSON.
+    /// Text as it is; other bytes as base64 in the form of JSON.
+    var shownText: String { String(validating: readableBytesView, as: UTF8.self) ?? TypeJSON.json(self).line }
+
+    /// As one line of a list: text with control characters is a JSON string.
     var shownLine: String {
-        String(validating: readableBytesView, as: UTF8.self) ?? TypeJSON.json(self).line
+        let text = shownText
+        return text.hasControls ? text.quoted : text
     }
 }

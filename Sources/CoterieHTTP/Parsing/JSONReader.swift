@@ -11,12 +11,18 @@ import NIOCore
 
 extension JSONValue {
     /// Why bytes are refused, as the rest of a sentence about them.
-    struct Fault: Error, CustomStringConvertible {
-        let description: String
+    package struct Fault: Error, CustomStringConvertible {
+        package let reason: String
+        /// The byte at which reading stopped.
+        package let offset: Int
+
+        package var description: String { reason == Self.malformed ? "\(reason) at byte \(offset)" : reason }
+
+        fileprivate static let malformed = "is not JSON"
     }
 
     /// Reads UTF-8. Names that Unicode calls equivalent are one name. O(bytes).
-    init(parsing json: ByteBuffer) throws(Fault) {
+    package init(parsing json: ByteBuffer) throws(Fault) {
         var reader = JSONReader(Array(buffer: json))
         self = try reader.whole()
     }
@@ -43,7 +49,9 @@ private struct JSONReader {
     }
 
     private mutating func value(level: Int) throws(JSONValue.Fault) -> JSONValue {
-        guard level <= Self.mostLevels else { throw .init(description: "has more than \(Self.mostLevels) levels") }
+        guard level <= Self.mostLevels else {
+            throw .init(reason: "has more than \(Self.mostLevels) levels", offset: place)
+        }
         if take("[") {
             var values: [JSONValue] = []
             while try goesOn(until: "]", isFirst: values.isEmpty) { values.append(try value(level: level + 1)) }
@@ -55,7 +63,7 @@ private struct JSONReader {
             let name = try text()
             try expect(":")
             guard members.updateValue(try value(level: level + 1), forKey: name) == nil else {
-                throw .init(description: "has \"\(printable(name))\" twice in one object")
+                throw .init(reason: "has \"\(printable(name))\" twice in one object", offset: place)
             }
         }
         return .object(members)
@@ -123,5 +131,5 @@ private struct JSONReader {
         guard take(wanted) else { throw malformed(at: place) }
     }
 
-    private func malformed(at place: Int) -> JSONValue.Fault { .init(description: "is not JSON at byte \(place)") }
+    private func malformed(at place: Int) -> JSONValue.Fault { .init(reason: JSONValue.Fault.malformed, offset: place) }
 }

@@ -14,6 +14,11 @@ extension LatencyDistribution: Codable {
         func parameters(_ key: Form) throws -> KeyedDecodingContainer<Parameter> {
             try form.nestedContainer(keyedBy: Parameter.self, forKey: key)
         }
+        func pair(_ key: Form) throws -> any UnkeyedDecodingContainer {
+            let list = try form.nestedUnkeyedContainer(forKey: key)
+            guard let count = list.count, count != 2 else { return list }
+            throw DecodingError.dataCorruptedError(in: list, debugDescription: "takes two values, not \(count)")
+        }
         guard let key = form.allKeys.first, form.allKeys.count == 1 else {
             let forms = Form.allCases.map(\.rawValue).joined(separator: ", ")
             throw DecodingError.dataCorrupted(
@@ -22,7 +27,7 @@ extension LatencyDistribution: Codable {
         switch key {
         case .constant: self = .constant(try form.decode(Double.self, forKey: key))
         case .uniform:
-            var ends = try form.nestedUnkeyedContainer(forKey: key)
+            var ends = try pair(key)
             self = .uniform(from: try ends.decode(Double.self), to: try ends.decode(Double.self))
         case .exponential: self = .exponential(mean: try parameters(key).decode(Double.self, forKey: .mean))
         case .pareto:
@@ -32,7 +37,7 @@ extension LatencyDistribution: Codable {
                 shape: try pareto.decode(Double.self, forKey: .shape))
         case .mixture: self = .mixture(try form.decode([Part].self, forKey: key))
         case .sum:
-            var both = try form.nestedUnkeyedContainer(forKey: key)
+            var both = try pair(key)
             self = .sum(try both.decode(Self.self), try both.decode(Self.self))
         case .samples: self = .samples(try form.decode([Double].self, forKey: key))
         }
@@ -58,7 +63,12 @@ extension LatencyDistribution: Codable {
 }
 
 extension LatencyProfile: Codable {
-    private enum CodingKeys: String, CodingKey { case name, w, a, r, s, distance, acknowledges, answers, hasRoundTrips }
+    private enum CodingKeys: String, CodingKey, CaseIterable {
+        case name, w, a, r, s, distance, acknowledges, answers, hasRoundTrips
+    }
+
+    /// The members that its JSON object may have.
+    public static let fieldNames = CodingKeys.allCases.map(\.rawValue)
 
     /// `w` and `a` must be there; `r` and `s` are as `a` where they are not. `distance` puts coordinators beside a replica,
     /// `acknowledges` (and `answers`) makes them replicas.

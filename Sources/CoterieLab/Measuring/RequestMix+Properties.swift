@@ -19,10 +19,13 @@ extension RequestMix {
     public init(properties text: String, name: String) throws(RejectedText) {
         self.init(name: name)
         var (fields, bytes): (Int?, Int?) = (nil, nil)
-        for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
+        // The files are Java properties: a line ends in LF, CRLF or CR, and a colon may stand for the equals sign.
+        let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
+        for (index, line) in lines.enumerated() {
             let line = Self.trimmed(line)
             guard let first = line.first, first != "#", first != "!" else { continue }
-            let parts = line.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(Self.trimmed)
+            let parts = line.split(maxSplits: 1, omittingEmptySubsequences: false) { $0 == "=" || $0 == ":" }
+                .map(Self.trimmed)
             do throws(RejectedText) {
                 guard parts.count == 2 else { throw RejectedText("\"\(line)\" is not NAME=VALUE") }
                 switch parts[0] {

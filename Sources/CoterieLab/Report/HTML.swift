@@ -2,13 +2,17 @@
 
 enum HTML {
     static func escaped(_ text: String) -> String {
-        text.reduce(into: "") { escaped, character in
-            switch character {
+        // By scalars: a quote that is followed by a combining mark is no `Character` equal to a quote.
+        text.unicodeScalars.reduce(into: "") { escaped, scalar in
+            switch scalar {
             case "&": escaped += "&amp;"
             case "<": escaped += "&lt;"
             case ">": escaped += "&gt;"
             case "\"": escaped += "&quot;"
-            default: escaped.append(character)
+            case "\n", "\t": escaped.unicodeScalars.append(scalar)
+            case _ where scalar.properties.isBidiControl || scalar.properties.generalCategory == .control:
+                escaped += "\u{FFFD}"
+            default: escaped.unicodeScalars.append(scalar)
             }
         }
     }

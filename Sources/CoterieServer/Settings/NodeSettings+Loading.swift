@@ -27,9 +27,12 @@ extension NodeSettings {
         var loaded = Loaded(settings: NodeSettings(node: "", dataDirectory: "", cluster: file.cluster))
         let (fromEnvironment, warnings) = assignments(in: environment)
         loaded.warnings = warnings
-        for assignment in file.settings + fromEnvironment + flags {
-            try loaded.apply(assignment)
+        for assignment in file.settings { try loaded.apply(assignment) }
+        // A variable that a flag overrides is not read at all: it may be meant for another program.
+        for assignment in fromEnvironment where !flags.contains(where: { $0.setting.name == assignment.setting.name }) {
+            try loaded.apply(variable: assignment)
         }
+        for assignment in flags { try loaded.apply(assignment) }
         let name = loaded.settings.node
         // Who was there at the creation has to ask, too, where others have come or gone since: if its store is empty it knows
         // only those of then.
@@ -60,7 +63,7 @@ extension NodeSettings {
                 let flags = SettingsTable.all.map(\.flag) + others
                 throw SettingsError(
                     "there is no such flag" + NearestName.suggestion(for: parts[0], among: flags)
-                        + " (all settings: coterie serve --help-settings)", origin: .flag(word))
+                        + " (all settings: coterie serve --help-settings --all)", origin: .flag(word))
             }
             if case .flag = setting.kind, parts.count == 1, rest.first?.hasPrefix("--") ?? true {
                 // A switch that is named is on.
@@ -76,12 +79,13 @@ extension NodeSettings {
         return found
     }
 
-    /// The settings in `COTERIE_*`, and a warning for each other variable that is so called.
+    /// The settings in `COTERIE_*`, and a warning for each other variable with that prefix. An empty one is unset.
     private static func assignments(in environment: [String: String]) -> ([SettingAssignment], [String]) {
         var found: [SettingAssignment] = []
         var warnings: [String] = []
         let names = SettingsTable.all.map(\.environmentName)
-        for (name, text) in environment.sorted(by: { $0.key < $1.key }) where name.hasPrefix("COTERIE_") {
+        for (name, text) in environment.sorted(by: { $0.key < $1.key })
+        where name.hasPrefix("COTERIE_") && !text.isEmpty {
             if let setting = SettingsTable.all.first(where: { $0.environmentName == name }) {
                 found.append(SettingAssignment(setting, text, origin: .environment(name)))
             } else if !clientVariables.contains(name) {
@@ -105,6 +109,20 @@ extension NodeSettings.Loaded {
                 error.reason, origin: assignment.origin, setting: assignment.setting.name, value: assignment.text)
         }
         origins[assignment.setting.name] = assignment.origin
+    }
+
+    /// Kubernetes sets `COTERIE_RESP_PORT=tcp://…` in every pod beside a service that is called `coterie-resp`.
+    mutating func apply(variable: SettingAssignment) throws(SettingsError) {
+        let setting = variable.setting
+        guard setting.environmentName.hasSuffix("_PORT"), variable.text.hasPrefix("tcp://") else {
+            return try apply(variable)
+        }
+        guard origins[setting.name] != nil else {
+            throw SettingsError(
+                "is the address of a Kubernetes service, not a port: give \(setting.flag), or \(setting.name) in the file",
+                origin: variable.origin, setting: setting.name, value: variable.text)
+        }
+        warnings.append("\(variable.origin) is the address of a Kubernetes service and is ignored")
     }
 
     /// Larger values need larger objects and frames, where those are not set.

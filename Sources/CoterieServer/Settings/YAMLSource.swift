@@ -11,17 +11,18 @@ package struct YAMLSource {
 
     /// Reads a file. Errors name the file, and the place where it is not YAML.
     package static func read(_ path: String) throws(SettingsError) -> YAMLSource {
-        let text: String
+        let bytes: [UInt8]
         do {
-            text = try String(contentsOf: URL(fileURLWithPath: path), encoding: .utf8)
+            bytes = try UserFile.bytes(at: path, limit: YAMLExpansion.maxBytes)
         } catch {
-            if (error as? CocoaError)?.code == .fileReadNoPermission {
-                throw SettingsError("\(path): permission denied")
-            }
-            guard FileManager.default.fileExists(atPath: path) else {
-                throw SettingsError("\(path): there is no such file")
-            }
-            throw SettingsError("\(path): cannot be read as UTF-8 text")
+            throw SettingsError(error.description)
+        }
+        let text = String(decoding: bytes, as: UTF8.self)
+        guard text.utf8.elementsEqual(bytes) else {
+            let valid = zip(text.utf8, bytes).prefix { $0 == $1 }.count
+            let (line, column) = UserFile.position(of: valid, in: bytes)
+            throw SettingsError(
+                "is not UTF-8 text: save the file as UTF-8", origin: .file(path: path, line: line, column: column))
         }
         return try YAMLSource(text: text, path: path)
     }
@@ -29,7 +30,11 @@ package struct YAMLSource {
     package init(text: String, path: String) throws(SettingsError) {
         self.path = path
         do {
+            try YAMLExpansion.check(text)
             root = try Yams.compose(yaml: text)
+        } catch let error as YAMLExpansion.Excess {
+            throw SettingsError(
+                error.reason, origin: .file(path: path, line: error.mark?.line ?? 1, column: error.mark?.column ?? 1))
         } catch let error as YamlError {
             throw Self.settingsError(error, path: path)
         } catch {

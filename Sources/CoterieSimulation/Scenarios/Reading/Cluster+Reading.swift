@@ -96,7 +96,7 @@ extension ScenarioEnvironment {
         }
         if let outline = fields["clocks"] {
             let fields = try Fields(outline, "clocks", known: ScenarioCluster.clockNames)
-            process.skew = try fields.span("skew") ?? process.skew
+            process.skew = try fields.value("skew", ScenarioText.clockError) ?? process.skew
             process.drift = Int64(try fields.count("ppm", 0 ... 500_000) ?? Int(process.drift))
         }
     }

@@ -86,8 +86,9 @@ struct Fields {
         }
     }
 
-    func span(_ name: String) throws(ScenarioError) -> TimeSpan? { try value(name, SettingText.span) }
-    func size(_ name: String) throws(ScenarioError) -> Int? { try value(name, SettingText.size) }
+    func span(_ name: String) throws(ScenarioError) -> TimeSpan? { try value(name, ScenarioText.span) }
+    func size(_ name: String) throws(ScenarioError) -> Int? { try value(name, ScenarioText.size) }
+    func valueSize(_ name: String) throws(ScenarioError) -> Int? { try value(name, ScenarioText.valueSize) }
     func flag(_ name: String) throws(ScenarioError) -> Bool? { try value(name, SettingText.flag) }
 
     func quorum(_ name: String) throws(ScenarioError) -> Quorum? {
@@ -159,6 +160,36 @@ extension Outline {
 
 /// Texts that only scenarios have.
 enum ScenarioText {
+    /// Durations are added up and multiplied as nanoseconds in 64 bits.
+    static let longestSpan = TimeSpan.seconds(86_400)
+    /// Of a clock's skew or jump.
+    static let longestClockError = TimeSpan.seconds(50 * 365 * 86_400)
+
+    static func span(_ text: String) throws(RejectedText) -> TimeSpan { try span(text, atMost: longestSpan) }
+
+    static func clockError(_ text: String) throws(RejectedText) -> TimeSpan {
+        try span(text, atMost: longestClockError)
+    }
+
+    private static func span(_ text: String, atMost limit: TimeSpan) throws(RejectedText) -> TimeSpan {
+        let span = try SettingText.span(text)
+        guard span <= limit else { throw RejectedText("is longer than the limit of \(SettingText.text(of: limit))") }
+        return span
+    }
+
+    static func size(_ text: String) throws(RejectedText) -> Int { try size(text, atMost: 1 << 40) }
+
+    /// A value may exceed `limits.maxValueBytes`, so that a scenario can expect the refusal. It must fit a frame.
+    static func valueSize(_ text: String) throws(RejectedText) -> Int { try size(text, atMost: 32 << 20) }
+
+    private static func size(_ text: String, atMost limit: Int) throws(RejectedText) -> Int {
+        let size = try SettingText.size(text)
+        guard size <= limit else {
+            throw RejectedText("is larger than the limit of \(SettingText.text(ofSize: limit))")
+        }
+        return size
+    }
+
     static func permille(_ text: String) throws(RejectedText) -> Int {
         let refusal = RejectedText("is no share: give a percentage such as 10% or 0.5%, from 0% to 100%")
         guard text.hasSuffix("%") else { throw refusal }
@@ -187,15 +218,15 @@ enum ScenarioText {
         guard parts.count == 1 || parts.count == 2 else {
             throw RejectedText("is no size: give one such as 64, or a range such as 32 to 1KiB")
         }
-        let least = try SettingText.size(parts[0])
-        let most = parts.count == 2 ? try SettingText.size(parts[1]) : least
+        let least = try valueSize(parts[0])
+        let most = parts.count == 2 ? try valueSize(parts[1]) : least
         guard least <= most else { throw RejectedText("is a range that ends before it begins") }
         return least ... most
     }
 
-    /// A duration that may be negative.
+    /// The jump of a clock, which may be negative.
     static func signedSpan(_ text: String) throws(RejectedText) -> TimeSpan {
-        guard text.hasPrefix("-") else { return try SettingText.span(text) }
-        return TimeSpan(nanoseconds: -(try SettingText.span(String(text.dropFirst())).nanoseconds))
+        guard text.hasPrefix("-") else { return try clockError(text) }
+        return TimeSpan(nanoseconds: -(try clockError(String(text.dropFirst())).nanoseconds))
     }
 }

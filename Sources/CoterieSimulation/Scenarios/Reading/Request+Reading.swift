@@ -15,7 +15,7 @@ extension ActionReader {
         request.context = try fields.text("context")
         request.floor = try fields.text("floor")
         request.condition = try fields.choice("if", DirectedRequest.Condition.self)
-        request.bytes = try fields.size("bytes") ?? request.bytes
+        request.bytes = try fields.valueSize("bytes") ?? request.bytes
         request.waits = try fields.flag("wait") ?? true
         request.expected = try fields["expect"].map { (outline) throws(ScenarioError) in
             try ExpectedAnswer(reading: outline)

@@ -28,7 +28,7 @@ extension ScenarioSetting {
         ("membership.probeTimeout", span(\.replication.membership.probeTimeout)),
         ("membership.suspicionMultiplier", count(\.replication.membership.suspicionMultiplier, 1 ... 32)),
         ("membership.unconfirmedMultiplier", count(\.replication.membership.unconfirmedMultiplier, 1 ... 60)),
-        ("replication.maxClockSkew", span(\.replication.maxClockSkew)),
+        ("replication.maxClockSkew", span(\.replication.maxClockSkew, ScenarioText.clockError)),
         ("replication.maxLingeringReads", count(\.replication.maxLingeringReads, 0 ... 16_777_216)),
         ("replication.reconnectGrace", span(\.replication.reconnectGrace)),
         ("replication.rememberedRequests", count(\.replication.rememberedRequests, 1 ... 16_777_216)),
@@ -83,7 +83,10 @@ extension ScenarioSetting {
         }
     }
 
-    private static func span(_ field: any WritableKeyPath<RunPlan, TimeSpan> & Sendable) -> Setter {
-        { plan, text throws(RejectedText) in plan[keyPath: field] = try SettingText.span(text) }
+    private static func span(
+        _ field: any WritableKeyPath<RunPlan, TimeSpan> & Sendable,
+        _ read: @escaping @Sendable (String) throws(RejectedText) -> TimeSpan = ScenarioText.span
+    ) -> Setter {
+        { plan, text throws(RejectedText) in plan[keyPath: field] = try read(text) }
     }
 }

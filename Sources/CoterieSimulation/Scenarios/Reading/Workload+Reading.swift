@@ -29,7 +29,7 @@ extension WorkloadPlan {
         try readQuorums(fields, cluster)
         valueBytes = try fields.value("value bytes", ScenarioText.sizes) ?? valueBytes
         largeValues = try fields.permille("large values") ?? largeValues
-        largeValueBytes = try fields.size("large value bytes") ?? largeValueBytes
+        largeValueBytes = try fields.valueSize("large value bytes") ?? largeValueBytes
         floors = try fields.permille("floors") ?? floors
         returnBody = try fields.permille("return body") ?? returnBody
         forgetting = try fields.permille("forgetting") ?? forgetting
