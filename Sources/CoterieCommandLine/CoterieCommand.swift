@@ -34,15 +34,25 @@ public struct CoterieCommand: AsyncParsableCommand {
             78 bad configuration, 130 interrupted.
             """,
         version: CoterieVersion.current,
-        subcommands: [
-            PutCommand.self, GetCommand.self, DeleteCommand.self, CounterCommand.self, SetCommand.self,
-            MapCommand.self, FlagCommand.self, RegisterCommand.self, MaxCommand.self, MinCommand.self,
-            GrowOnlySetCommand.self, DistinctCountCommand.self, BoundedCounterCommand.self, TypeCommand.self,
-            ExplainCommand.self, RingCommand.self,
-            LocalCommand.self, ClusterCommand.self,
-            BenchCommand.self, CheckCommand.self, HistoryCommand.self, ServeCommand.self, DemoCommand.self,
-            CartCommand.self, LabCommand.self,
-            SimCommand.self, ScenarioCommand.self, StorageCommand.self,
+        subcommands: [ReferenceCommand.self],
+        groupedSubcommands: [
+            CommandGroup(name: "Run a cluster", subcommands: [LocalCommand.self, ServeCommand.self]),
+            CommandGroup(
+                name: "Data",
+                subcommands: [
+                    PutCommand.self, GetCommand.self, DeleteCommand.self, CounterCommand.self, SetCommand.self,
+                    MapCommand.self, FlagCommand.self, RegisterCommand.self, MaxCommand.self, MinCommand.self,
+                    GrowOnlySetCommand.self, DistinctCountCommand.self, BoundedCounterCommand.self,
+                ]),
+            CommandGroup(
+                name: "Operate",
+                subcommands: [ClusterCommand.self, TypeCommand.self, RingCommand.self, ExplainCommand.self]),
+            CommandGroup(
+                name: "Experiment",
+                subcommands: [
+                    DemoCommand.self, CartCommand.self, BenchCommand.self, CheckCommand.self, HistoryCommand.self,
+                    LabCommand.self, SimCommand.self, ScenarioCommand.self, StorageCommand.self,
+                ]),
         ])
 
     public init() {}
@@ -68,8 +78,9 @@ public struct CoterieCommand: AsyncParsableCommand {
         } catch is Interrupted {
             Foundation.exit(ExitStatus.interrupted.rawValue)
         } catch {
-            guard let form = formOfValue(refusedBy: error) else { exit(withError: error) }
-            Output.error.line("\(fullMessage(for: error))\n\(form)")
+            guard exitCode(for: error) != .success else { exit(withError: error) }
+            let lines = [fullMessage(for: error), formOfValue(refusedBy: error) ?? ""].filter { !$0.isEmpty }
+            for line in lines { Output.error.line(line) }
             Foundation.exit(exitCode(for: error).rawValue)
         }
     }

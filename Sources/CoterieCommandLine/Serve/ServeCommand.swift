@@ -41,8 +41,11 @@ struct ServeCommand: AsyncParsableCommand {
 
     @OptionGroup var joining: JoiningOptions
 
-    @Flag(name: .long, help: "Show every setting: name, flag, environment variable, range, default.")
+    @Flag(name: .long, help: "Show the common settings: name, flag, environment variable, range, default.")
     var helpSettings = false
+
+    @Flag(name: .long, help: "With --help-settings: show every setting.")
+    var all = false
 
     @Flag(name: .long, help: "Show the settings that this node would have, and where each comes from; start nothing.")
     var showSettings = false
@@ -52,14 +55,18 @@ struct ServeCommand: AsyncParsableCommand {
         help: ArgumentHelp("Any setting of --help-settings, as --name value.", valueName: "--setting value"))
     var settingFlags: [String] = []
 
+    func validate() throws {
+        if all, !helpSettings { throw ValidationError("--all goes with --help-settings") }
+    }
+
     func run() async throws {
         if helpSettings {
-            Output.standard.write(SettingsHelp.text())
+            Output.standard.write(SettingsHelp.text(listing: all ? SettingsTable.all : SettingsHelp.common))
             return
         }
         let loaded = try load(environment: ProcessInfo.processInfo.environment)
         if showSettings {
-            Output.standard.write(SettingsHelp.text(of: loaded))
+            Output.standard.write(SettingsHelp.text(of: loaded).escapingControls(keepingLayout: true))
             return
         }
         var settings = loaded.settings
@@ -101,7 +108,9 @@ struct ServeCommand: AsyncParsableCommand {
                     "is missing: give the YAML file with the cluster's definition "
                         + "(coterie serve --help-settings shows one), or --join", setting: "--config")
             }
-            if !seeds.isEmpty { file.joined.append(try joining.member(named: node ?? "")) }
+            if !seeds.isEmpty {
+                file.joined.append(try joining.member(named: node ?? environment["COTERIE_NODE"] ?? ""))
+            }
             var loaded = try NodeSettings.load(file: file, environment: environment, flags: flags)
             if !seeds.isEmpty { loaded.settings.joining?.seeds = seeds }
             return loaded

@@ -1,15 +1,26 @@
-// What `coterie serve --help-settings` prints: the whole table.
+// What `coterie serve --help-settings` prints.
 
 /// Text about settings.
 public enum SettingsHelp {
-    /// Every setting with its flag, environment variable, what it takes and its default.
-    public static func text() -> String {
+    /// The settings that operators need; the others tune internals.
+    public static let common = SettingsTable.all.filter { commonNames.contains($0.name) }
+
+    private static let commonNames: Set = [
+        "node", "data", "durability", "eventLoops", "listenHost", "logLevel", "logFormat", "limits.maxValueBytes",
+        "limits.maxSiblings", "limits.defaultTimeout", "limits.maxHeldBytes", "replication.maxClockSkew",
+        "replication.maxHintBytes", "background.operationsPerSecond", "background.bytesPerSecond",
+        "storage.compactionSpareBytes", "storage.recentBytes", "http.maxConnections", "riak.port", "resp.port",
+        "resp.maxConnections",
+    ]
+
+    /// Each setting with its flag, environment variable, allowed values and default.
+    public static func text(listing settings: [Setting] = SettingsTable.all) -> String {
         var lines = [
-            "Settings of a node. Strongest first: flags, environment variables, the YAML file (--config), defaults.",
+            "Settings of a node. Precedence: flags, then environment variables, the YAML file (--config), defaults.",
             "Sizes: bytes, or a number with KiB, MiB, GiB. Durations: a number with us, ms, s, m, h.",
-            "A setting that takes true or false is true where its flag has no value.",
+            "A setting that takes true or false is true if its flag has no value.",
         ]
-        for setting in SettingsTable.all {
+        for setting in settings {
             lines.append("")
             lines.append("\(setting.name)")
             lines.append("    \(setting.documentation)")
@@ -17,10 +28,14 @@ public enum SettingsHelp {
             let usual = setting.defaultText
             lines.append("    takes: \(setting.kind)\(usual.isEmpty ? "" : "   default: \(usual)")")
         }
+        if settings.count < SettingsTable.all.count {
+            let more = SettingsTable.all.count - settings.count
+            lines += ["", "\(more) more settings tune internals: coterie serve --help-settings --all"]
+        }
         lines += [
             "",
             "In YAML, sections are mappings (limits: {maxValueBytes: 1MiB}), and the section cluster, which has no flags,",
-            "is the creation of the cluster, the same on every node:",
+            "defines the cluster's first members. It is the same on every node:",
             "",
             "cluster:",
             "  name: local",
