@@ -4,7 +4,8 @@
 # make build      the debug build
 # make test       all tests, in two passes, then make sim; a few minutes after the builds
 # make check      lint, import check, rules of the house, links: what a review would ask for
-# make lint       the formatter's opinion, changing nothing
+# make lint       swift-format for Swift and ruff for Python, changing nothing
+# make reference  regenerates docs/reference/settings.md and commands.md from the program
 # make format     the formatter's will
 # make bench      a cluster of three beside redis-server under one load: ratios, CPU, latency, doors; what is asked and what is met (BENCH_FLAGS=--quick)
 # make scale      how speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys, large collections, faults, memory, expiry, long commands and many keys (SCALE_FLAGS="--keys 10000000")
@@ -153,7 +154,7 @@ PROFILE := Tests/Benchmarks/coterie.profdata
 profile-guided = $(call if-taken,-Xfrontend -ir-profile-use=$(PROFILE)) \
     $(call if-taken,-Xllvm -profile-summary-cutoff-hot=999000 -Xllvm -enable-ext-tsp-block-placement)
 
-.PHONY: help run demo release build test check lint format bench parts profile start-order scale sim random races digests scenario \
+.PHONY: reference help run demo release build test check lint format bench parts profile start-order scale sim random races digests scenario \
     scenario-processes soak deletes trouble rebalance catch-up restarts lab collections clients riak-client redis-tools connections python \
     deps browser redis-cli clean
 
@@ -185,8 +186,18 @@ check: deps lint
 	$(COMPILE) $(BUILD) $(CHECKED) --build-tests
 	$(SWIFT) test $(BUILD) --skip-build --filter CoteriePurityTests
 
-lint:
+RUFF_VERSION := 0.17.8
+RUFF := $(PRODUCTS)/ruff-$(RUFF_VERSION)/bin/ruff
+$(RUFF): | python
+	python3 -m venv $(PRODUCTS)/ruff-$(RUFF_VERSION)
+	$(@D)/python -m pip install -q --disable-pip-version-check ruff==$(RUFF_VERSION)
+
+lint: $(RUFF)
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests
+	$(RUFF) check --no-cache .
+
+reference: build
+	$(DEBUG_SCRATCH)/debug/coterie reference docs/reference
 
 format:
 	$(SWIFT) format format --in-place --recursive --parallel Package.swift Sources Tests
