@@ -16,22 +16,22 @@ import Foundation
 public struct CoterieCommand: AsyncParsableCommand {
     public static let configuration = CommandConfiguration(
         commandName: "coterie",
-        abstract: "A leaderless key-value store: any node takes any request.",
+        abstract: "A leaderless key-value store: any node serves any request.",
         discussion: """
             Examples:
               coterie local up                          five nodes on this machine
-              coterie cluster status                    who is there, who owns how much
-              coterie counter incr pages home           a value that merges by itself
-              coterie ring carts alice                  where a key lives
-              coterie explain carts alice               why it is as it is
+              coterie cluster status                    members, health and ownership
+              coterie counter incr pages home           a replicated counter
+              coterie ring carts alice                  which nodes own a key
+              coterie explain carts alice               what each replica holds, and why
               coterie demo                              a tour on a real cluster
               coterie sim swarm                         simulated clusters under faults
               coterie lab advise --survive zone         which quorums to ask for
 
-            Exit codes: 0 done, 1 failed, 3 not found, 4 outcome unknown, 5 quorum not met, 6 precondition failed, \
-            20 promise broken, 21 not at rest, 22 runs differ, 23 crashed, 24 expectation failed, \
-            64 bad usage, 65 malformed data, 67 no member any more, 69 not reachable, 73 cannot create, 74 io error, 75 in use, \
-            78 bad configuration, 130 interrupted.
+            Exit codes: 0 done, 1 failed, 3 not found, 4 outcome unknown, 5 quorum not met, 6 precondition failed, 20 \
+            property violated, 21 not converged, 22 runs differ, 23 crashed, 24 expectation failed, 64 bad usage, 65 \
+            malformed data, 67 no longer a member, 69 not reachable, 73 cannot create, 74 io error, 75 in use, 78 bad \
+            configuration, 130 interrupted.
             """,
         version: CoterieVersion.current,
         subcommands: [ReferenceCommand.self],

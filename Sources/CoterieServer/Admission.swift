@@ -50,8 +50,8 @@ final class Admission: @unchecked Sendable {
     func ask() async throws -> Layout? {
         logger.notice(
             isMember
-                ? "the store is empty: asks for the newest layout"
-                : "asks to be taken in: see coterie cluster plan, then coterie cluster commit",
+                ? "the store is empty: requesting the newest layout"
+                : "waiting to join: run coterie cluster plan, then coterie cluster commit",
             metadata: ["seeds": "\(joining.seeds.map(\.description).joined(separator: ","))"])
         return try await eventLoop.flatSubmit {
             self.connect()

@@ -185,7 +185,7 @@ public final class CoterieNode: Sendable {
 
     private func announce(_ core: NodeCore) {
         if settings.transport.allowsFaults {
-            logger.warning("faults are allowed: whoever reaches the HTTP door can cut and slow this node's links")
+            logger.warning("faults are allowed: any HTTP client can cut and delay this node's links")
         }
         let member = core.member
         logger.notice(

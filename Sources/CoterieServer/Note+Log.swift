@@ -11,11 +11,11 @@ extension Note {
         switch self {
         case .serving: logger.info("in service")
         case .quarantined:
-            logger.warning("the store was lost: nothing is served until it is refilled by the other owners")
+            logger.warning("the store was lost: nothing is served until it is rebuilt from the other owners")
         case .refillProgress(let done, let of):
             // Some twenty lines, however many parts there are.
             if done == of || done % max(1, of / 20) == 0 {
-                logger.info("refilling", metadata: ["done": "\(done)", "of": "\(of)"])
+                logger.info("rebuilding", metadata: ["done": "\(done)", "of": "\(of)"])
             }
         case .identityRenewed(let reason): logger.warning("new identity", metadata: ["reason": "\(reason)"])
         case .writtenOff(let key): logger.warning("a lost record is written off", metadata: ["key": "\(key)"])
@@ -24,7 +24,7 @@ extension Note {
                 "a record is corrupt",
                 metadata: ["file": "\(fault.file)", "offset": "\(fault.offset)", "reason": "\(fault.reason)"])
         case .digestDisagrees(let group):
-            logger.error("the index is not what was stored", metadata: ["group": "\(group)"])
+            logger.error("the index does not match the stored records", metadata: ["group": "\(group)"])
         case .writesRefused(let failure): logger.error("writes are refused", metadata: ["reason": "\(failure)"])
         case .writesAccepted: logger.notice("writes are accepted again")
         case .manySiblings(let key, let count):
@@ -44,7 +44,7 @@ extension Note {
         case .slotTakenOver(let move, let keys, let bytes):
             logger.info("slot taken over", metadata: ["slot": "\(move)", "keys": "\(keys)", "bytes": "\(bytes)"])
         case .partitionEmptied(let partition):
-            logger.info("what was left of a partition is removed", metadata: ["partition": "\(partition)"])
+            logger.info("removed the data of a partition that moved away", metadata: ["partition": "\(partition)"])
         case .layoutRefused(let epoch, let reason):
             logger.error(
                 "a new layout cannot be served; this node stays at the old one",
@@ -65,9 +65,9 @@ extension Note {
             logger.warning("gossip cannot be read", metadata: ["from": "\(member)", "reason": "\(reason)"])
         case .clockIsWrong(let ahead):
             logger.warning(
-                "this node's clock is not that of most others",
+                "this node's clock disagrees with the majority",
                 metadata: ["seconds_ahead": "\(ahead.milliseconds / 1_000)"])
-        case .clockIsRight: logger.notice("this node's clock is that of most others again")
+        case .clockIsRight: logger.notice("this node's clock agrees with the majority again")
         }
     }
 }

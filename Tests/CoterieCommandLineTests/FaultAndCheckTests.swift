@@ -104,7 +104,7 @@ struct FaultAndCheckTests {
             #expect(history.records.contains { $0.outcome == .ok && $0.action.isWrite })
             #expect(history.keyCount == 6)
             let judged = try await Binary.run(["history", "judge", "run.jsonl"], in: scratch)
-            #expect(judged.status == 0 && judged.output.contains("All laws hold."), "\(judged.output)")
+            #expect(judged.status == 0 && judged.output.contains("All properties hold."), "\(judged.output)")
             let converted = try await Binary.run(["history", "convert", "run.jsonl"], in: scratch)
             #expect(converted.output == scratch.read("run.edn"))
         }
@@ -122,7 +122,7 @@ struct FaultAndCheckTests {
             }
             kill(check.process.processIdentifier, SIGINT)
             let ran = await check.end()
-            #expect(ran.status == 130 && ran.output.contains("All laws hold"), "\(ran)")
+            #expect(ran.status == 130 && ran.output.contains("All properties hold"), "\(ran)")
             #expect(try History(file: scratch.path + "/run.jsonl", .json).records.count > 50)
         }
     }
@@ -148,7 +148,7 @@ struct FaultAndCheckTests {
         }
         try history.export(to: scratch.path + "/deleted.jsonl", .json)
         let judged = try await Binary.run(["history", "judge", "deleted.jsonl"], in: scratch)
-        #expect(judged.status == 0 && judged.output.contains("All laws hold."), "\(judged.output)")
+        #expect(judged.status == 0 && judged.output.contains("All properties hold."), "\(judged.output)")
     }
 
     @Test func aHistoryThatLostAWriteIsRejected() async throws {

@@ -138,7 +138,7 @@ import Testing
             ["lab", "run", "--sweep", "n=3,r=2,w=2", "--history"] + Self.quick, in: scratch)
         #expect(ran.status == 0, "\(ran.errors)")
         let judged = try await Binary.run(["history", "judge", "lab-results/history-n3-r2-w2.jsonl"], in: scratch)
-        #expect(judged.status == 0 && judged.output.contains("All laws hold"), "\(judged.output)\(judged.errors)")
+        #expect(judged.status == 0 && judged.output.contains("All properties hold"), "\(judged.output)\(judged.errors)")
         let log = scratch.read("lab-results/latencies.hlog").split(separator: "\n")
         #expect(log.filter { $0.hasPrefix("Tag=") && $0.contains(",HISTFAA") }.count == 2)
     }

@@ -43,4 +43,12 @@ import Testing
         #expect(common.contains("--resp-port") && !common.contains("--membership-gossip-fanout"))
         #expect(all.ranges(of: "takes:").count == SettingsTable.all.count)
     }
+
+    @Test func theHelpUsesStandardTerms() {
+        // After a space, so that the names of settings and flags do not count.
+        let jargon = #/ (markers?|arrears|refill\w*|stand-ins?|lifetimes?|judged|a law|processor time|the doors?)\b/#
+        for text in [CoterieCommand._dumpHelp(), SettingsHelp.text()] {
+            #expect(text.matches(of: jargon).map { String($0.output.0) } == [])
+        }
+    }
 }

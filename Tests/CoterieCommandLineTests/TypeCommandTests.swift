@@ -175,7 +175,7 @@ struct TypeCommandTests {
             #expect(explained.output.contains(#/(?m)ago  n\d wrote n\d#\d+: replaced n\d#\d+/#))
             #expect(try await Binary.run(["local", "kill", "n2"], in: scratch).status == 0)
             let without = try await Binary.run(words("explain users online --type sets"), in: scratch)
-            #expect(without.output.contains("n2  does not tell: "))
+            #expect(without.output.contains("n2  no answer: "))
             let unknown = try await Binary.run(words("explain users nobody --type sets"), in: scratch)
             #expect(unknown.status == 3)
         }

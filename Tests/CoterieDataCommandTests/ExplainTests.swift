@@ -159,7 +159,7 @@ private func remove(_ element: String) -> SetOperation { .remove(ByteBuffer(stri
         var owners = try Owners("counter")
         try owners.perform(CounterOperation.add(5), at: 1, 1)
         let text = owners.text(silent: [3: "connection refused"])
-        #expect(text[4] == "n3  does not tell: connection refused")
+        #expect(text[4] == "n3  no answer: connection refused")
         #expect(text.contains("●  n1#1   +5    -        -         ●   ·   ?"))
         #expect(text.last == "● live   ○ seen, its value is gone   · not seen   ? not told")
     }

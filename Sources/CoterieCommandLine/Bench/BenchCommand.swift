@@ -13,22 +13,21 @@ struct BenchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bench", abstract: "Measure a cluster's throughput and latency.",
         discussion: """
-            Closed loop (the default): connections × pipeline requests are kept under way; each answer makes the next \
-            request. It finds the throughput. Open loop (--rate): requests arrive at random (Poisson) whatever the \
-            answers do, and latency counts from the moment a request was due, so that a stall is seen by all whom it \
-            delays. It finds the latency at a load. What is under way at the end is waited for: it counts for \
-            latencies and outcomes, but not for the rate.
+            A closed loop (the default) measures throughput: connections × pipeline requests are in flight, and each \
+            response starts the next request. An open loop (--rate) measures latency at a given load: requests arrive \
+            at random (Poisson), and latency counts from the time a request was due. Requests in flight at the end \
+            count for latencies and outcomes, but not for the rate.
 
-            Before the measurement every key is looked at, and written where the workload reads and there is not \
-            exactly one value. A put replaces what this run has last seen of its key; with --blind it carries no \
-            context, and leaves siblings in a bucket type that keeps them. A blind run remembers nothing of its keys, \
-            and writes them without a look: that suits millions.
+            Before the measurement, every key is read, and is written if the workload reads it and it does not have \
+            exactly one value. A put replaces the value that this run last saw. With --blind a put has no context, so \
+            it can create siblings; a blind run keeps no state per key and suits millions of keys.
 
             Workloads of YCSB are ycsb-a (half updates), b (5 % updates), c (reads alone), d (5 % inserts, the newest \
             are read), f (half read, change, write: two requests), or a file of YCSB's.
 
-            The native client sends each request to an owner. Through the other doors connections are spread over \
-            the nodes, and runs are blind; --node HOST:PORT names the door's own port, which may be that of a Redis.
+            The native client sends each request to an owner. With the other protocols, connections are spread over \
+            the nodes and runs are blind; --node HOST:PORT then names that protocol's port, which may belong to a \
+            Redis server.
 
             Examples:
               coterie bench
@@ -41,16 +40,16 @@ struct BenchCommand: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "The protocol that is spoken.") var door = BenchDoor.native
+    @Option(help: "The client protocol.") var door = BenchDoor.native
     @Option(
-        help: ArgumentHelp("What is done: put, get, mixed, ycsb-a, b, c, d, f, or a file.", valueName: "name|file"),
+        help: ArgumentHelp("The workload: put, get, mixed, ycsb-a, b, c, d, f, or a file.", valueName: "name|file"),
         completion: .list(Self.plainWorkloads + RequestMix.core.map(\.name)))
     var workload = "mixed"
-    @Option(help: ArgumentHelp("Of a mixed workload, how many of 100 requests read.", valueName: "percent"))
+    @Option(help: ArgumentHelp("The percentage of reads in a mixed workload.", valueName: "percent"))
     var reads = 50
     @Option(help: ArgumentHelp("How many different keys (default: the workload's, or 100000).", valueName: "count"))
     var keys: Int?
-    @Option(help: "How keys are drawn (default: the workload's, or uniform). Of zipfian a few get most requests.")
+    @Option(help: "The key distribution (default: the workload's, or uniform).")
     var distribution: RequestMix.Popularity?
     @Option(help: ArgumentHelp("The skew of zipfian, more than 0 and less than 1.", valueName: "skew")) var theta = 0.99
     @Option(help: ArgumentHelp("Bytes of each value (default: the workload's, or 100).", valueName: "bytes"))
@@ -62,29 +61,30 @@ struct BenchCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How long to measure.", valueName: "time")) var duration = TimeFlag(span: .seconds(10))
     @Option(help: ArgumentHelp("How long to run before measuring.", valueName: "time"))
     var warmup = TimeFlag(span: .seconds(2))
-    @Option(help: ArgumentHelp("Measure so many requests instead of a time.", valueName: "requests")) var count: Int?
+    @Option(help: ArgumentHelp("Measure this many requests instead of a duration.", valueName: "requests")) var count:
+        Int?
     @Option(help: ArgumentHelp("Open loop: requests a second.", valueName: "requests")) var rate: Double?
-    @Option(help: ArgumentHelp("Open loop: so many requests arrive together, as a pipeline's do.", valueName: "count"))
+    @Option(help: ArgumentHelp("Open loop: requests that arrive together, as in a pipeline.", valueName: "count"))
     var burst = 1
-    @Option(help: ArgumentHelp("Connections; the native client has so many to each node.", valueName: "count"))
+    @Option(help: ArgumentHelp("Connections; per node for the native client.", valueName: "count"))
     var connections = 4
-    @Option(help: ArgumentHelp("Requests under way for each connection (closed loop).", valueName: "count"))
+    @Option(help: ArgumentHelp("Requests in flight per connection (closed loop).", valueName: "count"))
     var pipeline = 16
     @Option(help: ArgumentHelp("Threads of the client.", valueName: "count")) var threads = 1
 
     @Option(help: ArgumentHelp("Replicas that must answer a read.", valueName: "quorum")) var r: QuorumFlag?
     @Option(help: ArgumentHelp("Replicas that must acknowledge a write.", valueName: "quorum")) var w: QuorumFlag?
     @Option(help: ArgumentHelp("Owners that must have fsynced a write.", valueName: "quorum")) var dw: QuorumFlag?
-    @Option(help: ArgumentHelp("How long one request may take.", valueName: "time"))
+    @Option(help: ArgumentHelp("The timeout of one request.", valueName: "time"))
     var timeout = TimeFlag(span: .seconds(10))
-    @Flag(help: "Puts carry no context.") var blind = false
-    @Flag(inversion: .prefixedNo, help: "Look at all keys first, and write those that are needed.") var preload = true
-    @Option(help: ArgumentHelp("Decides keys and arrivals.", valueName: "number")) var seed: UInt64 = 1
+    @Flag(help: "Send puts without a context.") var blind = false
+    @Flag(inversion: .prefixedNo, help: "Read all keys first, and write the missing ones.") var preload = true
+    @Option(help: ArgumentHelp("The random seed for keys and arrivals.", valueName: "number")) var seed: UInt64 = 1
     @Option(
         help: ArgumentHelp(
             "Processes whose CPU time is shown (default: the nodes of the local cluster).", valueName: "pid,pid"))
     var pids: PidList?
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         let ranges: [(String, Int?, ClosedRange<Int>)] = [
@@ -100,7 +100,7 @@ struct BenchCommand: AsyncParsableCommand {
                 "--connections \(connections) --pipeline \(pipeline): at most 1000000 requests under way")
         }
         if door == .redis, let type {
-            throw ValidationError("--type \(type): all keys of the door redis have the bucket type redis")
+            throw ValidationError("--type \(type): all keys of the Redis protocol have the bucket type redis")
         }
         if let count, count < 1 { throw ValidationError("--count \(count): at least 1") }
         if let rate, !(rate > 0 && rate <= 10_000_000) {

@@ -111,7 +111,7 @@ struct BenchPlan: Sendable {
         let client =
             "\(threads) thread\(threads == 1 ? "" : "s"), "
             + "\(grouped(connections)) connection\(connections == 1 ? "" : "s") to "
-            + (door == .native ? "each node" : "the door \(door)")
+            + (door == .native ? "each node" : "the \(door) listener")
         let warmup = SettingText.text(of: warmup)
         if let rate {
             let together = burst == 1 ? "" : " (\(burst) at a time)"

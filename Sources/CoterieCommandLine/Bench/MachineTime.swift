@@ -43,7 +43,7 @@ struct MachineShare: Encodable, Sendable {
     let stolenPercent: Double
 
     var text: String {
-        let busy = "processors \(Int(busyPercent.rounded())) % busy"
+        let busy = "CPUs \(Int(busyPercent.rounded())) % busy"
         guard stolenPercent >= 0.5 else { return busy }
         return busy + ", and \(BenchReport.decimal(stolenPercent, 1)) % of their time taken by the machine's host"
     }

@@ -6,11 +6,11 @@ import CoterieServer
 
 struct CartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cart", abstract: "A shopping cart that never refuses an item, also in a partition.",
+        commandName: "cart", abstract: "Use an example shopping cart that stays writable in a network partition.",
         discussion: """
-            A cart is a map with a counter for each item, in the bucket carts of the bucket type maps. Any node takes an \
-            item; carts that grew apart come together by themselves. Without a verb it asks for what to do, until \
-            checkout or Ctrl-D.
+            A cart is a map with a counter for each item, in the bucket carts of the bucket type maps. Any node \
+            accepts an item, and carts that diverged merge automatically. Without a subcommand, it reads commands \
+            from the terminal until checkout or Ctrl-D.
 
             Examples:
               coterie cart add alice milk
@@ -28,7 +28,7 @@ struct CartCommand: AsyncParsableCommand {
     /// Which cart.
     struct Arguments: ParsableArguments {
         @OptionGroup var cluster: ClusterOptions
-        @Argument(help: "Whose cart.") var cart: String
+        @Argument(help: "The cart's owner.") var cart: String
     }
 
     static func amount(_ amount: Int64?) throws {
@@ -69,9 +69,9 @@ struct CartCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "remove", abstract: "Take an item out of a cart; ends with exit code 3 where it is not in it.",
+            commandName: "remove", abstract: "Remove an item from a cart; exits with 3 if it is not there.",
             discussion: """
-                Without --amount all of it goes that is seen now: what is added at the same time through another node \
+                Without --amount, the whole visible amount is removed. A concurrent addition through another node \
                 stays.
 
                 Examples:
@@ -107,7 +107,7 @@ struct CartCommand: AsyncParsableCommand {
                 """)
 
         @OptionGroup var arguments: Arguments
-        @Flag(help: "One JSON object, for scripts.") var json = false
+        @Flag(help: "Print one JSON object.") var json = false
 
         func run() async throws {
             try await CartCommand.with(arguments) { cart in
@@ -123,17 +123,16 @@ struct CartCommand: AsyncParsableCommand {
 
     struct CheckOut: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "checkout", abstract: "Take everything out of a cart that is seen in it.",
+            commandName: "checkout", abstract: "Remove all visible items from a cart.",
             discussion: """
-                What is added at the same time through another node stays in the cart. Ends with exit code 3 where the \
-                cart is empty.
+                A concurrent addition through another node stays in the cart. Exits with 3 if the cart is empty.
 
                 Examples:
                   coterie cart checkout alice
                 """)
 
         @OptionGroup var arguments: Arguments
-        @Flag(help: "One JSON object, for scripts.") var json = false
+        @Flag(help: "Print one JSON object.") var json = false
 
         func run() async throws {
             try await CartCommand.with(arguments) { cart in
@@ -156,7 +155,7 @@ struct CartCommand: AsyncParsableCommand {
             commandName: "shop", abstract: "Shop by hand: what to do is read from the terminal.", shouldDisplay: false)
 
         @OptionGroup var cluster: ClusterOptions
-        @Argument(help: "Whose cart.") var cart = "guest"
+        @Argument(help: "The cart's owner.") var cart = "guest"
 
         func run() async throws {
             var arguments = Arguments()

@@ -7,19 +7,18 @@ import CoterieServer
 struct CartDemoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo",
-        abstract: "What a partition does to a cart under three rules, on a real cluster.",
+        abstract: "Show how three conflict rules merge a cart after a network partition.",
         discussion: """
-            Starts five processes in a temporary directory on free ports, shops, parts the cluster, shops on both sides, \
-            heals it, and shows side by side what becomes of one history where the last writer wins, where siblings are \
-            united, and where the cart is a map of counters. Then the last ten of something are sold from both sides of \
-            another partition, ten times and not once more. Every claim is checked: exit code 0 only if all of them held. \
-            Everything is removed afterwards, also on Ctrl-C.
+            Starts five processes in a temporary directory on free ports, shops, partitions the network, shops on \
+            both sides, heals it, and shows side by side the result under last-writer-wins, merged siblings and a map \
+            of counters. It then sells a stock of ten from both sides of another partition without overselling. Every \
+            claim is checked: exit code 0 only if all of them held. Everything is removed afterwards, also on Ctrl-C.
 
             Examples:
               coterie cart demo
             """)
 
-    @Flag(name: .long, help: "Leave the directory with data and logs behind.")
+    @Flag(name: .long, help: "Keep the directory with data and logs.")
     var keep = false
 
     func run() async throws {

@@ -87,7 +87,7 @@ final class BlackBoxClients: Sendable {
             throw CommandFailure(error.exitStatus, "the cluster does not answer: \(error.message)")
         }
         guard let layout = client.layout else {
-            throw CommandFailure(.unreachable, "no node has told the layout of the cluster")
+            throw CommandFailure(.unreachable, "no node has sent the cluster's layout")
         }
         return layout
     }

@@ -11,15 +11,16 @@ import Foundation
 struct CheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
-        abstract: "Drive a running cluster and judge what its clients see by the simulator's checkers.",
+        abstract: "Put a running cluster under load and check its consistency.",
         discussion: """
-            Many sessions read, write and delete few keys in a fresh bucket; every request and answer is recorded. Then \
-            every key is read at r=all until its owners agree, and the history is judged: no acknowledged write lost, \
-            nothing resurrected, every read explained, receipts true. Kill, pause and part nodes meanwhile; all must \
-            run again at the end. Ctrl-C ends the load early, and what was seen is judged; a second one breaks off.
+            Many sessions read, write and delete few keys in a fresh bucket; every request and answer is recorded. \
+            Then every key is read at r=all until its owners agree, and the history is checked: no acknowledged write \
+            lost, nothing resurrected, every read explained, receipts true. You may kill, pause and partition nodes \
+            meanwhile; all must run again at the end. Ctrl-C ends the load early, and checks the history so far; a \
+            second Ctrl-C aborts.
 
-            Exit codes: 0 all laws hold, 20 a law is broken, 21 the cluster does not come to rest, 69 not reachable, \
-            130 interrupted.
+            Exit codes: 0 all properties hold, 20 a property is violated, 21 the cluster does not converge, 69 not \
+            reachable, 130 interrupted.
 
             Examples:
               coterie check
@@ -32,26 +33,29 @@ struct CheckCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How long the load lasts, 1 to 86400.", valueName: "seconds")) var seconds = 30
     @Option(help: ArgumentHelp("Client processes, 1 to 64: each a client library of its own.", valueName: "count"))
     var clients = 4
-    @Option(help: ArgumentHelp("Sessions, 1 to 4096: each does one thing after the other.", valueName: "count"))
+    @Option(help: ArgumentHelp("Sessions, 1 to 4096: each has one request in flight.", valueName: "count"))
     var sessions = 16
     @Option(help: ArgumentHelp("Keys, 1 to 100000; few, so that sessions collide.", valueName: "count")) var keys = 12
-    @Option(help: ArgumentHelp("Decides which requests are made.", valueName: "number")) var seed: UInt64 = 1
+    @Option(help: ArgumentHelp("The random seed for requests.", valueName: "number")) var seed: UInt64 = 1
     @Option(help: ArgumentHelp("The bucket type.", valueName: "type")) var type = BucketType.defaultName
     @Option(help: ArgumentHelp("r of all reads (default: many are drawn).", valueName: "quorum")) var r: QuorumFlag?
     @Option(help: ArgumentHelp("w of all writes (default: many are drawn).", valueName: "quorum")) var w: QuorumFlag?
-    @Option(help: ArgumentHelp("How long one request may take.", valueName: "time"))
+    @Option(help: ArgumentHelp("The timeout of one request.", valueName: "time"))
     var timeout = TimeFlag(span: .seconds(2))
     @Option(help: ArgumentHelp("The longest pause between two requests of a session.", valueName: "time"))
     var think = TimeFlag(span: .milliseconds(10))
-    @Option(help: ArgumentHelp("How long the cluster may take to agree in the end.", valueName: "time"))
+    @Option(help: ArgumentHelp("How long the cluster may take to converge at the end.", valueName: "time"))
     var patience = TimeFlag(span: .seconds(60))
-    @Option(help: ArgumentHelp("Operations that are kept; beyond, half of the keys are forgotten.", valueName: "count"))
+    @Option(
+        help: ArgumentHelp("The most operations to keep; above it, half of the keys are dropped.", valueName: "count"))
     var keep = 500_000
-    @Option(help: ArgumentHelp("Write the history there, as JSON lines.", valueName: "file"), completion: .file())
+    @Option(
+        help: ArgumentHelp("Write the history to this file, as JSON lines.", valueName: "file"), completion: .file())
     var history: String?
-    @Option(help: ArgumentHelp("Write the history there, as Jepsen's EDN.", valueName: "file"), completion: .file())
+    @Option(
+        help: ArgumentHelp("Write the history to this file, as Jepsen's EDN.", valueName: "file"), completion: .file())
     var edn: String?
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         let ranges: [(String, Int, ClosedRange<Int>)] = [

@@ -44,16 +44,16 @@ extension CheckRun.Report {
         ]
         if let failure = tally.firstFailure { lines.append("the first failure: \(failure)") }
         if verdict.history.dropped > 0 {
-            lines.append("\(grouped(verdict.history.dropped)) operations were not kept (--keep), nor judged")
+            lines.append("\(grouped(verdict.history.dropped)) operations were not kept (--keep), and were not checked")
         }
         if verdict.isOK {
-            lines.append(output.styled("All laws hold, and the owners of every key agree.", .bold, .green))
+            lines.append(output.styled("All properties hold, and the owners of every key agree.", .bold, .green))
         } else if !verdict.violations.isEmpty {
             let count = verdict.violations.count
             lines.append(output.styled("\(count) \(count == 1 ? "violation" : "violations"):", .bold, .red))
             lines += verdict.lines
         } else {
-            lines.append(output.styled("The cluster has not come to rest:", .bold, .red))
+            lines.append(output.styled("The cluster has not converged:", .bold, .red))
             lines += verdict.lines.map { "  \($0)" }
         }
         return lines

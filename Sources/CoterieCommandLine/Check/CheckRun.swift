@@ -80,7 +80,7 @@ struct CheckRun: Sendable {
             await running
             return isCut
         }
-        if isInterrupted { Output.error.line("interrupted; what was seen is judged (again to break off) …") }
+        if isInterrupted { Output.error.line("interrupted; checking the history so far (again to abort) …") }
         let elapsed = ContinuousClock().now - begin
         let reading = FinalReading(
             keys: source.keys, layout: layout, recorder: recorder, clients: clients, patience: patience)
@@ -90,7 +90,7 @@ struct CheckRun: Sendable {
             }
             try Task.checkCancellation()
             let history = recorder.history
-            return try await progress.during("the history is judged", seconds: nil) {
+            return try await progress.during("checking the history", seconds: nil) {
                 BlackBoxVerdict(
                     history, layout: layout, final: final,
                     maximumSiblings: Limits().maxSiblings * layout.replicas)

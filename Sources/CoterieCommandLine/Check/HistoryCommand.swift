@@ -10,7 +10,7 @@ import NIOCore
 
 struct HistoryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "history", abstract: "Judge and convert recorded histories.",
+        commandName: "history", abstract: "Check and convert recorded histories.",
         discussion: """
             Examples:
               coterie check --history run.jsonl
@@ -30,10 +30,10 @@ enum HistoryForm: String, ExpressibleByArgument, CaseIterable, Sendable {
 
 struct HistoryJudgeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "judge", abstract: "Hold a recorded history to the laws again.",
+        commandName: "judge", abstract: "Check a recorded history for consistency violations.",
         discussion: """
-            What is read at r=all after everything else counts as the final state of a key, as coterie check leaves it. \
-            Exit codes: 0 all laws hold, 20 a law is broken, 65 the file is malformed.
+            A read at r=all after all other operations on a key counts as its final state; coterie check records such \
+            reads. Exit codes: 0 all properties hold, 20 a property is violated, 65 the file is malformed or empty.
 
             Examples:
               coterie history judge run.jsonl
@@ -41,7 +41,7 @@ struct HistoryJudgeCommand: ParsableCommand {
             """)
 
     @Argument(help: ArgumentHelp("JSON lines.", valueName: "file"), completion: .file()) var file: String
-    @Option(help: ArgumentHelp("Copies that may be gone for good: disks that were wiped.", valueName: "count"))
+    @Option(help: ArgumentHelp("How many disks were wiped during the run.", valueName: "count"))
     var lostDisks = 0
     @Option(help: ArgumentHelp("How many siblings a key may have.", valueName: "count")) var siblings = 300
 
@@ -61,7 +61,7 @@ struct HistoryJudgeCommand: ParsableCommand {
         let output = Output.standard
         output.line("\(grouped(history.records.count)) operations on \(history.keyCount) keys")
         guard !violations.isEmpty else {
-            return output.line(output.styled("All laws hold.", .bold, .green))
+            return output.line(output.styled("All properties hold.", .bold, .green))
         }
         output.line(output.styled("\(violations.count) violations:", .bold, .red))
         for violation in violations {
@@ -75,15 +75,15 @@ struct HistoryJudgeCommand: ParsableCommand {
 
 struct HistoryConvertCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "convert", abstract: "Write a history in another form.",
+        commandName: "convert", abstract: "Write a history in another format.",
         discussion: """
             Examples:
               coterie history convert run.jsonl --to edn > run.edn
             """)
 
     @Argument(help: ArgumentHelp("The history.", valueName: "file"), completion: .file()) var file: String
-    @Option(help: "The form of the file: json (lines) or edn (Jepsen's).") var from = HistoryForm.json
-    @Option(help: "The form to write.") var to = HistoryForm.edn
+    @Option(help: "The input format: json (lines) or edn (Jepsen's).") var from = HistoryForm.json
+    @Option(help: "The output format.") var to = HistoryForm.edn
     @Option(help: ArgumentHelp("Where to write it (default: standard output).", valueName: "file"), completion: .file())
     var out: String?
 

@@ -5,7 +5,7 @@ import ArgumentParser
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Show who is there, who is alive, and what is missing where; change the members.",
+        abstract: "Show the cluster's health, and change its members.",
         discussion: """
             Examples:
               coterie cluster status

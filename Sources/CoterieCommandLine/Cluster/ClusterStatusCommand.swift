@@ -7,10 +7,10 @@ import CoterieServer
 
 struct ClusterStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Show each member: whether it is alive, what it lacks, what it waits for.",
+        commandName: "status", abstract: "Show each member's state, replication lag and pending work.",
         discussion: """
-            One node tells who is alive, and since when; every member that answers tells what it lacks of the others.
-            IN SYNC is how long ago a node last had all that the others had told it.
+            One node reports which members are alive, and since when. Each member that responds reports the writes it \
+            is missing. IN SYNC is how long ago a node last had every write that its peers had announced.
 
             Examples:
               coterie cluster status
@@ -20,7 +20,7 @@ struct ClusterStatusCommand: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Flag(name: .long, help: "One JSON object, for scripts.")
+    @Flag(name: .long, help: "Print one JSON object.")
     var json = false
 
     func run() async throws {

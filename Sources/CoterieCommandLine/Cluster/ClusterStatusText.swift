@@ -153,7 +153,7 @@ struct ClusterStatusText {
         guard !rows.isEmpty else { return [] }
         rows.sort { $0.missing.events > $1.missing.events }
         var columns = Columns([
-            ("MISSING AT", .left), ("TOLD BY", .left), ("PARTITION", .right), ("N", .right), ("EVENTS", .right),
+            ("MISSING AT", .left), ("REPORTED BY", .left), ("PARTITION", .right), ("N", .right), ("EVENTS", .right),
         ])
         for (at, missing) in rows.prefix(Self.mostMissing) {
             columns.add([at, missing.peer, "\(missing.partition)", "\(missing.n)", "\(missing.events)"])

@@ -6,9 +6,10 @@ import CoterieServer
 
 struct RingCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "ring", abstract: "Show where a key lives: hash, partition, preference list.",
+        commandName: "ring", abstract: "Show a key's hash, partition and preference list.",
         discussion: """
-            Primaries own the key's slots, in the order in which they are preferred; fallbacks stand in for absent ones.
+            Primaries own the key's slots and are listed in order of preference. Fallbacks take writes for \
+            unavailable primaries.
 
             Examples:
               coterie ring carts alice
@@ -23,7 +24,7 @@ struct RingCommand: AsyncParsableCommand {
     @Option(name: .long, help: ArgumentHelp("The bucket type.", valueName: "type"))
     var type = "default"
 
-    @Flag(name: .long, help: "One JSON object, for scripts.")
+    @Flag(name: .long, help: "Print one JSON object.")
     var json = false
 
     func run() async throws {

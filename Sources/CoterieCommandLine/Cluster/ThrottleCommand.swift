@@ -10,10 +10,10 @@ import NIOHTTP1
 
 struct ClusterThrottleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "throttle", abstract: "Show or set how fast handovers, refills and repairs may go.",
+        commandName: "throttle", abstract: "Show or set the rate limit of handovers, rebuilds and repairs.",
         discussion: """
-            Each node has a budget of its own for what it does beside requests, and uses less of it while requests are slow. \
-            What is set here holds until a node's next start; the setting background.bytesPerSecond holds for good.
+            Each node has its own budget for background work, and uses less of it while requests are slow. A limit \
+            set here lasts until the node restarts; the setting background.bytesPerSecond is permanent.
 
             Examples:
               coterie cluster throttle                   what holds now
@@ -24,7 +24,7 @@ struct ClusterThrottleCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
     @Option(help: ArgumentHelp("Bytes a second.", valueName: "size")) var bytes: SizeFlag?
     @Option(help: ArgumentHelp("Records a second, read or sent.", valueName: "count")) var operations: Int?
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         if let operations, operations < 1 { throw ValidationError("--operations \(operations): at least 1") }

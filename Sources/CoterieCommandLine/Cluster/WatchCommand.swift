@@ -7,10 +7,10 @@ import CoterieServer
 
 struct ClusterWatchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "watch", abstract: "Follow slots that are handed over, until all are.",
+        commandName: "watch", abstract: "Follow the progress of a rebalance until it ends.",
         discussion: """
-            Shows for each node that takes slots over how many have come, how fast it goes, how long it may take, and what it \
-            waits for. Ends when nothing moves. Nothing stops if this is stopped.
+            For each node that receives slots, shows its progress, its rate, the time left and what it waits for. \
+            Interrupting this command does not stop the rebalance.
 
             Examples:
               coterie cluster watch
@@ -18,8 +18,8 @@ struct ClusterWatchCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var cluster: ClusterOptions
-    @Option(help: ArgumentHelp("How often to look.", valueName: "time")) var interval = TimeFlag(span: .seconds(1))
-    @Flag(help: "A line of JSON for each look, for scripts.") var json = false
+    @Option(help: ArgumentHelp("The refresh interval.", valueName: "time")) var interval = TimeFlag(span: .seconds(1))
+    @Flag(help: "Print one line of JSON per refresh.") var json = false
 
     func validate() throws {
         if interval.span < .milliseconds(10) { throw ValidationError("--interval \(interval): 10ms or more") }

@@ -8,12 +8,13 @@ import NIOHTTP1
 
 struct ClusterWriteOffCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "write-off", abstract: "Show the records that are lost; give up what only they had.",
+        commandName: "write-off", abstract: "List unrecoverable records, and optionally accept their loss.",
         discussion: """
-            A record that cannot be read comes back from the other owners by itself. Not so where it was the only copy, or two \
-            owners have lost it: its key answers with errors, and deletes may wait behind it. With --accept-loss what the other \
-            owners have takes its place, or nothing; all of them must answer. Writes and deletes that only the lost records had \
-            are then gone for ever. A node lists what it has found since its start, by reads and by its scrub.
+            An unreadable record is restored from the other owners automatically. That fails if it was the only copy \
+            or two owners lost it: the key then returns errors, and can block tombstone collection. With \
+            --accept-loss what the other owners have takes its place, or nothing; all of them must answer. Writes and \
+            deletes that only the lost records had are then gone for ever. A node lists what it has found since its \
+            start, by reads and by its scrub.
 
             Examples:
               coterie cluster write-off                  what is lost, and where
@@ -22,8 +23,8 @@ struct ClusterWriteOffCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var cluster: ClusterOptions
-    @Flag(help: "What only these records had may be lost for ever.") var acceptLoss = false
-    @Flag(help: "One JSON array, for scripts.") var json = false
+    @Flag(help: "Accept the loss of data that only these records had.") var acceptLoss = false
+    @Flag(help: "Print one JSON array.") var json = false
 
     private struct Row: Encodable {
         let node: String

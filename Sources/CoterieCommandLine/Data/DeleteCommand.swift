@@ -8,8 +8,8 @@ struct DeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete a key.",
         discussion: """
-            With --context the values go that the context has seen; without one, those that a quorum read finds. What \
-            was written meanwhile stays. Deleting what is not there is no error.
+            With --context, deletes the values that the context covers; without it, those that a quorum read finds. \
+            Concurrent writes stay. Deleting an absent key is not an error.
 
             Examples:
               coterie delete carts alice
@@ -23,7 +23,7 @@ struct DeleteCommand: AsyncParsableCommand {
     @Argument(help: "The bucket.") var bucket: String
     @Argument(help: "The key.") var key: String
 
-    @Option(name: .long, help: ArgumentHelp("Delete what this context has seen.", valueName: "context"))
+    @Option(name: .long, help: ArgumentHelp("Delete the values that this context covers.", valueName: "context"))
     var context: String?
 
     @Flag(name: .long, help: "Show the values that are there afterwards.")

@@ -30,12 +30,12 @@ struct GetCommand: AsyncParsableCommand {
     @Argument(help: "The bucket.") var bucket: String
     @Argument(help: "The key.") var key: String
 
-    @Option(name: .long, help: ArgumentHelp("Show the sibling of this name alone.", valueName: "vtag"))
+    @Option(name: .long, help: ArgumentHelp("Show only the sibling with this vtag.", valueName: "vtag"))
     var vtag: String?
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Read at least what this context has seen: wait for it where need be.", valueName: "context")
+        help: ArgumentHelp("Wait until the read includes every write that this context covers.", valueName: "context")
     )
     var context: String?
 

@@ -12,8 +12,8 @@ struct PutCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "put", abstract: "Store a value.",
         discussion: """
-            With --context the value replaces what the context has seen. Without one it replaces nothing: a value that \
-            is there stays beside it, as a sibling. The value - is read from standard input.
+            With --context, the value replaces the values that the context covers. Without it, an existing value \
+            stays as a sibling. The value - is read from standard input.
 
             Examples:
               coterie put carts alice milk
@@ -29,13 +29,13 @@ struct PutCommand: AsyncParsableCommand {
     @Argument(help: "The key.") var key: String
     @Argument(help: "The value; - reads it from standard input.") var value: String
 
-    @Option(name: .long, help: ArgumentHelp("Replace what this context has seen.", valueName: "context"))
+    @Option(name: .long, help: ArgumentHelp("Replace the values that this context covers.", valueName: "context"))
     var context: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "What the value is (default: text/plain; application/octet-stream for bytes).", valueName: "type"))
+            "The media type (default: text/plain; application/octet-stream for bytes).", valueName: "type"))
     var contentType: String?
 
     @Flag(name: .long, help: "Show the values as they are afterwards.")

@@ -11,7 +11,7 @@ struct RequestFlags: ParsableArguments {
     @Option(
         name: .customLong("type"),
         help: ArgumentHelp(
-            "The bucket type (default: default; of a command for one type the one named after it, such as counters).",
+            "The bucket type (default: default, or the one for the command's data type, such as counters).",
             valueName: "type"))
     var givenType: String?
 
@@ -23,16 +23,16 @@ struct RequestFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Replicas that must acknowledge a write.", valueName: "quorum"))
     var w: QuorumFlag?
 
-    @Option(help: ArgumentHelp("Owners among those that answer a read.", valueName: "quorum"))
+    @Option(help: ArgumentHelp("Primaries that must answer a read.", valueName: "quorum"))
     var pr: QuorumFlag?
 
-    @Option(help: ArgumentHelp("Owners among those that acknowledge a write.", valueName: "quorum"))
+    @Option(help: ArgumentHelp("Primaries that must acknowledge a write.", valueName: "quorum"))
     var pw: QuorumFlag?
 
     @Option(help: ArgumentHelp("Owners that must have fsynced a write.", valueName: "quorum"))
     var dw: QuorumFlag?
 
-    @Option(help: ArgumentHelp("The bucket type's n: refused where it is another.", valueName: "count"))
+    @Option(help: ArgumentHelp("Fail unless the bucket type has this many replicas.", valueName: "count"))
     var n: Int?
 
     @Option(name: .long, help: ArgumentHelp("Distinct machines that must take part.", valueName: "count"))
@@ -40,16 +40,17 @@ struct RequestFlags: ParsableArguments {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("How long the request may take: 500ms, 2s, 1m (default: 10s).", valueName: "time"))
+        help: ArgumentHelp("The timeout: 500ms, 2s, 1m (default: 10s).", valueName: "time"))
     var timeout: TimeFlag?
 
-    @Flag(name: .long, inversion: .prefixedNo, help: "Whether fallbacks may stand in for absent owners.")
+    @Flag(
+        name: .long, inversion: .prefixedNo, help: "Whether fallbacks count for unavailable owners (a sloppy quorum).")
     var sloppy: Bool?
 
-    @Flag(name: .long, help: "Say what was asked and met, and who answered.")
+    @Flag(name: .long, help: "Show the quorum requested and met, and which nodes answered.")
     var receipt = false
 
-    @Flag(name: .long, help: "One JSON object, for scripts.")
+    @Flag(name: .long, help: "Print one JSON object.")
     var json = false
 
     func validate() throws {

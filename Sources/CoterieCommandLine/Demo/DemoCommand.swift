@@ -8,7 +8,7 @@ import Foundation
 struct DemoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo",
-        abstract: "A tour on a real cluster: siblings, a killed node, nothing lost.",
+        abstract: "Run a checked tour of siblings and node failures on a real cluster.",
         discussion: """
             Starts five processes in a temporary directory on free ports, writes through two nodes at once, shows and \
             resolves the siblings, kills a node under load, goes on reading and writing at R=W=2, brings it back, and \
@@ -32,7 +32,7 @@ struct DemoCommand: AsyncParsableCommand {
             valueName: "seconds"))
     var seconds = 3
 
-    @Flag(name: .long, help: "Leave the directory with data and logs behind.")
+    @Flag(name: .long, help: "Keep the directory with data and logs.")
     var keep = false
 
     func validate() throws {

@@ -10,12 +10,12 @@ import NIOCore
 
 struct ExplainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "explain", abstract: "Show what each replica of a key holds, which events made it, and why.",
+        commandName: "explain", abstract: "Show what each replica of a key holds, and the events behind it.",
         discussion: """
-            Asks every owner of the key by itself: no quorum is read, nothing is repaired. Each event (a write, an \
-            update, a delete) has a row: who minted it, what it says, which replicas have it, and what it replaced. \
-            Below stands what the nodes remember of the key's last merges: concurrent states that met, and values that \
-            a type's rule discarded. Ends with exit code 3 where no replica knows the key, 69 where none can be asked.
+            Queries each owner of the key directly, without a quorum or read repair. Each event (a write, an update, \
+            a delete) has a row: the node that created it, its content, which replicas have it, and what it replaced. \
+            The key's recent merges follow: concurrent states that met, and values that a type's rule discarded. \
+            Exits with 3 if no replica knows the key, and with 69 if none can be reached.
 
             Examples:
               coterie explain carts alice
@@ -34,13 +34,13 @@ struct ExplainCommand: AsyncParsableCommand {
 
     private var type: String { givenType ?? "default" }
 
-    @Flag(name: .long, help: "One JSON object, for scripts.")
+    @Flag(name: .long, help: "Print one JSON object.")
     var json = false
 
     @Flag(name: .long, help: "A graph for Graphviz.")
     var dot = false
 
-    @Flag(name: .long, help: "Draw with the characters that every terminal has.")
+    @Flag(name: .long, help: "Draw with ASCII characters only.")
     var ascii = false
 
     func validate() throws {
@@ -65,7 +65,7 @@ struct ExplainCommand: AsyncParsableCommand {
             for line in PictureText(picture: picture, output: output, isASCII: ascii).lines { output.line(line) }
         }
         guard !reports.isEmpty else {
-            throw CommandFailure(.unreachable, json || dot ? "" : "no owner of the key tells what it holds")
+            throw CommandFailure(.unreachable, json || dot ? "" : "no owner of the key answered")
         }
         guard picture.events.isEmpty else { return }
         var text = ""

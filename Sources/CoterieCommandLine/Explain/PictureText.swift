@@ -26,7 +26,7 @@ struct PictureText {
         for replica in picture.replicas {
             let node = replica.node + String(repeating: " ", count: width - replica.node.count)
             if let trouble = replica.trouble {
-                lines.append("\(output.styled(node, .red))  does not tell: \(trouble.printable)")
+                lines.append("\(output.styled(node, .red))  no answer: \(trouble.printable)")
                 continue
             }
             let lacks = replica.lacks.isEmpty ? "" : output.styled("  lacks \(list(replica.lacks))", .yellow)
@@ -79,7 +79,7 @@ struct PictureText {
 
     private var legend: [String] {
         var parts = ["\(mark(.live)) live", "\(mark(.gone)) seen, its value is gone", "\(mark(.unseen)) not seen"]
-        if picture.replicas.contains(where: { $0.trouble != nil }) { parts.append("\(mark(.unknown)) not told") }
+        if picture.replicas.contains(where: { $0.trouble != nil }) { parts.append("\(mark(.unknown)) no answer") }
         if picture.edges.contains(where: { $0.ground == .inferred }) { parts.append("x? by elimination") }
         return ["", output.styled(parts.joined(separator: "   "), .dim)]
     }

@@ -10,9 +10,9 @@ import CoterieTransport
 struct LocalFaultCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "fault",
-        abstract: "Cut and slow the links between nodes, on a cluster that was made with --allow-faults.",
+        abstract: "Inject network faults into a cluster that was started with --allow-faults.",
         discussion: """
-            A fault is done by the node that sends, and lasts until it is healed or the node restarts.
+            The sending node applies a fault, which lasts until it is healed or the node restarts.
 
             Examples:
               coterie local up --allow-faults --detach
@@ -62,10 +62,10 @@ struct FaultLinkOptions: ParsableArguments {
 
 struct FaultCutCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cut", abstract: "Let nothing pass between two nodes.",
+        commandName: "cut", abstract: "Block all traffic between two nodes.",
         discussion: """
-            Without --break connections stand, and what is sent waits and arrives once the cut is healed, as when a \
-            cable is pulled. New connections fail, also under --one-way: making one takes both directions.
+            Without --break, connections stay open, and what is sent waits and arrives once the cut is healed, as \
+            when a cable is pulled. New connections fail, also under --one-way: making one takes both directions.
 
             Examples:
               coterie local fault cut n1 n2
@@ -85,7 +85,7 @@ struct FaultCutCommand: AsyncParsableCommand {
 
 struct FaultPartitionCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "partition", abstract: "Part the nodes into groups that do not hear each other.",
+        commandName: "partition", abstract: "Partition the network into groups of nodes.",
         discussion: """
             Nodes that no group names keep all their links.
 
@@ -111,7 +111,7 @@ struct FaultPartitionCommand: AsyncParsableCommand {
         }
         try await ClusterFaults(cluster: cluster).part(groups, breaks ? .break : .stall)
         Output.standard.line(
-            groups.map { $0.map(\.name).joined(separator: ",") }.joined(separator: " | ") + " parted")
+            groups.map { $0.map(\.name).joined(separator: ",") }.joined(separator: " | ") + " partitioned")
     }
 }
 
@@ -136,10 +136,10 @@ extension ClusterFaults {
 
 struct FaultDelayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "delay", abstract: "Let everything between two nodes take longer.",
+        commandName: "delay", abstract: "Delay all traffic between two nodes.",
         discussion: """
             Each way takes the delay, so that a request and its answer take it twice. Other distributions, loss and \
-            bandwidth: PUT /admin/faults (see Operations).
+            bandwidth: PUT /admin/faults.
 
             Examples:
               coterie local fault delay n1 n2 20ms --jitter 5ms
@@ -147,7 +147,7 @@ struct FaultDelayCommand: AsyncParsableCommand {
 
     @OptionGroup var link: FaultLinkOptions
     @Argument(help: ArgumentHelp("How long.", valueName: "time")) var delay: TimeFlag
-    @Option(help: ArgumentHelp("Up to so much more or less, at random.", valueName: "time")) var jitter: TimeFlag?
+    @Option(help: ArgumentHelp("Vary the delay by up to this much.", valueName: "time")) var jitter: TimeFlag?
 
     func run() async throws {
         let length = Double(delay.span.microseconds) / 1_000
@@ -166,7 +166,7 @@ struct FaultDelayCommand: AsyncParsableCommand {
 
 struct FaultHealCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "heal", abstract: "Take all faults of all links away.",
+        commandName: "heal", abstract: "Remove all injected faults.",
         discussion: """
             Examples:
               coterie local fault heal
@@ -188,7 +188,7 @@ struct FaultHealCommand: AsyncParsableCommand {
 
 struct FaultListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "Show the faults that hold now, a line for each link.",
+        commandName: "list", abstract: "List the active faults, one line per link.",
         discussion: """
             Examples:
               coterie local fault list

@@ -9,7 +9,7 @@ import CoterieServer
 struct LabAdviseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "advise",
-        abstract: "Name the quorums that keep given limits, with what each gives and does not.",
+        abstract: "Recommend quorums that meet your latency, staleness and failure targets.",
         discussion: """
             Latencies are predicted as by `coterie lab model`, what is left after a loss is found by trying each loss on \
             the layout of such a cluster. Without a limit nothing is asked of that figure. READABLE and WRITABLE are the \
@@ -31,11 +31,11 @@ struct LabAdviseCommand: AsyncParsableCommand {
     var write: TimeFlag?
     @Option(
         help: ArgumentHelp(
-            "The share of reads that may miss an acknowledged write; 0 asks for quorums that meet.",
+            "The share of reads that may miss an acknowledged write; 0 requires R + W > N.",
             valueName: "percent"
         ))
     var stale: PercentFlag?
-    @Option(help: ArgumentHelp("So long after the write's acknowledgement.", valueName: "time"))
+    @Option(help: ArgumentHelp("Measure staleness this long after a write's acknowledgement.", valueName: "time"))
     var within = TimeFlag(span: .zero)
     @Option(help: "What may be lost while every key can be read and written: nothing, node, two-nodes, zone.")
     var survive = ToleratedLoss.nothing
@@ -50,9 +50,9 @@ struct LabAdviseCommand: AsyncParsableCommand {
     var n = CountsFlag(counts: 3 ... 3)
     @Option(help: ArgumentHelp("Nodes of the cluster.", valueName: "count")) var nodes = 6
     @Option(help: ArgumentHelp("Zones that they are spread over.", valueName: "count")) var zones = 3
-    @Flag(help: "All choices, also those that miss something.") var all = false
+    @Flag(help: "Also show choices that miss a target.") var all = false
     @OptionGroup var trials: TrialOptions
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         if !(1 ... 100).contains(nodes) { throw ValidationError("--nodes \(nodes): allowed are 1 to 100") }

@@ -5,7 +5,7 @@ import ArgumentParser
 struct LabCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lab",
-        abstract: "Predict and measure what quorums cost and give, and choose them.",
+        abstract: "Predict and measure the latency and staleness of quorum settings.",
         discussion: """
             Examples:
               coterie lab advise --p99-read 10ms --survive zone

@@ -147,7 +147,7 @@ extension StepAction {
 
     private static func words(_ fault: Fault) -> String {
         switch fault {
-        case .partition(let one, let other, _, _): return "\(list(one)) and \(list(other)) are parted"
+        case .partition(let one, let other, _, _): return "\(list(one)) and \(list(other)) are partitioned"
         case .cut(let from, let to, _, _): return "nothing passes from \(list(from)) to \(list(to))"
         case .breakConnection(let one, let other): return "the connection of \(name(one)) and \(name(other)) breaks"
         case .slowLink(let from, let to, _, _, _): return "\(name(from)) is slow to reach \(name(to))"

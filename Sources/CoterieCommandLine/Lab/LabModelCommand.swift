@@ -7,7 +7,7 @@ import CoteriePrimitives
 struct LabModelCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "model",
-        abstract: "Predict latency and staleness of quorums from how long messages take.",
+        abstract: "Predict latency and staleness of quorums from message delays.",
         discussion: """
             A read is fresh where it sees the last write that was acknowledged before it began. The model (WARS) draws \
             what each message takes; nothing fails and nothing is repaired. Where R + W > N every read is fresh.
@@ -27,7 +27,7 @@ struct LabModelCommand: AsyncParsableCommand {
         help: ArgumentHelp("How long after a write's acknowledgement to look, up to 8 times.", valueName: "time,time"))
     var at = TimesFlag(times: [.zero, .milliseconds(10)])
     @OptionGroup var trials: TrialOptions
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         guard QuorumTrials.replicas.contains(n) else { throw ValidationError("--n \(n): allowed are 1 to 32") }

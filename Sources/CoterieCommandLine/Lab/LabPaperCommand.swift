@@ -7,7 +7,7 @@ import CoterieServer
 struct LabPaperCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "paper",
-        abstract: "Find the figures of the papers that this store stands on again.",
+        abstract: "Reproduce published results (PBS, Dynamo).",
         discussion: """
             pbs: Bailis et al., "Probabilistically Bounded Staleness", VLDB 2012, table 4. dynamo: DeCandia et al., \
             "Dynamo", SOSP 2007, figures 6 and 8 and table 2.
@@ -22,7 +22,7 @@ struct LabPaperCommand: ParsableCommand {
 struct LabPaperPBSCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pbs",
-        abstract: "Latency and staleness of four production systems, beside the paper's table.",
+        abstract: "Reproduce the PBS paper's latency and staleness of four production systems.",
         discussion: """
             The 99.9th percentiles for N = 3, with the printed ones in parentheses. The printed time after which 99.9 % \
             of reads are fresh is the first point of a grid that reached it, and lies below the true quantile. The exit \
@@ -37,8 +37,8 @@ struct LabPaperPBSCommand: AsyncParsableCommand {
     // The slowest figure of the table rests on one trial in a thousand, and that one varies by itself: a million trials know
     // it to 5 %.
     @Option(help: ArgumentHelp("Trials for each system.", valueName: "count")) var trials = 10_000_000
-    @Option(help: ArgumentHelp("Decides what is drawn.", valueName: "number")) var seed: UInt64 = 1
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Option(help: ArgumentHelp("The random seed.", valueName: "number")) var seed: UInt64 = 1
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         guard TrialOptions.allowedTrials.contains(trials) else {

@@ -9,7 +9,7 @@ import CoterieSimulation
 struct LabPaperDynamoCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dynamo",
-        abstract: "How evenly keys load the nodes, and what it is worth that clients know the owners.",
+        abstract: "Reproduce the Dynamo paper's load balance and client-driven coordination.",
         discussion: """
             Placement: efficiency is the mean load of a node divided by the greatest, where all keys are equally popular. \
             Dynamo went from random tokens (1) over equal partitions with random tokens (2) to as many equal partitions \
@@ -28,8 +28,8 @@ struct LabPaperDynamoCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Nodes, 3 to 100.", valueName: "count")) var nodes = 30
     @Option(help: ArgumentHelp("Rings drawn for each figure, 1 to 100000.", valueName: "count")) var rings = 200
     @Option(help: ArgumentHelp("Simulated requests, 100 to 1000000.", valueName: "count")) var requests = 6_000
-    @Option(help: ArgumentHelp("Decides everything.", valueName: "number")) var seed: UInt64 = 1
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Option(help: ArgumentHelp("The random seed.", valueName: "number")) var seed: UInt64 = 1
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         for (name, value, allowed) in [

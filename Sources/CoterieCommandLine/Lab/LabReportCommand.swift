@@ -6,7 +6,7 @@ import CoterieLab
 struct LabReportCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "report",
-        abstract: "Draw the report of a measurement again, or compare two.",
+        abstract: "Regenerate the report of a run, or compare two runs.",
         discussion: """
             Examples:
               coterie lab report lab-results
@@ -14,7 +14,8 @@ struct LabReportCommand: ParsableCommand {
             """)
 
     @Flag(help: "Set two runs side by side.") var compare = false
-    @Argument(help: ArgumentHelp("Where results lie.", valueName: "dir"), completion: .directory) var folders: [String]
+    @Argument(help: ArgumentHelp("The directory with the results.", valueName: "dir"), completion: .directory)
+    var folders: [String]
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp("The page (default: report.html there, or comparison.html here).", valueName: "file"),

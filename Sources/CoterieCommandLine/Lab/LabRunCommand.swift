@@ -19,11 +19,11 @@ struct LabRunCommand: AsyncParsableCommand {
             A read is stale where it missed a write that was acknowledged before it began.
 
             On one machine messages take next to no time, and next to nothing is stale: --latency makes those between \
-            nodes take as long as the writes of another system, and holds what is measured against the model.
+            nodes take as long as the writes of another system, and compares the measurement with the model.
 
             Workloads are YCSB's: a (half updates), b (5 % updates), c (reads alone), d (5 % inserts, the newest are \
-            read), f (half read, change, write), or a file of YCSB's. --faults breaks the cluster meanwhile as the \
-            timeline of a scenario file tells; its requests are left out, its nodes, zones and settings are taken.
+            read), f (half read, change, write), or a file of YCSB's. --faults injects the faults of a scenario file, \
+            and uses its nodes, zones and settings but not its requests.
 
             After each setting report.html, results.json, results.csv and latencies.hlog are written; Ctrl-C leaves \
             those of the settings that were measured.
@@ -48,7 +48,7 @@ struct LabRunCommand: AsyncParsableCommand {
         completion: .list(RequestMix.core.map(\.name)))
     var workload = RequestMix.a.name
     @Option(
-        help: ArgumentHelp("What is done to the cluster meanwhile: a scenario.", valueName: "file"),
+        help: ArgumentHelp("A scenario file with faults to inject.", valueName: "file"),
         completion: .file(extensions: ["yaml"]))
     var faults: String?
     @Option(help: ArgumentHelp("How long each setting is measured.", valueName: "time"))
@@ -64,8 +64,8 @@ struct LabRunCommand: AsyncParsableCommand {
             "What messages between nodes take: \(LatencyOptions.names), a file as for coterie lab model, or none.",
             valueName: "name|file|none"))
     var latency = LatencyProfile.lnkdDisk.name
-    @Option(help: ArgumentHelp("Decides requests and arrivals.", valueName: "number")) var seed: UInt64 = 1
-    @Flag(help: "Write every request down too, for coterie history judge: a file for each setting.") var history = false
+    @Option(help: ArgumentHelp("The random seed for requests and arrivals.", valueName: "number")) var seed: UInt64 = 1
+    @Flag(help: "Record a history for each setting, for coterie history judge.") var history = false
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp("Where results go; those of an earlier run are replaced.", valueName: "dir"),
@@ -143,7 +143,7 @@ extension LabRunCommand {
         if let faults, let told = self.faults {
             if nodes != faults.scenario.cluster.nodes {
                 throw CommandFailure(
-                    .usage, "--nodes \(nodes): \(told) tells of \(faults.scenario.cluster.nodes); leave --nodes out")
+                    .usage, "--nodes \(nodes): \(told) has \(faults.scenario.cluster.nodes); leave --nodes out")
             }
             if faults.length >= duration.span {
                 throw CommandFailure(

@@ -9,7 +9,7 @@ import CoterieSimulation
 struct LabSimulateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate",
-        abstract: "Let simulated nodes find the staleness that the model predicts.",
+        abstract: "Compare the model's staleness with that of simulated nodes.",
         discussion: """
             The nodes run the code that serves in production. Every message between them takes one of 20,000 latencies \
             drawn from the writes of --latency; the model draws from the same ones. Each write is read once, through \
@@ -27,7 +27,7 @@ struct LabSimulateCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How long after a write's acknowledgement to read.", valueName: "time,time"))
     var at = TimesFlag(times: [0, 1, 2, 5, 10, 20].map { .milliseconds($0) })
     @Option(help: ArgumentHelp("Reads for each time, 1 to 100000.", valueName: "count")) var reads = 2_000
-    @Option(help: ArgumentHelp("Decides everything.", valueName: "number")) var seed: UInt64 = 1
+    @Option(help: ArgumentHelp("The random seed.", valueName: "number")) var seed: UInt64 = 1
 
     func validate() throws {
         for (name, value, allowed) in [

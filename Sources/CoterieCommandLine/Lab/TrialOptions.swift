@@ -10,7 +10,7 @@ import Foundation
 /// How much is drawn.
 struct TrialOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Trials, rounded up to ten thousands.", valueName: "count")) var trials = 1_000_000
-    @Option(help: ArgumentHelp("Decides what is drawn.", valueName: "number")) var seed: UInt64 = 1
+    @Option(help: ArgumentHelp("The random seed.", valueName: "number")) var seed: UInt64 = 1
     @Option(help: ArgumentHelp("Threads (default: one for each core).", valueName: "count")) var threads: Int?
 
     /// A billion: counts are of 32 bits.

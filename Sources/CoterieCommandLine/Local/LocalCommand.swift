@@ -17,7 +17,7 @@ struct LocalCommand: ParsableCommand {
               coterie local down                stops them; their data stays
               coterie local kill n2             SIGKILL, as a crash would
               coterie local start n2            back on its old data
-              coterie local start n2 --wipe     back on an empty disk: its peers refill it
+              coterie local start n2 --wipe     back on an empty disk: its peers rebuild it
               coterie local add-node            one more node takes over its share
               coterie local remove-node n6      and hands it over again
               coterie local fault cut n1 n2     nothing passes between the two

@@ -5,7 +5,7 @@ import CoterieRing
 
 struct LocalAddNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add-node", abstract: "Start one more node, or several, and have the cluster take them in.",
+        commandName: "add-node", abstract: "Start new nodes and join them to the cluster.",
         discussion: """
             The node asks to join, which is committed with all else that is staged; then it takes over its share of the slots \
             while everything is served. Several at once move fewer slots than one after the other.
@@ -18,8 +18,8 @@ struct LocalAddNodeCommand: AsyncParsableCommand {
 
     @OptionGroup var local: LocalOptions
     @Option(help: "How many nodes.") var count = 1
-    @Option(help: "Its zone.") var zone = Member.defaultZone
-    @Option(help: "Its share of the slots, relative to the others'.") var weight = 1
+    @Option(help: "The node's zone.") var zone = Member.defaultZone
+    @Option(help: "The node's share of the slots, relative to other nodes.") var weight = 1
 
     func validate() throws {
         guard (1 ... 100).contains(count) else { throw ValidationError("--count \(count): allowed are 1 to 100") }
@@ -38,7 +38,7 @@ struct LocalAddNodeCommand: AsyncParsableCommand {
 
 struct LocalRemoveNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "remove-node", abstract: "Have nodes hand their slots over and leave; then their data is deleted.",
+        commandName: "remove-node", abstract: "Remove nodes after they hand over their slots, and delete their data.",
         discussion: """
             After Ctrl-C a handover that has begun goes on; the same command then deletes the data.
 

@@ -40,7 +40,7 @@ struct LocalKillCommand: AsyncParsableCommand {
 
 struct LocalPauseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "pause", abstract: "Halt nodes (SIGSTOP): they keep their connections and answer nothing.",
+        commandName: "pause", abstract: "Pause nodes (SIGSTOP): they keep their connections and answer nothing.",
         discussion: """
             Examples:
               coterie local pause n3
@@ -64,7 +64,7 @@ struct LocalPauseCommand: AsyncParsableCommand {
 
 struct LocalResumeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "resume", abstract: "Wake paused nodes (SIGCONT).",
+        commandName: "resume", abstract: "Resume paused nodes (SIGCONT).",
         discussion: """
             Examples:
               coterie local resume n3
@@ -86,10 +86,11 @@ struct LocalResumeCommand: AsyncParsableCommand {
 
 struct LocalStartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Start nodes that were killed or stopped, on their old data or on none.",
+        commandName: "start", abstract: "Start nodes that were killed or stopped, with their data or without.",
         discussion: """
-            With --wipe the node's data is deleted first: it returns under its name as after the loss of its disk, serves \
-            nothing by itself until its peers have refilled it, and takes a new identity for its writes.
+            With --wipe the node's data is deleted first: it returns under its name as after the loss of its disk, \
+            serves nothing from its own store until its peers have rebuilt it, and takes a new identity for its \
+            writes.
 
             Examples:
               coterie local start n2
@@ -154,7 +155,7 @@ struct LocalLogsCommand: AsyncParsableCommand {
         name: [.customShort("n"), .long], help: ArgumentHelp("How many of the last lines to show.", valueName: "count"))
     var lines = 50
 
-    @Flag(name: .shortAndLong, help: "Go on with new lines as they come, until Ctrl-C.")
+    @Flag(name: .shortAndLong, help: "Follow the log until Ctrl-C.")
     var follow = false
 
     func run() async throws {

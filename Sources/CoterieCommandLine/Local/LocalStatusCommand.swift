@@ -19,7 +19,7 @@ struct LocalStatusCommand: AsyncParsableCommand {
 
     @OptionGroup var local: LocalOptions
 
-    @Flag(name: .long, help: "One JSON object, for scripts.")
+    @Flag(name: .long, help: "Print one JSON object.")
     var json = false
 
     func run() async throws {

@@ -8,12 +8,12 @@ import Foundation
 
 struct LocalUpCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "up", abstract: "Bring up a cluster of processes, or resume the one that lies there.",
+        commandName: "up", abstract: "Start a local cluster, or resume an existing one.",
         discussion: """
-            Each node is a process of its own. Node i is called n<i> and listens on BASE+i for peers and native clients \
-            and on BASE+1000+i for HTTP. Data, logs and the cluster's definition lie in the directory of --data. \
-            In the foreground, Ctrl-C stops the nodes and leaves their data; run again, it resumes. \
-            Every setting of `coterie serve --help-settings` may be given as a flag; it is kept in the cluster's file.
+            Each node is a process of its own. Node i is called n<i> and listens on BASE+i for peers and native \
+            clients and on BASE+1000+i for HTTP. Data, logs and the cluster's definition are in the directory of \
+            --data. In the foreground, Ctrl-C stops the nodes and leaves their data; run again, it resumes. Every \
+            setting of `coterie serve --help-settings` may be given as a flag; it is kept in the cluster's file.
 
             Examples:
               coterie local up

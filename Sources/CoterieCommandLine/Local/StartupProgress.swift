@@ -37,7 +37,7 @@ struct StartupProgress {
 
     /// It answers, does not serve yet, and is not waited for any longer.
     mutating func setUnready(_ member: Member, _ name: String) {
-        finish(member, "runs, \(Self.words(for: name)) (coterie local status tells when it serves)")
+        finish(member, "runs, \(Self.words(for: name)) (coterie local status shows when it serves)")
     }
 
     mutating func setGone(_ member: Member) { finish(member, "has left the cluster") }
@@ -50,7 +50,7 @@ struct StartupProgress {
     static func words(for service: String) -> String {
         switch service {
         case "introducing": "waits for a majority of its peers"
-        case "refilling": "is refilled by its peers"
+        case "refilling": "is being rebuilt from its peers"
         default: service
         }
     }

@@ -7,10 +7,10 @@ import CoterieSimulation
 struct ScenarioCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "scenario",
-        abstract: "Play scenario files and judge what came of them.",
+        abstract: "Run scenario files and check their results.",
         discussion: """
-            A scenario tells a story about a cluster: what is done to it, what is asked of it, what must come of it. The \
-            format is explained in the documentation, page Scenarios.
+            A scenario file describes a cluster, the faults and requests that it gets, and the expected results. The \
+            format is described under docs/reference.
 
             Examples:
               coterie scenario list                                   what there is
@@ -18,8 +18,8 @@ struct ScenarioCommand: AsyncParsableCommand {
               coterie scenario run Scenarios --seeds 10               play all
               coterie scenario check my-story.yaml                    only read it
 
-            Exit codes: 0 all held, 20 a promise was broken, 21 did not come to rest, 24 an expectation failed, \
-            64 bad usage, 65 a file is no scenario.
+            Exit codes: 0 all held, 20 a property was violated, 21 the cluster did not converge, 24 an expectation \
+            failed, 64 bad usage, 65 a file is malformed.
             """,
         subcommands: [ScenarioRunCommand.self, ScenarioCheckCommand.self, ScenarioListCommand.self])
 }
@@ -56,7 +56,7 @@ extension Scenario {
 
 struct ScenarioCheckCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "check", abstract: "Read scenario files and name what is wrong with them.",
+        commandName: "check", abstract: "Validate scenario files without running them.",
         discussion: """
             Examples:
               coterie scenario check my-story.yaml

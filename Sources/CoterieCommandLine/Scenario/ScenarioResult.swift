@@ -46,8 +46,8 @@ struct ScenarioResult {
                 + "\(unknown) unknown), \(seconds) \(clock)"
         ]
         guard status != .ok else { return lines }
-        lines += violations.map { "  promise broken: \($0)" }
-        lines += pending.map { "  not at rest: \($0)" }
+        lines += violations.map { "  property violated: \($0)" }
+        lines += pending.map { "  not converged: \($0)" }
         lines += unmet.map { "  \(scenario.path):\($0)".printable }
         lines.append(
             "  replay: \(ProgramName.text) scenario run \(scenario.path.shellQuoted) "

@@ -8,7 +8,7 @@ extension ScenarioStage: ExpressibleByArgument {}
 
 struct ScenarioRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "run", abstract: "Play scenario files and judge what came of them.",
+        commandName: "run", abstract: "Run scenario files and check their results.",
         discussion: """
             On the simulator a scenario plays in virtual time; the seed draws delays, disks and the workload's requests, \
             and equal seeds give equal plays. Without --seed a file's own seed is taken, or 1.
@@ -23,9 +23,9 @@ struct ScenarioRunCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var paths: ScenarioPaths
-    @Option(help: "Where to play.") var on = ScenarioStage.simulator
-    @Option(help: "Draws what the file leaves open.") var seed: UInt64?
-    @Option(help: ArgumentHelp("Play under so many seeds, one after the other.", valueName: "count")) var seeds = 1
+    @Option(help: "Where to run.") var on = ScenarioStage.simulator
+    @Option(help: "The random seed for what the file leaves open.") var seed: UInt64?
+    @Option(help: ArgumentHelp("Run with this many consecutive seeds.", valueName: "count")) var seeds = 1
     @Option(
         help: ArgumentHelp(
             "On processes: nodes listen from this port on, as in coterie local up (0 takes free ones).",
@@ -33,7 +33,7 @@ struct ScenarioRunCommand: AsyncParsableCommand {
     var basePort = 0
     @Flag(help: "On processes: leave data and logs behind, and say where.") var keep = false
     @Flag(help: "Print each transition of the simulator, or each step on processes, one a line.") var trace = false
-    @Flag(help: "One JSON object for each play.") var json = false
+    @Flag(help: "Print one JSON object per run.") var json = false
 
     func validate() throws {
         if seeds < 1 { throw ValidationError("--seeds must be 1 or more, not \(seeds)") }

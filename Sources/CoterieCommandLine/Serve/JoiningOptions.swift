@@ -9,7 +9,7 @@ struct JoiningOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Ask these nodes to be taken in; their peer addresses. Once in, the node's data says so.",
+            "Join the cluster through these peer addresses.",
             valueName: "host:port,…"))
     var join: String?
 

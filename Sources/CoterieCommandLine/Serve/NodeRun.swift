@@ -27,7 +27,7 @@ struct NodeRun: Sendable {
                     exit(ExitStatus.interrupted.rawValue)
                 }
                 isFirst = false
-                logger.notice("stopping; a second signal ends the node at once", metadata: ["signal": "\(signal)"])
+                logger.notice("stopping; a second signal stops the node immediately", metadata: ["signal": "\(signal)"])
                 Task { await node.stop() }
             }
         }

@@ -14,8 +14,8 @@ struct ServeCommand: AsyncParsableCommand {
         abstract: "Run one node in this process.",
         discussion: """
             The cluster's definition comes from a YAML file, the same for every node. Every setting can be given in \
-            that file, as an environment variable COTERIE_…, or as a flag; flags are the strongest. \
-            SIGTERM or Ctrl-C stops the node gracefully: requests in flight are finished. A second one ends it at once.
+            that file, as an environment variable COTERIE_…, or as a flag; flags are the strongest. SIGTERM or Ctrl-C \
+            stops the node gracefully: requests in flight are finished. A second signal stops it immediately.
 
             Examples:
               coterie serve --config cluster.yaml --node n1 --data /var/lib/coterie
@@ -80,7 +80,7 @@ struct ServeCommand: AsyncParsableCommand {
         logger.debug("files that may be open", metadata: ["files": "\(files)"])
         if files > 0, settings.limitConnections(toFiles: Int(files)) {
             logger.notice(
-                "the doors take fewer connections than is set: so few files may be open (ulimit -n)",
+                "connection limits are lowered to fit the open file limit (ulimit -n)",
                 metadata: ["files": "\(files)"])
         }
         try await NodeRun(settings: settings, logger: logger).run()

@@ -7,7 +7,7 @@ import CoterieSimulation
 
 struct CanariesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "canaries", abstract: "Plant every bug there is, and see the checkers find it.",
+        commandName: "canaries", abstract: "Verify that the checkers find every planted bug.",
         discussion: """
             Each must be found within a stated number of seeds; exit code 20 where one is not.
 

@@ -8,7 +8,7 @@ import Foundation
 
 struct DigestsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "digests", abstract: "The digests of the first seeds, or their comparison with a file.",
+        commandName: "digests", abstract: "Print the digests of the first seeds, or compare them with a file.",
         discussion: """
             Examples:
               coterie sim digests > digests.txt

@@ -8,23 +8,23 @@ import CoterieSimulation
 
 struct GrowthCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "growth", abstract: "See what members say to each other as a cluster grows.",
+        commandName: "growth", abstract: "Measure background traffic as a cluster grows.",
         discussion: """
-            Clusters without any load, in virtual time: what each member sends a second at rest, and \
-            how much of a processor it takes (the simulation itself is in that, so a real node takes less); then one slot \
-            moves, and each member has to learn two or more versions of the layout.
+            Simulates idle clusters and reports each member's traffic and CPU time per second. CPU time includes the \
+            simulator's, so a real node needs less. Then one slot moves, and each member learns the new layout \
+            versions. A run that would need more than 16 GiB, or more memory than the machine has, is refused.
 
             Examples:
               coterie sim growth
               coterie sim growth --nodes 10 --nodes 50 --json
             """)
 
-    @Option(help: ArgumentHelp("A cluster of so many nodes; may be repeated.", valueName: "count"))
+    @Option(help: ArgumentHelp("The size of a cluster; may be repeated.", valueName: "count"))
     var nodes: [Int] = [10, 50, 100, 200]
-    @Option(help: ArgumentHelp("Parts of the ring (default: 256, or four for each node).", valueName: "count"))
+    @Option(help: ArgumentHelp("Partitions of the ring (default: 256, or four for each node).", valueName: "count"))
     var partitions: Int?
-    @Option(help: ArgumentHelp("Virtual seconds of rest.", valueName: "count")) var seconds = 10
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Option(help: ArgumentHelp("Idle time, in virtual seconds.", valueName: "count")) var seconds = 10
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         try require("partitions", partitions, in: LayoutLimits.partitions)

@@ -6,12 +6,12 @@ import CoterieServer
 
 struct LawsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "laws", abstract: "Check the laws of the replicated types on random histories.",
+        commandName: "laws", abstract: "Check the merge properties of the replicated types on random histories.",
         discussion: """
-            Replicas perform operations, retry them elsewhere, merge, restart, and hear of single events twice and out of \
-            order. Merges must be commutative, associative and idempotent, who has seen the same must have the same, and \
-            the value must be that of a specification which knows nothing of merges. A history that breaks a law is told \
-            in as few steps as show it: exit code 20.
+            Replicas perform operations, retry them elsewhere, merge, restart, and hear of single events twice and \
+            out of order. Merges must be commutative, associative and idempotent, replicas that saw the same events \
+            must be equal, and the value must be that of a specification which knows nothing of merges. A history \
+            that violates a property is shrunk and printed, and the exit code is 20.
 
             Examples:
               coterie sim laws
@@ -54,7 +54,7 @@ struct LawsCommand: AsyncParsableCommand {
         let all = reports.reduce(into: LawReport()) { $0.add($1) }
         table.add(["all"] + Self.cells(all))
         for line in table.lines(on: .standard) { Output.standard.line(line) }
-        Output.standard.line("no law is broken")
+        Output.standard.line("all properties hold")
     }
 
     private static func cells(_ report: LawReport) -> [String] {

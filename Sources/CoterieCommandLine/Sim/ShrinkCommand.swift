@@ -11,8 +11,8 @@ struct ShrinkCommand: ParsableCommand {
         commandName: "shrink", abstract: "Find the smallest plan of a seed that still fails in the same way.",
         discussion: """
             Leaves out kinds of fault and operation, nodes, clients, keys, operations and single faults, and makes \
-            parts of the plan as production has them, for as long as the run breaks the same law. What crashes is run \
-            in processes of its own.
+            parts of the plan as production has them, for as long as the run violates the same property. What crashes \
+            is run in processes of its own.
 
             Examples:
               coterie sim shrink --seed 42

@@ -5,7 +5,7 @@ import CoterieSimulation
 
 struct SimCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "sim", abstract: "Simulate a cluster under faults and judge what its clients saw.",
+        commandName: "sim", abstract: "Simulate a cluster under faults and check its consistency.",
         discussion: """
             One seed decides everything: the cluster, its settings, the workload, the network, disks and clocks, and \
             all faults. The simulated nodes run the code that serves in production. Equal seeds are equal runs.
@@ -18,11 +18,11 @@ struct SimCommand: AsyncParsableCommand {
               coterie sim swarm --seeds 1000             many seeds on all cores
               coterie sim shrink --seed 42               the smallest plan that still fails
               coterie sim laws                           the replicated types by themselves
-              coterie sim growth                         what nodes say to each other
+              coterie sim growth                         traffic between idle nodes
 
-            Exit codes: 0 nothing is wrong, 20 a promise was broken (safety), 21 the cluster did not come to rest \
-            (liveness), 22 two runs of one seed differ (determinism), 23 the code trapped (crash), 24 an \
-            expectation of the scenario failed.
+            Exit codes: 0 nothing is wrong, 20 a property was violated (safety), 21 the cluster did not converge \
+            (liveness), 22 two runs of one seed differ (determinism), 23 the code trapped (crash), 24 an expectation \
+            of the scenario failed.
             """,
         subcommands: [
             SimRunCommand.self, SwarmCommand.self, ShrinkCommand.self, DigestsCommand.self, CanariesCommand.self,
@@ -42,7 +42,7 @@ struct SimFlags: ParsableArguments {
     @Flag(help: "Slots are handed over all the time, whatever the seed says.") var layouts = false
     @Flag(help: "With --layouts: members join, leave, are lost and change their weight, too.") var members = false
     @Flag(help: "Two members' disks rot, instead of one at most.") var twoBadDisks = false
-    @Flag(help: "All keys are those of Redis or maps, judged by a value, a counter or a set inside.")
+    @Flag(help: "Use only Redis keys or maps, and check a value, a counter or a set inside them.")
     var embedded = false
     /// The process that simulates this seed traps: how a crash is told can be tested so.
     @Option(help: .hidden) var trapAt: UInt64?

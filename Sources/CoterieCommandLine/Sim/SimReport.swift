@@ -55,7 +55,7 @@ struct SimReport {
             Self.row(
                 "time",
                 "\(figures.virtualTime / 1_000_000) ms virtual (\(figures.safetyTime / 1_000_000) under faults), "
-                    + "\(nanoseconds / 1_000_000) ms of a processor", output))
+                    + "\(nanoseconds / 1_000_000) ms of CPU time", output))
         lines.append(
             Self.row(
                 "work",

@@ -17,19 +17,20 @@ struct SimRunCommand: ParsableCommand {
               coterie sim --seed 42 --scenario Scenarios/TwoAgainstThree.yaml --trace
             """)
 
-    @Option(help: ArgumentHelp("Decides the run.", valueName: "number")) var seed: UInt64
+    @Option(help: ArgumentHelp("The seed that determines the run.", valueName: "number")) var seed: UInt64
     @Option(
         help: ArgumentHelp("Play this file; the seed draws only what it leaves open.", valueName: "file"),
         completion: .file(extensions: ["yaml", "yml"]))
     var scenario: String?
     @OptionGroup var flags: SimFlags
     @Option(help: ChangesHelp.text, transform: { try PlanChanges(parsing: $0) }) var with = PlanChanges()
-    @Flag(help: "Write down each transition.") var trace = false
-    @Option(help: ArgumentHelp("Only the last so many lines of the trace.", valueName: "count")) var traceLines: Int?
-    @Option(help: ArgumentHelp("Check invariants at every so many ticks (slow).", valueName: "ticks"))
+    @Flag(help: "Print each transition.") var trace = false
+    @Option(help: ArgumentHelp("Print only this many final lines of the trace.", valueName: "count")) var traceLines:
+        Int?
+    @Option(help: ArgumentHelp("Check invariants every this many ticks (slow).", valueName: "ticks"))
     var checkEvery = 0
-    @Flag(help: "Waiting for refill counts as a failure.") var strict = false
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Flag(help: "Count an unfinished rebuild as a failure.") var strict = false
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         if let traceLines, traceLines < 1 { throw ValidationError("--trace-lines \(traceLines): at least 1") }

@@ -9,7 +9,7 @@ struct SwarmCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "swarm", abstract: "Simulate many seeds on all cores.",
         discussion: """
-            Worker processes simulate and judge; a share of the seeds runs twice and must agree, and in a share \
+            Worker processes simulate and check; a share of the seeds runs twice and must agree, and in a share \
             invariants are checked all along. A seed whose worker dies is a crash. Failures are shrunk at the end.
 
             Examples:
@@ -41,8 +41,8 @@ struct SwarmCommand: AsyncParsableCommand {
         help: ArgumentHelp("Invariants are checked all along in every n-th seed; 0: in none.", valueName: "count"))
     var checked: UInt64 = 16
     @Option(help: ArgumentHelp("How many failures to shrink.", valueName: "count")) var shrink = 3
-    @Flag(help: "Waiting for refill counts as a failure.") var strict = false
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Flag(help: "Count an unfinished rebuild as a failure.") var strict = false
+    @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
         if let seeds, seeds < 1 { throw ValidationError("--seeds \(seeds): at least 1") }

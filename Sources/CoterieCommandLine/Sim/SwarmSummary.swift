@@ -111,7 +111,7 @@ struct SwarmSummary {
     private func outcomes(on output: Output) -> String {
         SeedLine.Kind.allCases.compactMap { kind -> String? in
             guard let count = outcome.tally.kinds[kind] else { return nil }
-            let name = kind == .waiting ? "waiting for refill" : kind.rawValue
+            let name = kind == .waiting ? "waiting for a rebuild" : kind.rawValue
             let text = "\(grouped(count)) \(name)"
             return kind.isFailure ? output.styled(text, .bold, .red) : text
         }.joined(separator: ", ")

@@ -45,7 +45,7 @@ struct ClusterWatch: Sendable {
     func start(_ member: Member) async throws {
         _ = try cluster.start(member)
         while (try? await AdminClient.status(at: member.http, timeout: .seconds(1)))?.service != "serving" {
-            guard cluster.process(of: member) != nil else { throw CommandFailure(.failed, "\(member.name) has ended") }
+            guard cluster.process(of: member) != nil else { throw CommandFailure(.failed, "\(member.name) has exited") }
             try await Task.sleep(for: .milliseconds(10))
         }
     }

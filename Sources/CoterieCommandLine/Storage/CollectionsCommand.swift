@@ -74,7 +74,7 @@ struct CollectionsCommand: AsyncParsableCommand {
         let each = { (total: Double) in String(format: "%.2f", total / Double(additions)) }
         Output.standard.line(
             "a set of \(grouped(size)) elements: an addition takes \(each(cost.seconds * 1_000)) ms, "
-                + "\(each(cost.processorSeconds * 1_000)) ms of all nodes' processors; they send each other "
+                + "\(each(cost.processorSeconds * 1_000)) ms of CPU time on all nodes; they send each other "
                 + "\(grouped(cost.sent / additions)) bytes for it and store \(grouped(cost.stored / additions))")
     }
 

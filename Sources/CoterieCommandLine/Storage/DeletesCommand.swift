@@ -30,7 +30,7 @@ struct DeletesCommand: AsyncParsableCommand {
             "By how many bytes a node's directory may have grown in the end. A log keeps the segment that it writes, and "
                 + "those that wait for a checkpoint.", valueName: "bytes"))
     var most = 192 << 20
-    @Option(help: ArgumentHelp("How long to wait for the markers to go, in seconds.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("How long to wait for tombstone collection, in seconds.", valueName: "seconds"))
     var patience = 1_800
     @Option(
         help: ArgumentHelp("How long to wait then for their space to be given back, in seconds.", valueName: "seconds"))
@@ -79,7 +79,7 @@ struct DeletesCommand: AsyncParsableCommand {
             }
             try await Task.sleep(for: .seconds(1))
         }
-        Output.standard.line("all markers reclaimed \(Int(Date().timeIntervalSince(began))) s later")
+        Output.standard.line("all tombstones collected \(Int(Date().timeIntervalSince(began))) s later")
     }
 
     /// A store gives the rest back once it is idle (`storage.compactionIdleTicks`).

@@ -15,8 +15,8 @@ struct RebalanceCommand: AsyncParsableCommand {
         commandName: "rebalance",
         abstract: "Add nodes to a local cluster under load, then take its oldest ones out.",
         discussion: """
-            Half of the requests read, half write, at R=W=2, at three tenths of what the cluster can do. A ledger of other \
-            keys tells whether a read is older than an acknowledged write, and whether one is lost.
+            Half of the requests read, half write, at R=W=2, at three tenths of what the cluster can do. A ledger of \
+            other keys shows whether a read is older than an acknowledged write, and whether one is lost.
 
             Examples:
               coterie storage rebalance --data /tmp/c

@@ -123,7 +123,7 @@ final class RebalanceStory: Sendable {
             return nil
         }
         let phase = await measure(crew) { await pause(self.load.calm) }
-        if let phase { tell(phase, "\(nodes) nodes at rest") }
+        if let phase { tell(phase, "\(nodes) nodes, no rebalance") }
         return phase
     }
 

@@ -8,7 +8,7 @@ import Foundation
 
 struct StorageCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "storage", abstract: "Crash-test the log store, and prove on real clusters what takes long.",
+        commandName: "storage", abstract: "Run crash tests of the log store, and long tests on real clusters.",
         discussion: """
             Examples:
               coterie storage crash-writer /tmp/store 7 > /tmp/trace
@@ -25,7 +25,7 @@ struct StorageCommand: ParsableCommand {
 struct CrashWriterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "crash-writer",
-        abstract: "Write batches to a store until killed, telling on standard output what is acknowledged and fsynced.",
+        abstract: "Write batches to a store until killed, and print which are acknowledged and fsynced.",
         discussion: """
             Examples:
               coterie storage crash-writer /tmp/store 7 > /tmp/trace
@@ -33,7 +33,7 @@ struct CrashWriterCommand: ParsableCommand {
             """)
 
     @Argument(help: "The store's directory.", completion: .directory) var directory: String
-    @Argument(help: "Decides the batches.") var seed: UInt64
+    @Argument(help: "The random seed for the batches.") var seed: UInt64
     @Option(help: ArgumentHelp("Stop by itself after so many batches.", valueName: "batches")) var limit = Int.max
 
     func run() throws {
@@ -56,7 +56,7 @@ struct CrashVerifyCommand: ParsableCommand {
 
     @Argument(help: "The store's directory; changed by this command.", completion: .directory) var directory: String
     @Argument(help: "The writer's seed.") var seed: UInt64
-    @Argument(help: "What the writer told.", completion: .file()) var trace: String
+    @Argument(help: "The writer's output.", completion: .file()) var trace: String
 
     func run() throws {
         guard let bytes = FileManager.default.contents(atPath: trace) else {

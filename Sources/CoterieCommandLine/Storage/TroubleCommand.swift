@@ -16,7 +16,7 @@ import NIOCore
 struct TroubleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "trouble",
-        abstract: "Kill, halt and restart each node of a local cluster under load, part it, and see it heal.",
+        abstract: "Kill, pause, restart and partition the nodes of a local cluster under load.",
         discussion: """
             The cluster must run, with faults allowed: coterie local up --allow-faults.
 
@@ -29,9 +29,9 @@ struct TroubleCommand: AsyncParsableCommand {
     var data: String?
     @Option(help: ArgumentHelp("Keys, each with one writer.", valueName: "count")) var keys = 2_000
     @Option(help: ArgumentHelp("How long a node is away or halted.", valueName: "seconds")) var away = 5
-    @Option(help: ArgumentHelp("How long the cluster is parted.", valueName: "seconds")) var parted = 30
+    @Option(help: ArgumentHelp("How long the network is partitioned.", valueName: "seconds")) var parted = 30
     @Option(help: ArgumentHelp("How long healing may take.", valueName: "seconds")) var patience = 120
-    @Flag(help: "Tell what is not healed yet, once a second.") var verbose = false
+    @Flag(help: "Print what has not converged yet, once a second.") var verbose = false
 
     func validate() throws {
         try require("parted", parted, in: 0 ... 1_000_000)
@@ -126,7 +126,7 @@ struct TroubleCommand: AsyncParsableCommand {
         let faults = ClusterFaults(cluster: cluster)
         try await faults.part([Array(cluster.members[..<half]), Array(cluster.members[half...])], .stall)
         try await Task.sleep(for: .seconds(parted))
-        tell("parted \(half)|\(cluster.members.count - half)", load)
+        tell("partitioned \(half)|\(cluster.members.count - half)", load)
         _ = try await faults.heal()
     }
 

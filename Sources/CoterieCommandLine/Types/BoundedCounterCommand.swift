@@ -7,11 +7,12 @@ import CoterieTypes
 
 struct BoundedCounterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "bcounter", abstract: "Count what can run out: never below zero, not even in a partition.",
+        commandName: "bcounter",
+        abstract: "Use a bounded counter, which stays at or above zero even in a network partition.",
         discussion: """
-            Keys are in the bucket type bcounters, where --type names no other. What is taken is taken once. Where nobody \
-            that can be reached has a right to so many units, nothing is taken: exit code 6. A take whose outcome is \
-            unknown may have happened.
+            Keys are in the bucket type bcounters unless --type names another. What is taken is taken once. Where \
+            nobody that can be reached has a right to so many units, nothing is taken: exit code 6. A take whose \
+            outcome is unknown may have happened.
 
             Examples:
               coterie bcounter add stock lamps 10
@@ -52,7 +53,7 @@ struct BoundedCounterCommand: AsyncParsableCommand {
 
     struct Take: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "take", abstract: "Take units, where there are so many.",
+            commandName: "take", abstract: "Take units if enough are available.",
             discussion: """
                 Examples:
                   coterie bcounter take stock lamps 2

@@ -9,9 +9,9 @@ struct CounterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "counter", abstract: "Count up and down; concurrent additions all count.",
         discussion: """
-            Keys are in the bucket type counters, where --type names no other. A counter that was never touched is 0. \
-            An increment that is tried again with its --operation-id counts once; what is added while a counter is reset \
-            stays.
+            Keys are in the bucket type counters unless --type names another. A counter that was never touched is 0. \
+            An increment that is tried again with its --operation-id counts once; what is added while a counter is \
+            reset stays.
 
             Examples:
               coterie counter incr pages home
@@ -53,7 +53,7 @@ struct CounterCommand: AsyncParsableCommand {
 
     struct Decrement: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "decr", abstract: "Take from a counter.",
+            commandName: "decr", abstract: "Subtract from a counter.",
             discussion: """
                 Examples:
                   coterie counter decr pages home 2
@@ -86,7 +86,7 @@ struct CounterCommand: AsyncParsableCommand {
 
     struct Reset: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "reset", abstract: "Take away all that was seen of a counter.",
+            commandName: "reset", abstract: "Reset a counter; concurrent additions stay.",
             discussion: """
                 Examples:
                   coterie counter reset pages home

@@ -9,8 +9,8 @@ struct MaxCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "max", abstract: "Keep the greatest number that anybody offers.",
         discussion: """
-            Keys are in the bucket type maxima, where --type names no other. Before the first offer there is none: exit \
-            code 3.
+            Keys are in the bucket type maxima unless --type names another. Before the first offer there is none: \
+            exit code 3.
 
             Examples:
               coterie max offer records throughput 23300
@@ -62,8 +62,8 @@ struct MinCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "min", abstract: "Keep the least number that anybody offers.",
         discussion: """
-            Keys are in the bucket type minima, where --type names no other. Before the first offer there is none: exit \
-            code 3.
+            Keys are in the bucket type minima unless --type names another. Before the first offer there is none: \
+            exit code 3.
 
             Examples:
               coterie min offer records latency 12

@@ -9,7 +9,7 @@ struct FlagCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "flag", abstract: "Turn a flag on and off; on wins over a concurrent off.",
         discussion: """
-            Keys are in the bucket type flags, where --type names no other. A flag that was never touched is off.
+            Keys are in the bucket type flags unless --type names another. A flag that was never touched is off.
 
             Examples:
               coterie flag on features beta
@@ -42,7 +42,7 @@ struct FlagCommand: AsyncParsableCommand {
 
     struct Off: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "off", abstract: "Turn a flag off, as far as it was seen to be on.",
+            commandName: "off", abstract: "Turn a flag off; a concurrent enable wins.",
             discussion: """
                 Examples:
                   coterie flag off features beta

@@ -10,7 +10,7 @@ struct GrowOnlySetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "gset", abstract: "Add elements to a set from which none is ever removed.",
         discussion: """
-            Keys are in the bucket type gsets, where --type names no other.
+            Keys are in the bucket type gsets unless --type names another.
 
             Examples:
               coterie gset add badges alice first-login
@@ -60,9 +60,9 @@ struct GrowOnlySetCommand: AsyncParsableCommand {
 
 struct DistinctCountCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "hll", abstract: "Count distinct elements, about, in 12 kB at most (HyperLogLog).",
+        commandName: "hll", abstract: "Estimate the number of distinct elements in at most 12 kB (HyperLogLog).",
         discussion: """
-            Keys are in the bucket type hlls, where --type names no other.
+            Keys are in the bucket type hlls unless --type names another.
 
             Examples:
               coterie hll add visitors today alice bob
@@ -96,7 +96,7 @@ struct DistinctCountCommand: AsyncParsableCommand {
 
     struct Get: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "get", abstract: "Print about how many distinct elements were counted.",
+            commandName: "get", abstract: "Print the estimated number of distinct elements.",
             discussion: """
                 Examples:
                   coterie hll get visitors today

@@ -11,9 +11,9 @@ struct MapCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "map", abstract: "Update and remove fields that are replicated types themselves.",
         discussion: """
-            Keys are in the bucket type maps, where --type names no other. A field's name ends in its type: _counter, \
-            _set, _register, _flag, _map, _gset, _hll, _max, _min. An update is FIELD=VALUE, which adds to counters and \
-            sets, or JSON, as over HTTP. What is written to a field while it is removed stays.
+            Keys are in the bucket type maps unless --type names another. A field's name ends in its type: _counter, \
+            _set, _register, _flag, _map, _gset, _hll, _max, _min. An update is FIELD=VALUE, which adds to counters \
+            and sets, or JSON, as over HTTP. What is written to a field while it is removed stays.
 
             Examples:
               coterie map update users alice visits_counter=1 groups_set=staff

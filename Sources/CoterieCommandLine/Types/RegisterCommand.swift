@@ -8,9 +8,9 @@ import NIOCore
 
 struct RegisterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "register", abstract: "Set one value; of concurrent ones the later is shown.",
+        commandName: "register", abstract: "Keep one value; the last writer wins.",
         discussion: """
-            Keys are in the bucket type registers, where --type names no other. A register without a value ends with \
+            Keys are in the bucket type registers unless --type names another. A register without a value ends with \
             exit code 3.
 
             Examples:

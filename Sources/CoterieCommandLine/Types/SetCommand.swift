@@ -8,10 +8,10 @@ import NIOCore
 
 struct SetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set", abstract: "Add and remove elements; an addition survives a remove that has not seen it.",
+        commandName: "set", abstract: "Add and remove elements of a set; an addition wins over a concurrent removal.",
         discussion: """
-            Keys are in the bucket type sets, where --type names no other. Elements that are given together are added or \
-            removed in one event. contains ends with exit code 3 where the element is not there.
+            Keys are in the bucket type sets unless --type names another. Elements that are given together are added \
+            or removed in one event. contains ends with exit code 3 where the element is not there.
 
             Examples:
               coterie set add users online alice bob
@@ -87,7 +87,7 @@ struct SetCommand: AsyncParsableCommand {
 
     struct Contains: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "contains", abstract: "Tell whether an element is in a set.",
+            commandName: "contains", abstract: "Check whether an element is in a set.",
             discussion: """
                 Examples:
                   coterie set contains users online alice

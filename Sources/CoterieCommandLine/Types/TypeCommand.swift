@@ -8,7 +8,7 @@ import CoterieTypes
 
 struct TypeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "type", abstract: "Show the bucket types: how many replicas, and what concurrent writes become.",
+        commandName: "type", abstract: "List, show and create bucket types.",
         discussion: """
             Examples:
               coterie type list
@@ -26,7 +26,7 @@ struct TypeCommand: AsyncParsableCommand {
                 """)
 
         @OptionGroup var cluster: ClusterOptions
-        @Flag(name: .long, help: "One JSON object, for scripts.")
+        @Flag(name: .long, help: "Print one JSON object.")
         var json = false
 
         func run() async throws {
@@ -47,7 +47,7 @@ struct TypeCommand: AsyncParsableCommand {
 
         @OptionGroup var cluster: ClusterOptions
         @Argument(help: "The bucket type.") var name: String
-        @Flag(name: .long, help: "One JSON object, for scripts.")
+        @Flag(name: .long, help: "Print one JSON object.")
         var json = false
 
         func run() async throws {

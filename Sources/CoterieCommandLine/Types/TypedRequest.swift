@@ -29,7 +29,7 @@ struct OperationFlag: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "A name of this update: tried again with the same name, it counts once (default: a new one).",
+            "An idempotency key: a retry with the same id counts once (default: a new id).",
             valueName: "id"))
     var operationId: String?
 
@@ -50,7 +50,7 @@ struct SeenFlag: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Remove what this context has seen (default: the key is read first).", valueName: "context"))
+            "Remove what this context covers (default: the key is read first).", valueName: "context"))
     var context: String?
 }
 

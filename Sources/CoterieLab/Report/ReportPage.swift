@@ -13,7 +13,7 @@ public struct ReportPage: Sendable {
     }
 
     public var html: String {
-        let title = runs.count == 1 ? "What quorums cost and give" : "Two runs of the quorum laboratory"
+        let title = runs.count == 1 ? "Latency and staleness by quorum" : "Comparison of two runs"
         return """
             <!doctype html>
             <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
@@ -67,7 +67,7 @@ public struct ReportPage: Sendable {
         let soon = Figures.time(SettingResult.soon)
         var parts = QuorumMap.all(results).map { title, map in
             HTML.figure(
-                "\(title): stale reads, and what 99 % take at most (logarithmic bars). Framed: R + W > N", map.html)
+                "\(title): stale reads, and p99 latency (logarithmic bars). Framed: R + W > N", map.html)
         }
         if results.settings.count > 1 {
             parts.append(
@@ -96,8 +96,8 @@ public struct ReportPage: Sendable {
             [
                 "", "Reads", "p50 ms", "p99", "p99.9", "Writes", "p50 ms", "p99", "p99.9", "Stale", "Writes behind",
                 "Missed for", "Answered",
-            ] + (hasLost ? ["Keys set back"] : [])
-        return HTML.section("In figures", "All requests of the workload, and no others.", [HTML.table(titles, rows)])
+            ] + (hasLost ? ["Keys with a lost write"] : [])
+        return HTML.section("Results", "All requests of the workload, and no others.", [HTML.table(titles, rows)])
     }
 
     private func freshness(_ results: LabResults) -> String {
@@ -106,7 +106,7 @@ public struct ReportPage: Sendable {
         }
         guard !parts.isEmpty else { return "" }
         return HTML.section(
-            "How soon a write is seen",
+            "Time until a write is visible",
             "Reads of what was just written, by how long before it had been acknowledged, with 95 % intervals. Where another read "
                 + "came in between, it has repaired what it found stale. " + Verdict(results: results).agreement,
             parts, kind: "three")
@@ -121,8 +121,8 @@ public struct ReportPage: Sendable {
         guard !parts.isEmpty else { return "" }
         let hasModel = results.settings.contains { $0.predictedReads != nil }
         return HTML.section(
-            "How long it takes",
-            "Counted from when a request was due, so that whoever waits behind a slow one counts too."
+            "Latency",
+            "Measured from the time a request was due, so queueing behind a slow request counts."
                 + (hasModel ? " Dotted: the model." : ""), parts, kind: "two")
     }
 
@@ -130,7 +130,8 @@ public struct ReportPage: Sendable {
         guard results.faults != nil else { return "" }
         let map = FaultMap(results: results.settings)
         return HTML.section(
-            "What faults do", "Each field is half a second; blue: everything was answered, the redder the less.",
+            "Availability under faults",
+            "Each cell is half a second. Blue: all requests succeeded. Darker red: more failed.",
             [HTML.figure("", map.svg, kind: "full"), map.legend, map.phases])
     }
 
@@ -148,8 +149,8 @@ public struct ReportPage: Sendable {
             "Delivered", "Errors",
         ]
         return HTML.section(
-            "What it costs, and what heals",
-            "Bytes and processor time of all nodes, for each request. Siblings are values written at the same time, kept until a "
+            "Cost and repairs",
+            "Bytes and CPU time of all nodes, per request. Siblings are values written at the same time, kept until a "
                 + "client that has seen them writes.", [HTML.table(titles, rows)])
     }
 
@@ -160,9 +161,10 @@ public struct ReportPage: Sendable {
 
     private func repetition(_ results: LabResults) -> String {
         HTML.section(
-            "To repeat it",
+            "Reproducing this run",
             "Seed \(results.seed) decides requests, arrivals and delays. results.json, results.csv and latencies.hlog "
-                + "(HdrHistogram's log format) lie beside this page.", ["<pre>\(HTML.escaped(results.command))</pre>"])
+                + "(HdrHistogram's log format) are in the same directory as this page.",
+            ["<pre>\(HTML.escaped(results.command))</pre>"])
     }
 
     /// What both runs have measured, beside each other.

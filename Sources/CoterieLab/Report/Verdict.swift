@@ -24,7 +24,7 @@ struct Verdict {
             let missed =
                 safe.staleReads == 0 ? "missed nothing" : "missed \(Figures.percent(safe.stale.value)) % of writes"
             sentences.append(
-                "\(name(safe.setting)) is the quickest choice whose quorums always meet: \(time(safe)); reads \(missed)."
+                "\(name(safe.setting)) is the quickest choice whose quorums always overlap: \(time(safe)); reads \(missed)."
             )
         }
         if let quick, quick.setting != safe?.setting {
@@ -34,7 +34,7 @@ struct Verdict {
                     + (stale.value > 0
                         ? "\(Figures.percent(stale.value)) % of reads miss a write acknowledged up to "
                             + "\(Figures.time(SettingResult.soon)) before."
-                        : "here its reads missed nothing, which nobody promises."))
+                        : "no read was stale in this run, which is not guaranteed."))
         }
         if results.faults != nil, let best = measured.max(by: { $0.availability < $1.availability }),
             let worst = measured.min(by: { $0.availability < $1.availability }), best.availability > worst.availability
@@ -45,7 +45,7 @@ struct Verdict {
         }
         for result in measured where (result.lost ?? 0) > 0 {
             sentences.append(
-                "\(name(result.setting)) has lost the last acknowledged write of \(Figures.count(result.lost ?? 0, "key")) for good."
+                "\(name(result.setting)) permanently lost the last acknowledged write of \(Figures.count(result.lost ?? 0, "key"))."
             )
         }
         return sentences

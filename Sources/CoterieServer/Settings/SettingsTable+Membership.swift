@@ -8,57 +8,57 @@ extension SettingsTable {
     static let membership: [Setting] = [
         .span(
             "membership.probeInterval", \.replication.membership.probeInterval, .milliseconds(10) ... .seconds(60),
-            "How often a node probes one other, each in its turn."),
+            "How often a node probes one of its peers."),
         .span(
             "membership.probeTimeout", \.replication.membership.probeTimeout, .milliseconds(1) ... .seconds(60),
-            "How long an answer is waited for before others are asked to probe."),
+            "How long a probe waits before other members are asked to probe."),
         .count(
             "membership.indirectProbes", \.replication.membership.indirectProbes, 0 ... 32,
-            "How many others are asked to probe one that did not answer."),
+            "How many members are asked to probe one that did not answer."),
         .count(
             "membership.maxHintedProbes", \.replication.membership.maxHintedProbes, 0 ... 1_024,
-            "Probes at once because of broken connections and requests that timed out."),
+            "The most concurrent probes caused by broken connections and timeouts."),
         .count(
             "membership.maxRelays", \.replication.membership.maxRelays, 0 ... 65_536,
-            "Probes at once for other members."),
+            "The most concurrent probes on behalf of other members."),
         .span(
             "membership.gossipInterval", \.replication.membership.gossipInterval, .milliseconds(1) ... .seconds(60),
-            "How often news is sent besides what rides on probes, while there is any."),
+            "How often pending gossip is sent, besides what probes carry."),
         .count(
             "membership.gossipFanout", \.replication.membership.gossipFanout, 1 ... 32,
-            "To how many members each time."),
+            "How many members receive each round of gossip."),
         .count(
             "membership.retransmitMultiplier", \.replication.membership.retransmitMultiplier, 1 ... 32,
-            "How often each node sends a piece of news, times the digits of the number of members."),
+            "How often a node sends each update, multiplied by the digits of the member count."),
         .size(
             "membership.maxGossipBytes", \.replication.membership.maxGossipBytes, 64 ... 65_507,
-            "Bytes of a message with news."),
+            "The largest gossip message."),
         .span(
             "membership.gossipToTheDead", \.replication.membership.gossipToTheDead, .zero ... .seconds(86_400),
-            "For how long the dead are still sent news, so that they may refute."),
+            "How long dead members still receive gossip, so that they can refute it."),
         .span(
             "membership.deadProbeInterval", \.replication.membership.deadProbeInterval,
-            .milliseconds(10) ... .seconds(86_400), "How often one of the dead that is connected is probed."),
+            .milliseconds(10) ... .seconds(86_400), "How often a dead member that is still connected is probed."),
         .span(
             "membership.exchangeInterval", \.replication.membership.exchangeInterval,
-            .milliseconds(10) ... .seconds(86_400), "How often whole tables are exchanged with one other member."),
+            .milliseconds(10) ... .seconds(86_400), "How often the whole member table is exchanged with one peer."),
         .count(
             "membership.suspicionMultiplier", \.replication.membership.suspicionMultiplier, 1 ... 32,
-            "A confirmed suspicion becomes a death after so many probe intervals, more above ten members."),
+            "Probe intervals until a confirmed suspect is declared dead; more above ten members."),
         .count(
             "membership.unconfirmedMultiplier", \.replication.membership.unconfirmedMultiplier, 1 ... 60,
-            "A suspicion that nobody confirms lasts so many times as long."),
+            "How many times longer an unconfirmed suspicion lasts."),
         .count(
             "membership.maxHealthMultiplier", \.replication.membership.maxHealthMultiplier, 1 ... 64,
-            "How many times longer a node that seems slow itself waits for answers, at most."),
+            "The largest factor by which a node that seems slow itself extends its timeouts."),
         .flag(
             "membership.tellsTheAccused", \.replication.membership.tellsTheAccused,
-            "Whether a member is told first of what it is accused."),
+            "Notify a suspected member first, so that it can refute."),
         .flag(
             "membership.noticesOwnAbsence", \.replication.membership.noticesOwnAbsence,
-            "Whether a node that was held up waits again for what it waited for."),
+            "Restart timeouts after this node was paused."),
         .flag(
             "membership.trustsOwnEyes", \.replication.membership.trustsOwnEyes,
-            "Whether a death that others tell of is only a suspicion where the dead one answered here just now."),
+            "Treat a reported death as a suspicion if that member has just answered a local probe."),
     ]
 }

@@ -41,187 +41,190 @@ public enum SettingsTable {
     private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
 
     private static let node: [Setting] = [
-        .text("node", \.node, "a member's name", "Which member of the cluster this node is."),
+        .text("node", \.node, "a member's name", "This node's name in the cluster."),
         .text(
-            "data", \.dataDirectory, "a directory", "Where this node keeps its data; created where it does not exist."),
-        .choice("engine", \.engine, "The store: log keeps objects on disk, memory loses them when the node stops."),
-        .durability("durability", \.replication.durability, "When a write is acknowledged: fsynced, or before."),
+            "data", \.dataDirectory, "a directory", "The data directory; created if it does not exist."),
+        .choice("engine", \.engine, "The storage engine: log keeps data on disk, memory loses it when the node stops."),
+        .durability(
+            "durability", \.replication.durability,
+            "Whether a write is fsynced before it is acknowledged, at an interval, or by the operating system."),
         .span(
             "commitDelay", \.commitDelay, .zero ... .milliseconds(5),
-            "While a node is asked little but many writes, they wait up to so long to share an fsync; 0s: never."),
+            "Under a heavy write load, how long writes may wait to share an fsync; 0s: never."),
         .count(
             "eventLoops", \.eventLoops, 1 ... 64,
-            "Threads that serve: one decides, further ones take over the connections of Redis' and Riak's clients."),
+            "Event loop threads. Those after the first serve RESP and protobuf connections."),
         .optionalText(
             "listenHost", \.listenHost, "a host or address",
-            "The address to listen on, where it is not the one in the cluster's definition (0.0.0.0 for all)."),
+            "The address to listen on, if not the one in the cluster's definition (0.0.0.0 for all)."),
         .flag(
             "allowFaults", \.transport.allowsFaults,
-            "Whether this node's links can be cut and slowed on purpose, through /admin/faults. For tests only."),
-        .logLevel("logLevel", \.logLevel, "Log lines below this level are not written."),
-        .choice("logFormat", \.logFormat, "How log lines are written; auto is text on a terminal, else logfmt."),
+            "Allow injected network faults through /admin/faults. For tests only."),
+        .logLevel("logLevel", \.logLevel, "The lowest level that is logged."),
+        .choice("logFormat", \.logFormat, "The log format; auto is text on a terminal and logfmt elsewhere."),
     ]
 
     private static let limits: [Setting] = [
-        .size("limits.maxTypeBytes", \.limits.maxTypeBytes, 1 ... 1 << 10, "Bytes of a bucket type's name."),
-        .size("limits.maxBucketBytes", \.limits.maxBucketBytes, 1 ... 8 << 10, "Bytes of a bucket's name."),
-        .size("limits.maxKeyBytes", \.limits.maxKeyBytes, 1 ... 12 << 10, "Bytes of a key."),
+        .size("limits.maxTypeBytes", \.limits.maxTypeBytes, 1 ... 1 << 10, "The longest bucket type name."),
+        .size("limits.maxBucketBytes", \.limits.maxBucketBytes, 1 ... 8 << 10, "The longest bucket name."),
+        .size("limits.maxKeyBytes", \.limits.maxKeyBytes, 1 ... 12 << 10, "The longest key."),
         .size(
-            "limits.maxValueBytes", \.limits.maxValueBytes, 1 ... 256 << 20, "Bytes of one value with its metadata."),
+            "limits.maxValueBytes", \.limits.maxValueBytes, 1 ... 256 << 20, "The largest value, with its metadata."),
         .count(
             "limits.warnSiblings", \.limits.warnSiblings, 1 ... 1_000_000,
-            "Siblings beyond which a write is logged and counted."),
+            "A write that leaves more siblings is logged and counted."),
         .count(
             "limits.maxSiblings", \.limits.maxSiblings, 1 ... 1_000_000,
-            "Siblings beyond which a write that would add another is refused."),
+            "A write that would leave more siblings is refused."),
         .size(
             "limits.maxObjectBytes", \.limits.maxObjectBytes, 1 << 16 ... 480 << 20,
-            "Bytes of one key's object with all its siblings, beyond which a write that adds to it is refused."),
+            "A write that would make a key with all its siblings larger is refused."),
         .count(
             "limits.maxUpdateEntries", \.limits.maxUpdateEntries, 1 ... Limits.maxRunDots,
-            "Entries that one update may write: elements of a set, fields of a map."),
+            "The most set elements or map fields in one update."),
         .count(
-            "limits.maxContextEntries", \.limits.maxContextEntries, 1 ... 10_000_000, "Entries of a causal context."),
+            "limits.maxContextEntries", \.limits.maxContextEntries, 1 ... 10_000_000,
+            "The most entries in a causal context."),
         .size(
             "limits.maxFrameBytes", \.limits.maxFrameBytes, 1 << 16 ... 512 << 20,
-            "Bytes of one frame between nodes: an object with all its siblings must fit."),
+            "The largest message between nodes."),
         .span(
             "limits.defaultTimeout", \.limits.defaultTimeout, .milliseconds(1) ... .seconds(86_400),
-            "How long a request may take if it does not say."),
+            "The timeout of a request that sets none."),
         .span(
             "limits.maxTimeout", \.limits.maxTimeout, .milliseconds(1) ... .seconds(86_400),
-            "The longest that a request may ask for."),
+            "The longest timeout that a request may set."),
         .count(
             "limits.maxRequestsInFlight", \.limits.maxRequestsInFlight, 1 ... 16_777_216,
-            "Requests that the node carries at once; more are answered with overloaded."),
+            "The most concurrent requests; further ones fail with overloaded."),
         .size(
             "limits.maxPeerBacklogBytes", \.limits.maxPeerBacklogBytes, 1 << 16 ... 16 << 30,
-            "Bytes that may wait for one peer; beyond, it counts as unreachable."),
+            "A peer with more unsent bytes counts as unreachable."),
         .size(
             "limits.maxHeldBytes", \.limits.maxHeldBytes, 1 << 20 ... 1 << 40,
-            "Bytes that all clients of one door may make the node hold: requests in part, answers not taken."),
+            "Memory for partial requests and unread responses of all clients of one protocol."),
         .span(
             "limits.answerTimeout", \.limits.answerTimeout, .milliseconds(100) ... .seconds(86_400),
-            "A client that takes nothing of its answers for so long is disconnected."),
+            "A client that reads none of its responses for this long is disconnected."),
         .span(
             "limits.keepAlive", \.limits.keepAlive, .seconds(1) ... .seconds(32_767),
-            "A client that was silent for so long is asked by the operating system whether it is still there."),
+            "Idle time before TCP keepalive probes start."),
     ]
 
     private static let replication: [Setting] = [
         .span(
             "replication.retryInterval", \.replication.retryInterval, .milliseconds(10) ... .seconds(60),
-            "How often introductions, refills and a full disk are tried again."),
+            "The retry interval for introductions, rebuilds and a full disk."),
         .span(
             "replication.repairTimeout", \.replication.repairTimeout, .milliseconds(1) ... .seconds(3_600),
-            "How long a read that only repairs waits for silent replicas."),
+            "How long read repair waits for silent replicas."),
         .span(
             "replication.proposalTimeout", \.replication.proposalTimeout, .milliseconds(100) ... .seconds(600),
-            "How long an operator waits for the decision on a changed layout, before it is withdrawn where that can be."
+            "How long a layout change waits for a decision before it is withdrawn, if it still can be."
         ),
         .span(
             "replication.reconnectGrace", \.replication.reconnectGrace, .zero ... .seconds(600),
-            "How long an owner that had a write may be away before the write's outcome is unknown."),
+            "How long an owner that holds a write may be disconnected before the outcome is unknown."),
         .span(
             "replication.maxClockSkew", \.replication.maxClockSkew, .milliseconds(1) ... .seconds(86_400 * 365),
-            "How far this node follows its clock away from those of most others."),
+            "How far this node's clock may differ from the majority's before it is distrusted."),
         .count(
             "replication.maxLingeringReads", \.replication.maxLingeringReads, 0 ... 16_777_216,
-            "Reads that are answered and still wait for late answers, to repair stale replicas."),
+            "The most answered reads that still wait for late replicas, for read repair."),
         .count(
             "replication.maxLingeringBytes", \.replication.maxLingeringBytes, 0 ... 1 << 40,
-            "Memory for the objects of reads that are answered and still wait."),
+            "Memory for the objects of those reads."),
         .count(
             "replication.rememberedRequests", \.replication.rememberedRequests, 1 ... 16_777_216,
-            "Answers to forwarded requests that an owner remembers, so that a retry counts once."),
+            "Entries of the deduplication cache, which makes a retried request count once."),
         .count(
             "replication.rememberedBytes", \.replication.rememberedBytes, 0 ... 1 << 40,
-            "Memory for the objects in remembered answers; beyond, a retry of the oldest has an unknown outcome."),
+            "Memory for objects in the deduplication cache; a retry of an evicted one has an unknown outcome."),
         .span(
             "replication.exchangeInterval", \.replication.exchangeInterval, .milliseconds(10) ... .seconds(3_600),
-            "How often owners tell each other what they have handled, and look for what they lack."),
+            "The anti-entropy interval."),
         .count(
             "replication.exchangeEvents", \.replication.exchangeEvents, 1 ... 1 << 30,
-            "Once in so many writes an owner tells all that it has handled, without waiting for exchangeInterval."),
+            "An owner also starts anti-entropy after this many writes."),
         .count(
             "replication.pullsAtOnce", \.replication.pullsAtOnce, 1 ... 1_024,
-            "How many groups ask for what they lack at once."),
+            "The most partitions that fetch missing writes at once."),
         .size(
             "replication.maxIndexBytes", \.replication.maxIndexBytes, 0 ... 64 << 30,
-            "Memory for noting what other owners lack. Whoever lacks more takes whole partitions when it is back."),
+            "Memory for tracking writes that other owners lack. An owner that lacks more copies whole partitions."),
         .count(
             "replication.offerInlineBytes", \.replication.offerInlineBytes, 0 ... 64 << 20,
-            "Objects above so many bytes are first offered by their digest alone."),
+            "Anti-entropy offers larger objects by their digest first."),
         .size(
             "replication.scanBatchBytes", \.replication.scanBatchBytes, 1 << 10 ... 64 << 20,
-            "About how many bytes of objects a batch carries that refills a replica."),
+            "The approximate size of one batch of a rebuild."),
         .count(
             "replication.scansAtOnce", \.replication.scansAtOnce, 1 ... 1_024,
-            "How many batches a replica that is refilled asks for at once."),
+            "The most batches that a rebuilding replica requests at once."),
         .span(
             "replication.scrubInterval", \.replication.scrubInterval, .zero ... .seconds(3_600),
-            "The scrub's pause between two ranges of keys that it reads and compares; 0: no scrub."),
+            "The pause between two key ranges of the scrub; 0s: no scrub."),
         .count(
             "replication.scrubKeys", \.replication.scrubKeys, 1 ... 1_048_576,
-            "How many keys the scrub reads and compares at once."),
+            "Keys in one range of the scrub."),
         .span(
             "replication.roundInterval", \.replication.roundInterval, .zero ... .seconds(3_600),
-            "The least time between two rounds, while deletes are reclaimed. For economy: nothing rests on it."),
+            "The shortest time between two rounds of tombstone collection."),
         .count(
             "replication.endingsRemembered", \.replication.endingsRemembered, 1 ... 16_777_216,
-            "Keys of which it is remembered when they expire, and as many with notes of removed sums; more are found by a walk over the store."
+            "Keys in the expiry queue, and in the queue of removed sums; further ones are found by a scan."
         ),
         .count(
             "replication.markersRemembered", \.replication.markersRemembered, 1 ... 16_777_216,
-            "How many markers of deletes are remembered that wait to be reclaimed, about 64 bytes each."),
+            "Tombstones queued for collection, about 64 bytes each."),
         .count(
             "replication.mergesRemembered", \.replication.mergesRemembered, 0 ... 1_048_576,
-            "How many merges `coterie explain` can tell of, about 300 bytes each; 0: none."),
+            "Recent merges kept for coterie explain, about 300 bytes each; 0: none."),
         .size(
             "replication.largeObjectBytes", \.replication.largeObjectBytes, 1 ... 1 << 30,
-            "Objects of several values from this size on, counting 32 bytes or more for each, are stored and sent by what changes in them."
+            "Collections of at least this size, at 32 bytes or more per entry, are stored and sent as deltas."
         ),
         .size(
             "replication.knownObjectBytes", \.replication.knownObjectBytes, 0 ... 64 << 30,
-            "About how many bytes of such objects are kept in memory; one that is not there is written whole."),
+            "The cache of large collections that this node owns; an uncached one is written whole."),
         .size(
             "replication.lastReadBytes", \.replication.lastReadBytes, 0 ... 64 << 30,
-            "The same of those that a node has read and does not own; one that is not there is sent to it whole."),
+            "The cache of large collections read from other nodes; an uncached one is sent whole."),
         .count(
             "replication.foldedEntries", \.replication.foldedEntries, 1 ... 1 << 30,
-            "Counters, and maps with counters, are made smaller once they have so many live entries."),
+            "Counters, and maps with counters, are compacted at this many live entries."),
         .span(
             "replication.hedgeAfter", \.replication.hedgeAfter, .zero ... .seconds(60),
-            "A read asks the owners it has left out when others are silent for so long; 0: it asks all at once."),
+            "A read asks the remaining owners after this long without a quorum; 0s: it asks all at once."),
         .span(
             "replication.hintAfter", \.replication.hintAfter, .milliseconds(1) ... .seconds(86_400),
-            "After so long a fallback keeps a write for an owner that is silent, and writes are passed to others."),
+            "How long an owner may be silent before a fallback stores a hint and writes are forwarded to other owners."),
         .span(
             "replication.diskStalledAfter", \.replication.diskStalledAfter, .milliseconds(1) ... .seconds(86_400),
-            "A disk that finishes no read, or no write, for so long is stalled."),
+            "A disk that completes no read, or no write, for this long counts as stalled."),
         .count(
             "replication.maxDiskBacklogBytes", \.replication.maxDiskBacklogBytes, 1 << 20 ... 1 << 40,
-            "Memory that may wait for reads of the disk and for stalled writes; beyond, other replicas serve alone."),
+            "Memory for requests that wait for the disk; above it, the other replicas serve alone."),
         .count(
             "replication.maxHints", \.replication.maxHints, 0 ... 1_000_000_000,
-            "Hints that a node keeps for absent owners; beyond, it takes no new ones."),
+            "The most hints that a node stores for unavailable owners."),
         .count(
             "replication.maxHintBytes", \.replication.maxHintBytes, 0 ... 1 << 40,
-            "Bytes of hints that a node keeps for absent owners; beyond, it takes no new ones."),
+            "The most bytes of hints that a node stores for unavailable owners."),
         .span(
             "replication.hintInterval", \.replication.hintInterval, .milliseconds(1) ... .seconds(60),
-            "How often hints are sent to owners that are there again."),
+            "How often hints are sent to owners that have returned."),
         .count(
             "replication.hintsAtOnce", \.replication.hintsAtOnce, 1 ... 1_000_000,
-            "Hints that are on their way to one owner at once."),
+            "The most hints in flight to one owner."),
         .span(
             "replication.hintBackoff", \.replication.hintBackoff, .milliseconds(1) ... .seconds(3_600),
-            "How long an owner that takes no hints is left alone, at first; doubled with each failure."),
+            "The first back-off after an owner refuses hints; it doubles with each failure."),
         .span(
             "replication.hintBackoffMost", \.replication.hintBackoffMost, .milliseconds(1) ... .seconds(3_600),
-            "How long an owner that takes no hints is left alone, at most."),
+            "The longest back-off after an owner refuses hints."),
         .span(
             "replication.stopTimeout", \.replication.stopTimeout, .zero ... .seconds(3_600),
-            "How long a graceful stop waits for the requests under way."),
+            "How long a graceful stop waits for requests in flight."),
     ]
 }

@@ -104,7 +104,7 @@ final class PipelinedConnection<Spoken: Dialect>: ChannelInboundHandler {
     }
 
     private func endWithForeigner() {
-        end("malformed", "what listens there does not answer as the door \(client.door) does")
+        end("malformed", "the server does not speak the \(client.door) protocol")
     }
 
     private func end(_ code: String, _ why: String) {
