@@ -161,7 +161,7 @@ private func remove(_ element: String) -> SetOperation { .remove(ByteBuffer(stri
         let text = owners.text(silent: [3: "connection refused"])
         #expect(text[4] == "n3  no answer: connection refused")
         #expect(text.contains("●  n1#1   +5    -        -         ●   ·   ?"))
-        #expect(text.last == "● live   ○ seen, its value is gone   · not seen   ? not told")
+        #expect(text.last == "● live   ○ seen, its value is gone   · not seen   ? no answer")
     }
 
     @Test func livesOfOneMemberAreToldApart() throws {
