@@ -114,7 +114,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     /// Asks for a door; calls back on the event loop.
     /// - Parameter context: of whoever asks, for the request's span.
-    /// - Returns: whether it is a write that this node has minted as an owner.
+    /// - Returns: whether it is a write that this node makes as an owner, before all that it is asked of the key from now on.
     @discardableResult
     func ask(
         _ request: consuming ClientRequest, in context: ServiceContext? = nil,
@@ -122,7 +122,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     ) -> Bool {
         endLongTick()
         if !arrived.isEmpty { handleArrived() }
-        let ownWrites = machine.ownWrites
+        let accepted = machine.acceptedWrites
         if let spans {
             let span = spans.begin(request, in: context)
             let whenAnswered: @Sendable (ClientReply) -> Void = { reply in
@@ -134,7 +134,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             feed(.client(token(done), request))
         }
         network.touch()
-        return machine.ownWrites != ownWrites
+        return machine.acceptedWrites != accepted
     }
 
     /// Advice, see `NodeMachine.expect`.
@@ -248,7 +248,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     func memberConnected(_ member: MemberNumber, hello: Hello) {
         guard case .member(_, _, let nonce) = hello.speaker else { return }
         inquiry.end()
-        feed(.memberConnected(member, nonce: nonce, version: hello.spoken ?? 1))
+        feed(.memberConnected(member, nonce: nonce))
         network.touch()
     }
 
@@ -313,10 +313,10 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         if commitTimer != nil { setCommitTimer(instant + .microseconds(50)) }
     }
 
-    private func noteForCommit(_ input: borrowing Input, hasMinted: Bool, at now: Instant) {
+    private func noteForCommit(_ input: borrowing Input, isAccepted: Bool, at now: Instant) {
         switch input {
         case .client, .connection(.request, _):
-            if hasMinted { commit.gather() } else { commit.hurry() }
+            if isAccepted { commit.gather() } else { commit.hurry() }
         case .peer(.storeReply, _), .peer(.adverts, _), .disk: break
         case .tickEnded: commit.tickEnded(at: now, underWay: machine.underWay)
         default: commit.hurry()
@@ -378,9 +378,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     private func handle(_ input: Input) {
         let now = keptTime.take().flatMap { input.isRequest ? $0 : nil } ?? now
-        let (ownWrites, plainWrites) = (machine.ownWrites, machine.plainWrites)
+        let (accepted, plainWrites) = (machine.acceptedWrites, machine.plainWrites)
         machine.handle(input, at: now, into: &effects)
-        noteForCommit(input, hasMinted: machine.ownWrites != ownWrites, at: now.monotonic)
+        noteForCommit(input, isAccepted: machine.acceptedWrites != accepted, at: now.monotonic)
         tick = (tick?.began ?? now.monotonic, now.monotonic)
         keptTime = machine.plainWrites != plainWrites && !machine.plainWrites.isMultiple(of: 8) ? now : nil
         while let effect = effects.next() { perform(effect) }

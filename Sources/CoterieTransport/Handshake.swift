@@ -42,6 +42,12 @@ struct Handshake {
     }
 
     private func versionObjection(_ hello: Hello) -> Refusal? {
+        if case .member(_, let name, _) = hello.speaker, hello.maxVersion < Hello.oldestOfMembers {
+            return Refusal(
+                .unsupportedVersion,
+                "\(name) runs an older release (peer protocol \(hello.maxVersion)) than \(local.name), which needs "
+                    + "\(Hello.oldestOfMembers) or later: stop all nodes, then start them all with the new release")
+        }
         if hello.spoken != nil { return nil }
         return Refusal(
             .unsupportedVersion,

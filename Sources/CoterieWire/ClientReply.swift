@@ -177,11 +177,14 @@ public struct Receipt: Hashable, Sendable {
     public var written: Dot?
     /// The round of the node that answered; 0 where it knows none. The names of a client's next operations carry it.
     public var round: UInt64
+    /// Whether the write was minted over all that a majority of the owners held when it began. Such an assignment wins over
+    /// every write that a majority had acknowledged by then, whatever the clocks say.
+    public var isRanked: Bool
 
     public init(
         coordinator: MemberNumber, epoch: Epoch, asked: AskedQuorum = AskedQuorum(), met: Int = 0, metPrimary: Int = 0,
         metDurable: Int = 0, responders: [Responder] = [], duration: TimeSpan = .zero, written: Dot? = nil,
-        round: UInt64 = 0
+        round: UInt64 = 0, isRanked: Bool = false
     ) {
         self.coordinator = coordinator
         self.epoch = epoch
@@ -193,6 +196,7 @@ public struct Receipt: Hashable, Sendable {
         self.duration = duration
         self.written = written
         self.round = round
+        self.isRanked = isRanked
     }
 }
 

@@ -109,7 +109,7 @@ extension Failure {
 }
 
 extension Receipt {
-    fileprivate var mostBytes: Int { 13 * 20 + ByteWriter.mostDotSize + 20 * responders.count }
+    fileprivate var mostBytes: Int { 14 * 20 + ByteWriter.mostDotSize + 20 * responders.count }
 
     fileprivate func encode(into out: inout ByteWriter) {
         out.field(1, varint: UInt64(coordinator.rawValue))
@@ -126,6 +126,7 @@ extension Receipt {
         out.field(12, zigzag: duration.nanoseconds)
         if let written { out.present(13) { $0.dot(written) } }
         out.field(14, varint: round)
+        out.field(15, varint: isRanked ? 1 : 0)
     }
 
     /// Adds the field to those that it has: a message that stands twice is merged, as protobuf has it.
@@ -151,6 +152,7 @@ extension Receipt {
             written = try reader.withBytes { $0.wholeDot }
             if written == nil { throw .valueOutOfRange(field: 13) }
         case 14: round = try reader.varint()
+        case 15: isRanked = try reader.varint() != 0
         default: try reader.skip()
         }
     }

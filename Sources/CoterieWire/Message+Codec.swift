@@ -42,6 +42,8 @@ extension Message {
         case .fetchReply(let reply): out.writeFrame(.fetchReply) { reply.encode(into: &$0) }
         case .confirm(let confirm): out.writeFrame(.confirm) { confirm.encode(into: &$0) }
         case .confirmed(let confirmed): out.writeFrame(.confirmed) { confirmed.encode(into: &$0) }
+        case .contextQuery(let query): out.writeFrame(.contextQuery) { query.encode(into: &$0) }
+        case .contextReply(let reply): out.writeFrame(.contextReply) { reply.encode(into: &$0) }
         case .request(let request): out.writeFrame(.request) { request.encode(into: &$0) }
         case .response(let response): out.writeFrame(.response) { response.encode(into: &$0) }
         case .hello(let hello): out.writeFrame(.hello) { hello.encode(into: &$0) }
@@ -87,6 +89,8 @@ extension Message {
             case .fetchReply: return .fetchReply(try FetchReply(decoding: reader))
             case .confirm: return .confirm(try Confirm(decoding: reader))
             case .confirmed: return .confirmed(try Confirmed(decoding: reader))
+            case .contextQuery: return .contextQuery(try ContextQuery(decoding: reader))
+            case .contextReply: return .contextReply(try ContextReply(decoding: reader))
             case .request: return .request(try Request(decoding: reader))
             case .response: return .response(try Response(decoding: reader))
             case .hello: return .hello(try Hello(decoding: reader))

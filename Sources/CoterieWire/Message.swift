@@ -24,6 +24,8 @@ public indirect enum Message: Hashable, Sendable {
     case fetchReply(FetchReply)
     case confirm(Confirm)
     case confirmed(Confirmed)
+    case contextQuery(ContextQuery)
+    case contextReply(ContextReply)
     // Anyone to a node.
     case layoutRequest(LayoutRequest)
     case layoutReply(LayoutReply)
@@ -77,8 +79,10 @@ public struct Hello: Hashable, Sendable {
     /// `Layout.digest`; 0 from a client that has none.
     public var layoutDigest: UInt64
 
-    /// What this program speaks. Since 2 members know `confirm`, and `StoreReply.others`; since 3 `storeBatch`.
-    public static let versions: ClosedRange<UInt32> = 1 ... 3
+    /// What this program speaks with clients, whose messages are the same in all these versions.
+    public static let versions: ClosedRange<UInt32> = 1 ... 4
+    /// The oldest version that another member may speak.
+    public static let oldestOfMembers: UInt32 = 4
     /// The newest version that both ends speak; nil where there is none.
     public var spoken: UInt32? {
         let newest = min(maxVersion, Self.versions.upperBound)

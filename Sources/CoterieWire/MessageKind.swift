@@ -33,6 +33,8 @@ public enum MessageKind: UInt8, Hashable, Sendable, CaseIterable {
     case compare = 43
     case comparison = 44
     case storeBatch = 45
+    case contextQuery = 46
+    case contextReply = 47
     case roundReport = 48
     case handoverDone = 50
     case transitionReport = 51
@@ -54,6 +56,8 @@ extension Message {
         case .fetchReply: .fetchReply
         case .confirm: .confirm
         case .confirmed: .confirmed
+        case .contextQuery: .contextQuery
+        case .contextReply: .contextReply
         case .layoutRequest: .layoutRequest
         case .layoutReply: .layoutReply
         case .heartbeat: .heartbeat

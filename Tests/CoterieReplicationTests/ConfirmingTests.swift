@@ -207,30 +207,6 @@ import Testing
         #expect(reads.allSatisfy { cluster.reply($0)?.receipt.epoch == cluster.layout.epoch })
     }
 
-    /// Some nodes have an older program still.
-    @Test func whoSpeaksAnOlderVersionIsAskedAndAnsweredOneByOne() throws {
-        let cluster = try cluster()
-        cluster.version = 1
-        cluster.restart(1)
-        cluster.settle()
-        var joined = 0
-        cluster.onSend = { message, _, _ in
-            switch message {
-            case .confirm: joined += 1
-            case .storeReply(let reply): joined += reply.others.count
-            default: break
-            }
-            return true
-        }
-        let writes = cluster.ask(1, names.map { put("new \($0)", "v") })
-        #expect(isOver(cluster))
-        #expect(writes.allSatisfy { cluster.reply($0)?.isStored == true })
-        let reads = cluster.ask(1, names.map { get("new \($0)") })
-        #expect(isOver(cluster))
-        #expect(reads.allSatisfy { cluster.reply($0)?.values == ["v"] })
-        #expect(joined == 0)
-    }
-
     /// A word counts only from whom it was asked, and once.
     @Test func nobodyElsesWordCounts() throws {
         let cluster = try cluster()

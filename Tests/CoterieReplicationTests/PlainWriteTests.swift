@@ -119,17 +119,12 @@ import Testing
 
     // MARK: Together
 
-    @Test(arguments: [2, 3] as [UInt32]) func theWritesOfATickAreOneMessageWhereThatIsUnderstood(version: UInt32) throws
-    {
+    @Test func theWritesOfATickAreOneMessage() throws {
         let cluster = try cluster()
-        cluster.version = version
-        cluster.disconnect(MemberNumber(1), MemberNumber(3))
-        cluster.connect(MemberNumber(1), MemberNumber(3))
-        cluster.pass(.seconds(10))
         let sent = Sent(cluster)
         let writes = cluster.ask(1, names.map { set($0, "v") })
         cluster.settle()
-        #expect(sent.sizes == [2: [8], 3: version == 3 ? [8] : Array(repeating: 1, count: 8)])
+        #expect(sent.sizes == [2: [8], 3: [8]])
         #expect(writes.allSatisfy { cluster.reply($0)?.receipt.metDurable == 2 })
         #expect(cluster[1].machine.underWay == 0)
     }

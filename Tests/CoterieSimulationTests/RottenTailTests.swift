@@ -46,7 +46,7 @@ import Testing
             for member in members.map(\.number) {
                 for other in members.map(\.number) where other != member {
                     feed(
-                        .memberConnected(other, nonce: UInt64(other.rawValue), version: Hello.versions.upperBound),
+                        .memberConnected(other, nonce: UInt64(other.rawValue)),
                         to: member)
                 }
             }

@@ -46,7 +46,7 @@ struct HandshakeTests {
             $0.minVersion = 7
             $0.maxVersion = 9
         }
-        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 1 to 3"))
+        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 1 to 4"))
         #expect(
             refusal { $0.speaker = .member(number: MemberNumber(9), name: "n9", nonce: 1) }.reason == .unknownMember)
         let renamed = refusal { $0.speaker = .member(number: MemberNumber(1), name: "n3", nonce: 1) }
@@ -58,6 +58,12 @@ struct HandshakeTests {
 
     @Test func anotherEpochsLayoutMayDiffer() {
         #expect(handshake.objection(to: hello { ($0.epoch, $0.layoutDigest) = (Epoch(2), 77) }) == nil)
+    }
+
+    @Test func aNodeOfTheFirstReleaseIsToldToUpgradeAndItsClientsAreLetIn() {
+        let old = refusal { $0.maxVersion = 3 }
+        #expect(old.reason == .unsupportedVersion && old.text.contains("stop all nodes"))
+        #expect(handshake.objection(to: hello { ($0.speaker, $0.maxVersion) = (.client(name: "cli"), 3) }) == nil)
     }
 
     @Test func aRangeOfVersionsThatHoldsOursWillDo() {

@@ -154,7 +154,7 @@ struct RandomMessages {
                 Responder(
                     member: $0.member(), role: $0.flag() ? .primary : .fallback,
                     answer: Responder.Answer(rawValue: UInt8(1 + $0.generator.below(5))) ?? .failed)
-            }, duration: span(), written: maybe { $0.dot() }, round: number())
+            }, duration: span(), written: maybe { $0.dot() }, round: number(), isRanked: flag())
     }
 
     mutating func result() -> ClientResult {
@@ -226,7 +226,7 @@ struct RandomMessages {
             return .comparison(
                 Comparison(exchange: number(), epoch: epoch(), status: generator.pick(statuses) ?? .same))
         case .store, .storeBatch, .storeReply, .fetch, .fetchReply, .confirm, .confirmed, .scan, .scanReply, .adverts,
-            .pull, .offer,
+            .pull, .offer, .contextQuery, .contextReply,
             .roundReport,
             .handoverDone, .transitionReport, .listPage, .listedPage:
             return nextOfReplicas(kind)
@@ -273,6 +273,12 @@ struct RandomMessages {
                     partition: $0.group().partition, key: $0.key(), digest: $0.number(), abridgement: $0.abridgement())
             }
             return .confirm(Confirm(exchange: number(), epoch: epoch(), keys: keys, timeLeft: span()))
+        case .contextQuery:
+            let keys = list { ContextQuery.Key(request: $0.number(), partition: $0.group().partition, key: $0.key()) }
+            return .contextQuery(ContextQuery(epoch: epoch(), keys: keys))
+        case .contextReply:
+            let answers = list { ContextReply.Answer(request: $0.number(), context: $0.maybe { $0.vector() }) }
+            return .contextReply(ContextReply(epoch: epoch(), answers: answers))
         case .confirmed:
             let exceptions = list { random in
                 Confirmed.Exception(

@@ -285,6 +285,19 @@ enum Samples {
                             Confirm.Key(partition: PartitionIndex(0), key: key, digest: 0),
                         ], timeLeft: .milliseconds(1_500)))
             ),
+            (
+                "context-query",
+                .contextQuery(
+                    ContextQuery(epoch: e, keys: [ContextQuery.Key(request: 300, partition: group.partition, key: key)])
+                )
+            ),
+            (
+                "context-reply",
+                .contextReply(
+                    ContextReply(
+                        epoch: e,
+                        answers: [object.context, VersionVector(), nil].map { .init(request: 300, context: $0) }))
+            ),
             ("confirmed", .confirmed(Confirmed(exchange: 300, epoch: e, round: 4))),
             (
                 "confirmed-but-for",

@@ -13,8 +13,12 @@ enum ResurrectionLaw {
         for (place, owed) in history.obligations where !owed.replaced.isEmpty {
             let answer = history.answers[place]
             for sibling in answer.siblings ?? [] where owed.replaced.covers(sibling.dot) && !found.isFull {
-                let replacer = history.acknowledged(before: answer) { $0.replaces?.covers(sibling.dot) ?? false }
-                let writer = sibling.value.flatMap { history.writers[$0] }.map { history.writes[$0].record.id }
+                let written = sibling.value.flatMap { history.writers[$0] }.map { history.writes[$0].record }
+                let replacer = history.acknowledged(before: answer) { write in
+                    write.replaces?.covers(sibling.dot) == true
+                        || history.overwrites(write) && written?.returnOrder ?? .max < write.record.called.order
+                }
+                let writer = written?.id
                 let value = "\(sibling.value.map(\.description) ?? "a value")@\(sibling.dot)"
                 found.add(
                     answer.ids + (replacer.map { [$0.record.id] } ?? []) + (writer.map { [$0] } ?? []),
@@ -22,6 +26,6 @@ enum ResurrectionLaw {
                         + "and was acknowledged before it began")
             }
         }
-        return found.violations
+        return found.violations + HiddenValuesLaw.check(history)
     }
 }

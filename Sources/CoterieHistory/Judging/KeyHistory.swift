@@ -6,6 +6,7 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieTypes
 import CoterieWire
+import NIOCore
 
 /// A record where it lies in its history: handing it on copies nothing, and counts no reference.
 @dynamicMemberLookup
@@ -93,6 +94,12 @@ final class KeyHistory {
         lanes = Lanes(writes, isLastWriterWins: rule.kind == .lww, times: seenTimes())
     }
 
+    /// Whether a put replaces, beside what its client had seen, every write that a majority had acknowledged before it began.
+    func overwrites(_ write: WriteEvent) -> Bool {
+        write.value != nil && write.record.value.isRanked
+            && (rule.kind == .lww || promise.overwriting.contains(String(buffer: key.type)))
+    }
+
     private func collectAnswers(_ end: Reply?) {
         answers.reserveCapacity(records.count + 1)
         // Places are sorted: answers are large.
@@ -105,10 +112,13 @@ final class KeyHistory {
             let record = records[place]
             guard let context = record.reply?.context else { continue }
             let isRead = !record.action.isWrite || record.outcome == .nothingToDelete
+            // The object that a ranked write returns is as complete as a majority read.
+            let ofWrite = record.value.isRanked && record.reply?.siblings != nil ? rule.n / 2 + 1 : 0
             answers.append(
                 Answer(
                     record: record, called: record.called.order, returned: returned, context: context,
-                    siblings: record.reply?.siblings, strength: isRead ? record.value.strength(promise, rule) : 0))
+                    siblings: record.reply?.siblings, strength: isRead ? record.value.strength(promise, rule) : ofWrite)
+            )
         }
         if let end, let context = end.context {
             answers.append(

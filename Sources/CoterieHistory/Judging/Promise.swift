@@ -37,6 +37,8 @@ public struct Promise: Hashable, Sendable {
     public var maximumSiblings = 100
     /// The bucket types whose keys are registers and linearizable.
     public var linearizable: Set<String> = []
+    /// The bucket types, beside those of the type `lww`, whose puts replace all that their owner holds.
+    public var overwriting: Set<String> = []
     /// How many steps the search for a linearization may take for one key.
     public var linearizabilitySteps = 2_000_000
     /// At most so many violations are reported by one checker for one key, at least 1.

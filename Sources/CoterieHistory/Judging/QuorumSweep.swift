@@ -19,7 +19,7 @@ struct Obligation {
 struct QuorumSweep {
     private enum Event {
         case acknowledged(write: Int)
-        /// A write that lets the store choose what it replaces.
+        /// A write that lets the store choose what it replaces, or that replaces all that a majority holds.
         case chooses(write: Int)
         /// A delete, after which contexts may begin anew.
         case deletes(write: Int)
@@ -62,7 +62,7 @@ struct QuorumSweep {
         events.reserveCapacity(history.records.count * 2)
         for (index, write) in history.writes.enumerated() {
             let called = write.record.called.order
-            if write.replaces == nil { events.append((called, .chooses(write: index))) }
+            if write.replaces == nil || history.overwrites(write) { events.append((called, .chooses(write: index))) }
             if write.value == nil, history.promise.reclaimsMarkers { events.append((called, .deletes(write: index))) }
             if write.strength > 0 { events.append((write.record.returnOrder, .acknowledged(write: index))) }
         }
@@ -87,7 +87,8 @@ struct QuorumSweep {
 
     private mutating func acknowledge(_ index: Int) {
         let write = history.writes[index]
-        if let replaced = write.replaces ?? found[index] { floors[write.strength].replaced.merge(replaced) }
+        if let sent = write.replaces { floors[write.strength].replaced.merge(sent) }
+        if let chosen = found[index] { floors[write.strength].replaced.merge(chosen) }
         // A marker that was reclaimed takes its own dot along.
         if history.promise.reclaimsMarkers, write.value == nil { return }
         guard let dot = write.dot, let forgotten, !forgotten.covers(dot) else { return }

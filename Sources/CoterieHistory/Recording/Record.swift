@@ -153,6 +153,9 @@ public struct Record: Hashable, Sendable {
     /// The layout's version that the answer names.
     public var epoch: Epoch? { receipt?.epoch }
 
+    /// Whether it is an acknowledged write that claims to have seen all that a majority held (`Receipt.isRanked`).
+    var isRanked: Bool { outcome == .ok && receipt?.isRanked == true }
+
     /// When it was over, for the order of things: at the end of time where no answer came.
     var returnOrder: Int { returned?.order ?? .max }
 }

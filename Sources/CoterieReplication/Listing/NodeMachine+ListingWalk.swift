@@ -153,7 +153,8 @@ extension NodeMachine {
             walk.position = ObjectKey.end(of: ObjectKey.bucketPrefix(type: type, bucket: key.bucket))
             walk.keys = []
         case .terms(_, let range):
-            let terms = object.siblings.flatMap { range.terms(of: $0.payload, key: key.key) }
+            let shown = settings.omitted.contains(.hidingTerms) ? object : rule(of: key).shown(object)
+            let terms = shown.siblings.flatMap { range.terms(of: $0.payload, key: key.key) }
             for term in range.ordered(terms) { walk.items.append(ListedPage.Item(name: key.key, term: term)) }
         }
         return true

@@ -46,7 +46,7 @@ public enum Input: Equatable, Sendable {
     /// A message of a client's connection.
     case connection(Message, from: ConnectionToken)
     /// A connection to a member stands. `nonce` tells its lives apart.
-    case memberConnected(MemberNumber, nonce: UInt64, version: UInt32 = Hello.versions.upperBound)
+    case memberConnected(MemberNumber, nonce: UInt64)
     case memberDisconnected(MemberNumber)
     case connectionClosed(ConnectionToken)
     /// A message that certainly did not leave: there was no connection, or no room.

@@ -128,6 +128,7 @@ extension NodeMachine {
     func tickEnded(_ now: Now, _ effects: inout Effects) {
         if !earlyEvents.isEmpty { retryEarlyEvents(now, &effects) }
         if !barriers.safe.isEmpty { acknowledgeSafe(&effects) }
+        if rankings.hasWork || keyQueues.hasReleased { continueRankedWrites(now, &effects) }
         if !toItself.isEmpty { receiveFromItself(now, &effects) }
         if !confirmations.open.isEmpty { sendQuestions(now, &effects) }
         if isStopping, underWay == 0 { finishStopping(&effects) }
@@ -277,15 +278,8 @@ extension NodeMachine {
             var reply = StoreReply(
                 exchange: safe.exchanges.first, epoch: layout.epoch, status: .stored(durable: safe.strength == .durable)
             )
-            if peers[safe.coordinator]?.version ?? 1 >= 2 {
-                reply.others = safe.exchanges.others
-                answer(reply, to: safe.coordinator, patiently: safe.isPatient, &effects)
-            } else {
-                safe.exchanges.visit { exchange in
-                    reply.exchange = exchange
-                    answer(reply, to: safe.coordinator, patiently: safe.isPatient, &effects)
-                }
-            }
+            reply.others = safe.exchanges.others
+            answer(reply, to: safe.coordinator, patiently: safe.isPatient, &effects)
         }
         barriers.safe.removeAll(keepingCapacity: true)
     }

@@ -21,10 +21,10 @@ extension NodeMachine {
         case .peer(.store(let store), _): expect(store.key, in: store.group, isWrite: true)
         case .peer(.confirm(let confirm), _):
             for asked in confirm.keys {
-                guard let type = layout.typeIndex(of: asked.key) else { continue }
-                let group = Group(partition: asked.partition, n: UInt8(layout.bucketTypes[type].n))
-                expect(asked.key, in: group, isWrite: false)
+                expect(asked.key, in: group(of: asked.key, in: asked.partition), isWrite: false)
             }
+        case .peer(.contextQuery(let query), _):
+            for asked in query.keys { expect(asked.key, in: group(of: asked.key, in: asked.partition), isWrite: false) }
         case .peer(.request(let request), _): expect(request.request)
         case .connection(.request(let request), _): expect(request.request)
         default: break

@@ -105,6 +105,8 @@ public final class NodeMachine {
     var someAreDoubtful = false
     var requests: RequestTable
     var plain = PlainWrites()
+    var rankings = Rankings()
+    var keyQueues = KeyQueues()
     /// Slots of requests that wait for owners to be connected.
     var parked: [UInt64] = []
     /// Requests that are answered and kept for late answers.
@@ -281,6 +283,9 @@ public final class NodeMachine {
     /// Requests that wait for their answer.
     public var underWay: Int { requests.count - lingering.count + confirmations.waiting }
 
+    /// Grows with each write that this node mints as an owner, or begins to rank. What a listener asks of the key later comes after it.
+    public var acceptedWrites: UInt64 { ownWrites + rankings.begun }
+
     /// `counters.plainWrites`, without a copy of the others.
     public var plainWrites: Int { counters.plainWrites }
 
@@ -307,8 +312,7 @@ public final class NodeMachine {
         case .list(let token, let page): list(page, for: token, now, &effects)
         case .peer(let message, let member): receive(message, from: member, now, &effects)
         case .connection(let message, let connection): receive(message, from: connection, now, &effects)
-        case .memberConnected(let member, let nonce, let version):
-            connected(member, nonce: nonce, version: version, now, &effects)
+        case .memberConnected(let member, let nonce): connected(member, nonce: nonce, now, &effects)
         case .memberDisconnected(let member): disconnected(member, now, &effects)
         case .connectionClosed: break  // Its requests go on; nobody reads their answers.
         case .unsent(let message, let member): unsent(message, to: member, now, &effects)
@@ -337,6 +341,10 @@ public final class NodeMachine {
         case .confirmed(let confirmed):
             hasAnswered(member, now)
             receive(confirmed, from: member, now, &effects)
+        case .contextQuery(let query): receive(query, from: member, now, &effects)
+        case .contextReply(let reply):
+            hasAnswered(member, now)
+            receive(reply, from: member, &effects)
         case .request(let request): receive(request, from: member, now, &effects)
         case .response(let response):
             hasAnswered(member, now)

@@ -34,14 +34,11 @@ extension NodeMachine {
         isWell(member) && peers[member]?.silentSince.map { now.monotonic - $0 < settings.hintAfter } ?? true
     }
 
-    func connected(
-        _ member: MemberNumber, nonce: UInt64, version: UInt32, _ now: Now, _ effects: inout Effects
-    ) {
+    func connected(_ member: MemberNumber, nonce: UInt64, _ now: Now, _ effects: inout Effects) {
         guard var peer = peers[member] else { return }
         if peer.nonce != nonce { rounds.forget(member) }
         meet(member, inSameLife: peer.nonce == nonce)
         peer.nonce = nonce
-        peer.version = version
         peer.isConnected = true
         peer.silentSince = nil
         peers[member] = peer

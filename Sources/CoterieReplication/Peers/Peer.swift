@@ -8,8 +8,6 @@ import CoteriePrimitives
 struct Peer: Equatable {
     /// Its start nonce, while connected (and the last one afterwards).
     var nonce: UInt64 = 0
-    /// Which version of the protocol is spoken with it, while connected.
-    var version: UInt32 = 1
     var isConnected = false
     /// As the membership has it: kept here so that a request looks in one place.
     var status = MemberStatus.alive

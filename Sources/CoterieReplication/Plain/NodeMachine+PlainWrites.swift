@@ -30,60 +30,68 @@ struct PlainWrites {
 }
 
 extension NodeMachine {
-    /// Mints and stores a write, and has it sent. False, and nothing done, where it has to go the usual way.
+    /// Mints and stores a put of a sibling that has just arrived, and has it sent. False, and nothing done, where it has to go the
+    /// usual way.
     func writePlainly(
         _ request: ClientRequest, for target: ReplyTarget, timeLeft: TimeSpan?, _ now: Now, _ effects: inout Effects
     ) -> Bool {
-        guard mayStorePlainly, !request.options.returnBody, let type = layout.typeIndex(of: request.key),
-            rules[type].mayBePlain(request.operation), underWay < limits.maxRequestsInFlight,
-            (try? checkSizes(request)) != nil
+        guard let type = layout.typeIndex(of: request.key), case .siblings = rules[type],
+            underWay < limits.maxRequestsInFlight, (try? checkSizes(request)) != nil,
+            let assignment = assignment(request, of: type, covering: VersionVector(), now, &effects)
         else { return false }
-        let group = layout.group(for: request.key, n: layout.bucketTypes[type].n)
-        return request.key.bytes.withUnsafeReadableBytes { key in
-            guard mayWritePlainly(in: group, isTyped: rules[type].isTyped, now),
-                let assignment = assignment(
-                    of: key, in: group, observed: request.operation.context,
-                    { rules[type].assign(request.operation, over: $0, at: now.wall, into: &plain.payload) }),
-                let batch = batch(for: request, key, of: type, in: group, now, &effects)
-            else { return false }
-            return mint(assignment, of: key, in: group, with: batch, for: target, timeLeft: timeLeft, now)
+        let (batch, slot) = (assignment.batch, requests.reserve())
+        let deadline = now.monotonic + min(batch.plan.options.timeout, timeLeft ?? batch.plan.options.timeout)
+        let lookAt = batch.hasFallbacks ? whenToLook(from: now.monotonic, before: deadline) : nil
+        let write = WriteBatch.Write(
+            target: target, started: now.monotonic, deadline: deadline, lookAt: lookAt, context: assignment.context,
+            isRanked: false)
+        guard mint(assignment, of: request.key, as: write, slot) else {
+            requests.release(slot)
+            return false
         }
+        deadlines.insert(slot, at: lookAt ?? deadline)
+        if let id = target.requestID { remembered.begin(id, slot: slot) }
+        count(batch.operation)
+        return true
+    }
+
+    /// The same of an assignment, which has its number and its rank already.
+    func writePlainly(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) -> Bool {
+        let (request, ranking) = (coordination.request, coordination.ranking)
+        guard request.operation.isWrite, ranking.stage != .mustRead, !coordination.isInDoubt,
+            let type = layout.typeIndex(of: request.key),
+            let assignment = assignment(request, of: type, covering: ranking.required, now, &effects)
+        else { return false }
+        let write = WriteBatch.Write(
+            target: coordination.target, started: coordination.started, deadline: coordination.deadline,
+            lookAt: coordination.lookAt, context: assignment.context, isRanked: ranking.isRanked)
+        guard mint(assignment, of: request.key, as: write, slot) else { return false }
+        keyQueues.release(coordination.key, &coordination.turn)
+        return true
     }
 
     @inline(__always)
-    func mayWritePlainly(in group: Group, isTyped: Bool, _ now: Now) -> Bool {
+    private func mayWritePlainly(in group: Group, isTyped: Bool, _ now: Now) -> Bool {
         layout.isOwner(me, of: group) && layout.handover(in: group) == nil
             && (!someAreDoubtful || areWell(layout.preferenceList(for: group).primaries))
             && !(isTyped && arrears.contains(group.partition, at: now.monotonic))
     }
 
     /// Has it under way with its batch. False, and nothing done, where the store does not take it: the usual way tells why.
-    func mint(
-        _ assignment: Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
-        for target: ReplyTarget, timeLeft: TimeSpan?, _ now: Now
-    ) -> Bool {
-        let slot = requests.reserve()
-        guard store(assignment, of: key, in: group, with: batch, slot) else {
-            requests.release(slot)
-            return false
-        }
-        let deadline = now.monotonic + min(batch.plan.options.timeout, timeLeft ?? batch.plan.options.timeout)
-        let lookAt = batch.hasFallbacks ? whenToLook(from: now.monotonic, before: deadline) : nil
+    private func mint(_ assignment: Assignment, of key: ObjectKey, as write: WriteBatch.Write, _ slot: UInt64) -> Bool {
+        let batch = assignment.batch
+        guard key.bytes.withUnsafeReadableBytes({ store(assignment, of: $0, slot) }) else { return false }
         requests.put(batch, batch.writes.count, at: slot)
-        batch.writes.append(
-            WriteBatch.Write(
-                target: target, started: now.monotonic, deadline: deadline, lookAt: lookAt, context: assignment.context)
-        )
-        deadlines.insert(slot, at: lookAt ?? deadline)
-        if let id = target.requestID { remembered.begin(id, slot: slot) }
-        count(batch.operation)
+        batch.writes.append(write)
         counters.plainWrites += 1
         return true
     }
 
     /// What a plain write makes of its key, but for the payload, which is in `plain`.
-    struct Assignment {
-        var context: VersionVector
+    private struct Assignment {
+        let batch: WriteBatch
+        let group: Group
+        let context: VersionVector
         let dot: Dot
         /// See `Store.event`.
         let previous: UInt64
@@ -91,31 +99,40 @@ extension NodeMachine {
         let discards: Bool
     }
 
-    /// Rule 2, without minting yet; nil where the own record is not at hand, or the write is not plain.
-    /// - Parameter assign: see `TypeRule.assign`.
+    /// Rule 2, without minting yet; nil where the write is not plain, or the own record is not at hand or does not cover `required`.
     @inline(__always)
-    func assignment(
-        of key: UnsafeRawBufferPointer, in group: Group, observed: VersionVector?, _ assign: (SoleObject) -> Bool?
+    private func assignment(
+        _ request: ClientRequest, of type: Int, covering required: VersionVector, _ now: Now, _ effects: inout Effects
     ) -> Assignment? {
-        var assignment: Assignment?
-        engine.look(group, key) { stored in
-            guard let own = SoleObject(stored), let discards = assign(own) else { return }
-            let dot = minter.next(in: group)
-            var made = Assignment(
-                context: own.context, dot: dot, previous: own.context[dot.replica], discards: discards)
-            if let observed { made.context.merge(observed) }
-            guard !made.context.covers(dot) else { return }
-            made.context.observe(dot)
-            assignment = made
+        guard mayStorePlainly, !request.options.returnBody, rules[type].mayBePlain(request.operation) else {
+            return nil
         }
-        return assignment
+        let group = layout.group(for: request.key, n: layout.bucketTypes[type].n)
+        guard mayWritePlainly(in: group, isTyped: rules[type].isTyped, now) else { return nil }
+        return request.key.bytes.withUnsafeReadableBytes { key in
+            var found: (context: VersionVector, discards: Bool)?
+            engine.look(group, key) { stored in
+                guard let own = SoleObject(stored), own.context.descends(required),
+                    let discards = rules[type].assign(request.operation, over: own, at: now.wall, into: &plain.payload)
+                else { return }
+                found = (own.context, discards)
+            }
+            guard case (var context, let discards)? = found.take() else { return nil }
+            let dot = minter.next(in: group)
+            let previous = context[dot.replica]
+            if let observed = request.operation.context { context.merge(observed) }
+            guard !context.covers(dot), let batch = batch(for: request, key, of: type, in: group, now, &effects) else {
+                return nil
+            }
+            context.observe(dot)
+            return Assignment(
+                batch: batch, group: group, context: context, dot: dot, previous: previous, discards: discards)
+        }
     }
 
     /// Adds it to the batch, and applies it. False where the store does not take it.
-    private func store(
-        _ assignment: Assignment, of key: UnsafeRawBufferPointer, in group: Group, with batch: WriteBatch,
-        _ slot: UInt64
-    ) -> Bool {
+    private func store(_ assignment: Assignment, of key: UnsafeRawBufferPointer, _ slot: UInt64) -> Bool {
+        let (batch, group) = (assignment.batch, assignment.group)
         var entry: PlainEntry?
         let write = plain.payload.withUnsafeReadableBytes { payload in
             entry = batch.plan.rule.entry(plain: payload)
@@ -159,7 +176,7 @@ extension NodeMachine {
 
     /// - Parameter group: with the batch's n.
     @inline(__always)
-    func reachesOwners(_ batch: WriteBatch, of group: Group) -> Bool {
+    private func reachesOwners(_ batch: WriteBatch, of group: Group) -> Bool {
         batch.plan.epoch == layout.epoch
             && batch.plan.owners.indices.allSatisfy { layout.isOwner(batch.plan.owners[$0], of: group) }
     }
@@ -198,10 +215,10 @@ extension NodeMachine {
                         isPatient && !isUpdate
                             ? .sendPatiently(message, to: owners[place]) : .send(message, to: owners[place]))
                 }
-                if batch.writes.count > 1, peers[owners[place]]?.version ?? 1 >= 3 {
+                if batch.writes.count > 1 {
                     add(.storeBatch(message))
                 } else {
-                    for write in batch.packed.list { add(.store(message.store(write))) }
+                    add(.store(message.store(batch.packed.list[0])))
                 }
             }
             // Where owners share processors, whoever is woken first has one.
@@ -245,7 +262,8 @@ extension NodeMachine {
         let receipt = Receipt(
             coordinator: me, epoch: batch.plan.epoch, asked: quorum.asked, met: quorum.stored,
             metPrimary: quorum.primary, metDurable: quorum.durable, responders: batch.tallies[tally].responders,
-            duration: now.monotonic - started, written: batch.packed.list[place].dot, round: rounds.current)
+            duration: now.monotonic - started, written: batch.packed.list[place].dot, round: rounds.current,
+            isRanked: batch.writes[place].isRanked)
         answer(
             batch.writes[place].target, batch.operation,
             .stored(context: batch.writes[place].context, object: nil), consume receipt, &effects)

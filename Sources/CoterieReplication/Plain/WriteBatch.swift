@@ -19,6 +19,8 @@ final class WriteBatch {
         let lookAt: Instant?
         /// Of its object.
         let context: VersionVector
+        /// See `Receipt.isRanked`.
+        let isRanked: Bool
         /// Its place among the `tallies`.
         var tally = 0
     }
@@ -128,6 +130,7 @@ final class WriteBatch {
         machine.countedOn = haste.countedOn
         for responder in tallies[write.tally].responders { _ = machine.add(responder.answer, from: responder.member) }
         coordination.lookAt = write.lookAt
+        coordination.ranking.stage = write.isRanked ? .answered : .byClock
         coordination.asked = write.started
         coordination.phase = .writing(machine)
         return coordination

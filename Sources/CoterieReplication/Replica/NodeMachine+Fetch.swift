@@ -66,6 +66,41 @@ extension NodeMachine {
         effects.append(.send(.confirmed(confirmed), to: member))
     }
 
+    /// Another owner is about to mint writes of these keys.
+    func receive(_ query: ContextQuery, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        if isEarly(query.epoch, .contextQuery(query), from: member, now, &effects) { return }
+        var room = Self.mostContextEntries
+        let answers = query.keys.map { asked in
+            let context = room > 0 ? context(of: asked, epoch: query.epoch, for: member, &effects) : nil
+            room -= context?.count ?? 0
+            return ContextReply.Answer(request: asked.request, context: context)
+        }
+        effects.append(.send(.contextReply(ContextReply(epoch: layout.epoch, answers: answers)), to: member))
+    }
+
+    /// One frame has to hold the reply to a context query.
+    private static let mostContextEntries = 8 << 10
+
+    /// Nil where this replica is not to be read, or the record is not at hand.
+    private func context(
+        of asked: ContextQuery.Key, epoch: Epoch, for member: MemberNumber, _ effects: inout Effects
+    ) -> VersionVector? {
+        let group = group(of: asked.key, in: asked.partition)
+        guard objection(toReading: group, asked.key, epoch: epoch, from: member, &effects) == nil else { return nil }
+        switch engine.find(group, asked.key.bytes, pagedBy: { nil }) {
+        case .known(let object, _): return object.context
+        case .read(.absent): return VersionVector()
+        case .read(.found(let bytes)):
+            return bytes.withUnsafeReadableBytes { SoleObject($0)?.context }
+                ?? (try? CausalObject.peekContextAndDots(bytes))?.context
+        case .read(.pending), .read(.corrupt): return nil
+        }
+    }
+
+    func group(of key: ObjectKey, in partition: PartitionIndex) -> Group {
+        Group(partition: partition, n: UInt8(layout.typeIndex(of: key).map { layout.bucketTypes[$0].n } ?? 1))
+    }
+
     /// Of objects that differ so many bytes are returned with the answer; others are asked for by themselves.
     private static let mostReturned = 64 << 10
 
@@ -73,8 +108,7 @@ extension NodeMachine {
     private func compare(
         _ key: Confirm.Key, room: Int, epoch: Epoch, from member: MemberNumber, _ effects: inout Effects
     ) -> FetchReply.Status? {
-        let n = layout.typeIndex(of: key.key).map { layout.bucketTypes[$0].n } ?? 1
-        let group = Group(partition: key.partition, n: UInt8(n))
+        let group = group(of: key.key, in: key.partition)
         if let code = objection(toReading: group, key.key, epoch: epoch, from: member, &effects) {
             return .refused(code)
         }

@@ -30,11 +30,16 @@ struct RequestPlan {
 /// glibc's allocator tidies up all that is free, each time.
 final class Coordination {
     enum Phase {
-        /// Can transition to: `parked`, `reading` (then anything below), `loading`, `forwarded`, gone.
+        /// Can transition to: `parked`, `ranking`, `queued`, `reading` (then anything below), `loading`, `forwarded`, gone.
         case arrived
         /// Too few owners are connected, and those that are missing may come back in a moment. Can transition to: all that
         /// `arrived` can.
         case parked
+        /// A write asks the other owners for their contexts, or has their answers and waits for its turn or the tick's end. Can
+        /// transition to: all that `arrived` can.
+        case ranking
+        /// It waits behind a ranked write of its key. Can transition to: all that `arrived` can.
+        case queued
         /// Quorum read under way. Can transition to: `loading` (a write whose condition holds), gone.
         case reading(ReadMachine, ThenWhat)
         /// A write waits for this owner's own record, which lies on disk. Can transition to: `writing`, `forwarded`, gone.
@@ -75,6 +80,8 @@ final class Coordination {
     let started: Instant
     let deadline: Instant
     var phase: Phase = .arrived
+    var ranking = Ranking()
+    var turn = KeyQueues.Turn.free
     /// This node has minted it as a fallback.
     var isFallback = false
     /// What a quorum read found for an update that acts on what its client saw, and in which round: to be taken in.

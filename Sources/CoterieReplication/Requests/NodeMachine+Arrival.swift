@@ -15,9 +15,12 @@ extension NodeMachine {
     ) {
         if let id, request.operation.isWrite, replay(id, for: target, &effects) { return }
         let plan: RequestPlan
+        let isQueued = target.isDoor && keyQueues.isHeld(request.key)
         do {
             try checkPatience(timeLeft, now)
-            if request.operation.isWrite, writePlainly(request, for: target, timeLeft: timeLeft, now, &effects) {
+            if request.operation.isWrite, !isQueued,
+                writePlainly(request, for: target, timeLeft: timeLeft, now, &effects)
+            {
                 return
             }
             plan = try self.plan(request)
@@ -28,7 +31,7 @@ extension NodeMachine {
         }
         var timeout = plan.options.timeout
         if let timeLeft { timeout = min(timeout, timeLeft) }
-        if let owner = confirmer(of: request, plan, timeout, now),
+        if !isQueued, let owner = confirmer(of: request, plan, timeout, now),
             let object = objectToConfirm(request.key, plan, now, &effects)
         {
             let read = Confirmations.Read(
@@ -43,7 +46,16 @@ extension NodeMachine {
         let slot = reserve(for: coordination)
         count(request.operation)
         if let id, request.operation.isWrite { remembered.begin(id, slot: slot) }
-        dispatch(coordination, slot, now, &effects)
+        let ranks = mayAskForContexts(coordination, now)
+        if target.isDoor { coordination.turn = keyQueues.join(request.key, slot, holds: ranks) }
+        if ranks {
+            askForContexts(coordination, slot, now)
+        } else if coordination.turn.isWaiting {
+            coordination.phase = .queued
+            requests.put(coordination, at: slot)
+        } else {
+            dispatch(coordination, slot, now, &effects)
+        }
     }
 
     /// A request of another member: a write for which this node is asked as an owner.
@@ -171,6 +183,8 @@ extension NodeMachine {
     func dispatch(
         _ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
+        if mayAskForContexts(coordination, now) { return askForContexts(coordination, slot, now) }
+        if writePlainly(coordination, slot, now, &effects) { return }
         if !plain.open.isEmpty { sendBatches(&effects) }
         if park(coordination, slot, now) { return }
         if !coordination.request.operation.isWrite {
@@ -181,7 +195,11 @@ extension NodeMachine {
             return
         } else if coordination.request.operation.needsRead {
             startRead(coordination, slot, coordination.plan.options.readBefore(), .write, now, &effects)
-        } else if arrears.isEmpty(at: now.monotonic) || !catchUp(coordination, slot, now, &effects) {
+        } else if coordination.ranking.stage == .mustRead {
+            readToRank(coordination, slot, now, &effects)
+        } else if coordination.ranking.stage != .unasked || arrears.isEmpty(at: now.monotonic)
+            || !catchUp(coordination, slot, now, &effects)
+        {
             startWrite(coordination, slot, now, &effects)
         }
     }
@@ -216,6 +234,7 @@ extension NodeMachine {
     ) {
         precondition(!coordination.isAnswered, "a request is answered once")
         coordination.isAnswered = true
+        keyQueues.release(coordination.key, &coordination.turn)
         if coordination.isInDoubt { result = result.inDoubt }
         answer(coordination.target, coordination.request.operation, result, receipt, &effects)
     }
@@ -262,7 +281,7 @@ extension NodeMachine {
         Receipt(
             coordinator: me, epoch: coordination.plan.epoch, asked: asked, met: met, metPrimary: metPrimary,
             metDurable: metDurable, responders: responders, duration: now.monotonic - coordination.started,
-            written: written, round: rounds.current)
+            written: written, round: rounds.current, isRanked: written != nil && coordination.ranking.isRanked)
     }
 }
 
@@ -277,6 +296,8 @@ extension ClientResult {
 }
 
 extension ReplyTarget {
+    var isDoor: Bool { if case .door = self { true } else { false } }
+
     var requestID: RequestID? {
         switch self {
         case .connection(_, let id), .member(_, let id): id

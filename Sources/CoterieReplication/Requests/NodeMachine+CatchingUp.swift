@@ -33,9 +33,20 @@ extension NodeMachine {
             coordination.hasReadMajority = true
             if engine.isLarge(machine.merged) { arrears.remove(coordination.key) }
         }
+        if coordination.ranking.stage == .mustRead {
+            if machine.quorum.verdict == .enough {
+                coordination.ranking.hasRead(machine.merged)
+            } else {
+                coordination.ranking.giveUp()
+            }
+        }
         if !machine.merged.isEmpty { coordination.found = (machine.merged, machine.round) }
-        // Fallbacks stand in no later than without the read. A timer for the past would make this node seem late.
+        resumeWrite(coordination, renumberAfterWait(coordination, slot, now), now, &effects)
+    }
+
+    /// Fallbacks stand in no later than without the wait. A timer for the past would make this node seem late.
+    func renumberAfterWait(_ coordination: Coordination, _ slot: UInt64, _ now: Now) -> UInt64 {
         let start = coordination.started + max(.zero, now.monotonic - coordination.started - settings.hintAfter)
-        resumeWrite(coordination, renumber(coordination, slot, from: start), now, &effects)
+        return renumber(coordination, slot, from: start)
     }
 }

@@ -74,7 +74,6 @@ extension NodeMachine {
                 someAreAway = true
                 continue
             }
-            guard peer.version >= 2 else { return nil }
             let promptness = peer.promptness(at: now.monotonic)
             if promptness < best || promptness == best && confirmations.open.contains(where: { $0.owner == owner }) {
                 (asked, best) = (owner, promptness)

@@ -81,11 +81,19 @@ extension NodeMachine {
         case .reading(let machine, .catchUp)
         where !isDue && endOfCourtesy(coordination, from: coordination.asked ?? coordination.started) <= now.monotonic:
             endCatchingUp(coordination, machine, slot, now, &effects)
+        case .ranking where !isDue:
+            requests.put(coordination, at: slot)
+            contextsAreLate(coordination, slot)
         // It was parked once; that instant means nothing now.
         case _ where !isDue: requests.put(coordination, at: slot)
         case .reading(let machine, let then): readIsDue(coordination, machine, then, slot, now, &effects)
         case .writing(let machine): writeIsDue(coordination, machine, slot, now, &effects)
-        case .loading, .arrived, .parked: expire(coordination, slot, nil, now, &effects)
+        case .ranking where coordination.ranking.stage == .asking:
+            for owner in coordination.plan.owners { hasTimedOut(owner) }
+            let failure = Failure(
+                .timeout, "request timed out: no majority of the owners answered; nothing was written")
+            expire(coordination, slot, failure, now, &effects)
+        case .loading, .arrived, .parked, .ranking, .queued: expire(coordination, slot, nil, now, &effects)
         }
     }
 
@@ -110,6 +118,7 @@ extension NodeMachine {
         case .fetch(let fetch):
             readAnswered(fetch.exchange, by: member, .failed(.insufficientReplicas), now, &effects)
         case .confirm(let confirm): unsent(confirm, to: member, now, &effects)
+        case .contextQuery(let query): for key in query.keys { contextAnswered(key.request, by: member, nil) }
         case .request(let request): unsentForward(request, to: member, now, &effects)
         case .gossip(let gossip): unsent(gossip, to: member, now, &effects)
         case .scan(let scan): refill?.unsent(scan.exchange)
@@ -168,7 +177,8 @@ extension NodeMachine {
         case .demanding(let demanding):
             guard demanding.owner == member, let taken = requests.take(slot) else { return }
             demandFailed(taken, demanding, slot, now, &effects)
-        case .loading, .arrived, .parked: break
+        case .ranking: contextAnswered(slot, by: member, nil)
+        case .loading, .arrived, .parked, .queued: break
         }
     }
 }

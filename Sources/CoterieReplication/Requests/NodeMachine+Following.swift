@@ -30,7 +30,10 @@ extension NodeMachine {
             case .demanding(let demanding):
                 forwards[demanding.id] = nil
                 followAlone(coordination, slot, now, &effects)
-            case .reading, .loading, .arrived, .parked: followAlone(coordination, slot, now, &effects)
+            // It follows when its turn has come: its queue knows it by its number.
+            case _ where coordination.turn.isWaiting: requests.put(coordination, at: slot)
+            case .reading, .loading, .arrived, .parked, .ranking, .queued:
+                followAlone(coordination, slot, now, &effects)
             }
         }
     }
@@ -44,6 +47,7 @@ extension NodeMachine {
         coordination.hasFetched = false
         coordination.hasReadMajority = false
         coordination.demanded = []
+        coordination.ranking = Ranking()
         dispatch(coordination, next, now, &effects)
     }
 

@@ -35,6 +35,9 @@ extension NodeMachine {
         case .put(let content, _, _): put(content, observing: context, &object, &write, coordination.rule, now)
         case .delete:
             try coordination.rule.check(context, over: local)
+            if !settings.omitted.contains(.deletingHidden) {
+                object.drop(coordination.rule.outranked(by: context, in: local))
+            }
             object.write(dot: first, payload: nil, observed: context)
             write.discarded = coordination.rule.settle(&object)
         case .update(let operation, let context, let id):

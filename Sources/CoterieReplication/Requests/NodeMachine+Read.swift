@@ -236,6 +236,7 @@ extension NodeMachine {
         _ machine: ReadMachine, _ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
         let found = coordination.rule.shown(machine.merged)
+        let isOfMajority = coordination.request.operation.needsRead
         switch coordination.request.operation {
         case .get: preconditionFailure("a get is not followed by a write")
         case .put(let content, let context, let condition):
@@ -263,6 +264,10 @@ extension NodeMachine {
             // What is met and not covered was deleted, and its marker is gone: nothing of it is left to act on.
             coordination.actsOn = context.map { VersionVector($0.lastDots.filter { found.context.covers($0) }) }
             coordination.found = (machine.merged, machine.round)
+        }
+        if isOfMajority, wantsRank(coordination) {
+            coordination.ranking.hasRead(machine.merged)
+            if !machine.merged.isEmpty { coordination.found = (machine.merged, machine.round) }
         }
         startWrite(coordination, slot, now, &effects)
     }

@@ -76,6 +76,11 @@ extension NodeMachine {
             takeIn(found, over: local, coordination, slot, now, &effects)
             return
         }
+        if !local.context.descends(coordination.ranking.required),
+            catchUpToRank(coordination, over: local, slot, now, &effects)
+        {
+            return
+        }
         do throws(Failure) {
             switch try mint(coordination, over: local, asFallback: false, now, &effects) {
             case .event(let object, let event, nil):
@@ -130,6 +135,8 @@ extension NodeMachine {
         let round = round ?? rounds.current
         coordination.asked = now.monotonic
         coordination.isFallback = target != nil
+        if coordination.isFallback { coordination.ranking.giveUp() }
+        keyQueues.release(coordination.key, &coordination.turn)
         let machine = WriteMachine(
             owners: coordination.plan.owners, underWay: settings.omitted.contains(.bothOfASlot) ? nil : underWay,
             fallbacks: fallbacks(for: group, options), object: object, event: event,

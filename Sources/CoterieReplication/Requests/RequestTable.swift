@@ -36,6 +36,11 @@ struct RequestTable {
         }
     }
 
+    /// The request, unless it is a write of a batch.
+    func withoutBatch(_ slot: UInt64) -> Coordination? {
+        if case .request(let coordination) = slots[slot] { coordination } else { nil }
+    }
+
     mutating func put(_ batch: WriteBatch, _ place: Int, at slot: UInt64) {
         slots.put(.plain(batch, place: Int32(place)), at: slot)
     }

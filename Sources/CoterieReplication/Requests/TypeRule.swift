@@ -165,6 +165,26 @@ enum TypeRule: Sendable {
         return (try? traits(of: bytes).needsOwner) ?? false
     }
 
+    /// Whether a write must win over those that were acknowledged before it began (`OperationTraits.overwrites`).
+    func overwrites(_ operation: Operation) -> Bool {
+        switch (self, operation) {
+        case (.siblings, _), (_, .get): false
+        case (.lastWriterWins, _): true
+        case (.typed, .update(let bytes, _, _)): (try? traits(of: bytes).overwrites) ?? false
+        case (.typed(let type), _): type.name == ReplicatedRegister.name
+        }
+    }
+
+    /// The values that a delete with this context would uncover (`LastWriterWins.outranked`).
+    func outranked(by observed: VersionVector, in object: CausalObject) -> [Dot] {
+        switch self {
+        case .lastWriterWins: LastWriterWins.outranked(by: observed, in: object)
+        case .typed(let type) where type.name == ReplicatedRegister.name:
+            ReplicatedRegister.outranked(by: observed, in: object)
+        case .siblings, .typed: []
+        }
+    }
+
     /// Whether what a client saw is no part of what was folded.
     func check(_ observed: VersionVector, over object: CausalObject) throws(Failure) {
         if case .typed(let type) = self, !type.seesFolds(observed, of: object) {

@@ -44,11 +44,22 @@ public struct PlantedBug: Sendable {
 
     /// Keys of a type without one of its rules; `checker` must be what tells.
     init(_ name: String, _ omitted: OmittedRules, of kind: TypeKind, _ checker: Checker, within seeds: UInt64) {
+        self.init(name, omitted, checker, within: seeds) { seed in
+            var plan = RunPlan(seed: seed, options: SimulationRun.Options())
+            plan.use(kind)
+            return plan
+        }
+    }
+
+    /// The runs of these plans without a rule; `checker` must be what tells.
+    init(
+        _ name: String, _ omitted: OmittedRules, _ checker: Checker, within seeds: UInt64,
+        in plans: @escaping @Sendable (UInt64) -> RunPlan
+    ) {
         self.name = name
         self.seeds = seeds
         plan = { seed in
-            var plan = RunPlan(seed: seed, options: SimulationRun.Options())
-            plan.use(kind)
+            var plan = plans(seed)
             plan.replication.omitted = omitted
             return plan
         }
@@ -58,19 +69,20 @@ public struct PlantedBug: Sendable {
         }
     }
 
-    public static let all = [
-        PlantedBug(.skippedFsync, within: 80), PlantedBug(.droppedSibling, within: 10),
-        PlantedBug(.inventedAcknowledgement, within: 30), PlantedBug(.forgottenRead, within: 60),
-        PlantedBug(.doubledWrite, within: 10), PlantedBug(.forgottenHints, within: 300),
-        PlantedBug(.swallowedHint, within: 300),
-        PlantedBug(.heedlessVoter, .layouts, changesLayouts: true, within: 60),
-        PlantedBug(.shortListing, .listings, within: 20),
-        PlantedBug(.shortProjection, .counters, isEmbedded: true, within: 60),
-        PlantedBug(.shortDelta, within: 60),
-        PlantedBug(.droppedNote, .resurrection, isEmbedded: true, within: 300),
-        PlantedBug("unrecognisedRepeat", .recognising, of: .counter, .counters, within: 60),
-        PlantedBug("unseenRemove", .takingIn, of: .set, .sets, within: 60),
-    ]
+    public static let all =
+        [
+            PlantedBug(.skippedFsync, within: 80), PlantedBug(.droppedSibling, within: 10),
+            PlantedBug(.inventedAcknowledgement, within: 30), PlantedBug(.forgottenRead, within: 60),
+            PlantedBug(.doubledWrite, within: 10), PlantedBug(.forgottenHints, within: 300),
+            PlantedBug(.swallowedHint, within: 300),
+            PlantedBug(.heedlessVoter, .layouts, changesLayouts: true, within: 60),
+            PlantedBug(.shortListing, .listings, within: 20),
+            PlantedBug(.shortProjection, .counters, isEmbedded: true, within: 60),
+            PlantedBug(.shortDelta, within: 60),
+            PlantedBug(.droppedNote, .resurrection, isEmbedded: true, within: 300),
+            PlantedBug("unrecognisedRepeat", .recognising, of: .counter, .counters, within: 60),
+            PlantedBug("unseenRemove", .takingIn, of: .set, .sets, within: 60),
+        ] + ofRanks
 }
 
 extension RunPlan {

@@ -122,6 +122,7 @@ extension RunPlan {
         // A fallback sees only what it keeps: each time that owners were away it may bring as many again.
         let haveFallbacks = rules.contains { workload.bucketTypes.contains($0.key) && $0.value.n < nodes }
         promise.maximumSiblings = haveFallbacks ? .max : limits.maxSiblings * replicas
+        if workload.embedding == .string { promise.overwriting = Set(workload.bucketTypes) }
         return promise
     }
 }

@@ -18,6 +18,9 @@ public struct RequestSource: Sendable {
 
     private let weights: [Int]
 
+    /// Where buckets are listed, most values have their own name as a term of this index.
+    static let index = "value_bin"
+
     /// A request of the plan's mix.
     public struct Drawn: Sendable {
         public let request: ClientRequest
@@ -93,7 +96,11 @@ public struct RequestSource: Sendable {
         let isLarge = draws.chance(plan.largeValues, in: 1000)
         let sizes = plan.valueBytes
         let bytes = isLarge ? plan.largeValueBytes : sizes.lowerBound + draws.below(sizes.count)
-        let content = Content(fresh().payload(bytes: bytes))
+        let value = fresh()
+        var content = Content(value.payload(bytes: bytes))
+        if plan.listingInterval > .zero, !value.rawValue.isMultiple(of: 3) {
+            content.indexes = [NamedValue(Self.index, "\(value)")]
+        }
         return write(key, .put(content, context: context, condition: condition), &draws)
     }
 

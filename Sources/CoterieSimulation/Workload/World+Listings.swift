@@ -1,6 +1,6 @@
 // Somebody lists buckets while all else goes on, a few items at a time, so that walks over keys begin and end anywhere. What comes
 // must be keys of the run, in their order. And in the end, when all owners hold the same, every bucket is listed whole, as doors
-// do it: each key that is there once, and no other.
+// do it: each key that is there once, and no other. So is its index: the terms of the values that a read shows, and no others.
 
 import CoterieCausality
 import CoterieHistory
@@ -26,9 +26,11 @@ struct Listings {
         let prefix: ByteBuffer
         /// What the last read of each key had found before the listing began.
         let read: [Int: CausalObject]
+        /// Whether the index is listed, and not the keys.
+        let isOfTerms: Bool
         var progress: ListingProgress
-        /// The keys' names, as they came.
-        var found: [ByteBuffer] = []
+        /// As they came.
+        var found: [ListedPage.Item] = []
     }
 
     /// Parts that are not answered yet, by token.
@@ -96,7 +98,9 @@ extension World {
 
     /// What no part of a listing may be, whatever goes on.
     private func fault(in items: [ListedPage.Item], _ next: ByteBuffer?, of page: ListPage) -> String? {
-        if items.count > Int(page.maxItems) { return "\(items.count) items came, and \(page.maxItems) were asked for" }
+        // A page does not end among the terms of one key.
+        let count = page.question.isOfTerms ? items.count { $0.name != items.last?.name } : items.count
+        if count > Int(page.maxItems) { return "\(items.count) items came, and \(page.maxItems) were asked for" }
         var last = page.start
         for item in items {
             let place: ByteBuffer
@@ -153,25 +157,31 @@ extension World {
             else {
                 continue
             }
-            buckets.append(whole(type, prefix))
+            buckets.append(whole(type, prefix, isOfTerms: false))
+            if type.kind.holdsContents, plan.workload.listingInterval > .zero {
+                buckets.append(whole(type, prefix, isOfTerms: true))
+            }
         }
         return buckets
     }
 
-    private func whole(_ type: BucketType, _ prefix: ByteBuffer) -> Listings.Whole {
-        Listings.Whole(
-            type: type, prefix: prefix, read: convergence?.found ?? [:],
-            progress: ListingProgress(.keys(bucket: prefix), of: type, in: newest))
+    private func whole(_ type: BucketType, _ prefix: ByteBuffer, isOfTerms: Bool) -> Listings.Whole {
+        let allTerms = IndexRange(
+            index: ByteBuffer(string: RequestSource.index), least: ByteBuffer(), greatest: ByteBuffer(string: "~"))
+        let question: ListingQuestion = isOfTerms ? .terms(bucket: prefix, allTerms) : .keys(bucket: prefix)
+        return Listings.Whole(
+            type: type, prefix: prefix, read: convergence?.found ?? [:], isOfTerms: isOfTerms,
+            progress: ListingProgress(question, of: type, in: newest))
     }
 
     private func take(_ status: ListedPage.Status) {
         guard var bucket = listings.left?.popLast(), let items = try? bucket.progress.take(status) else { return }
-        bucket.found += items.map(\.name)
+        bucket.found += items
         if bucket.progress.next != nil {
             listings.left?.append(bucket)
         } else if let fault = difference(bucket) {
             if isAsItWasRead(bucket) { return end(with: Violation(.listings, key: nil, records: [], fault)) }
-            listings.left?.append(whole(bucket.type, bucket.prefix))
+            listings.left?.append(whole(bucket.type, bucket.prefix, isOfTerms: bucket.isOfTerms))
         }
         _ = isListed()
     }
@@ -188,12 +198,24 @@ extension World {
             guard key.isIn(bucket.prefix),
                 let object = convergence?.found[place], let isThere = isThere(object, bucket.type.kind)
             else { continue }
-            let times = bucket.found.count { $0 == key.key }
-            if times != (isThere ? 1 : 0) {
-                return "\(key) \(isThere ? "is there" : "is gone"), and was listed \(times) times: \(object)"
+            let items = bucket.found.filter { $0.name == key.key }
+            if bucket.isOfTerms {
+                let (listed, shown) = (
+                    items.compactMap { $0.term.map { String(buffer: $0) } }.sorted(),
+                    terms(of: object, bucket.type.kind)
+                )
+                if listed != shown { return "\(key) is found by the terms \(listed), and a read shows \(shown)" }
+            } else if items.count != (isThere ? 1 : 0) {
+                return "\(key) \(isThere ? "is there" : "is gone"), and was listed \(items.count) times: \(object)"
             }
         }
         return nil
+    }
+
+    /// Of the values that a read shows, ascending.
+    private func terms(of object: CausalObject, _ kind: TypeKind) -> [String] {
+        let shown = kind == .lww ? [LastWriterWins.latest(in: object)].compactMap { $0 } : Array(object.siblings)
+        return shown.flatMap { (try? Content(decoding: $0.payload))?.indexes ?? [] }.map(\.value).sorted()
     }
 
     /// Whether a client finds anything; nil where that is a matter of time.
@@ -203,6 +225,10 @@ extension World {
         }
         return type.end(of: object) == nil ? type.isThere(object) : nil
     }
+}
+
+extension ListingQuestion {
+    fileprivate var isOfTerms: Bool { if case .terms = self { true } else { false } }
 }
 
 extension ObjectKey {

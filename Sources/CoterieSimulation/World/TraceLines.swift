@@ -33,6 +33,8 @@ extension Message {
             }
         case .confirm(let confirm): "#\(confirm.exchange) \(confirm.keys.count) keys"
         case .confirmed(let confirmed): "#\(confirmed.exchange) all but \(confirmed.exceptions.count)"
+        case .contextQuery(let query): "\(query.keys.count) keys"
+        case .contextReply(let reply): reply.answers.map { $0.context?.description ?? "unknown" }.joined(separator: " ")
         case .layoutRequest(let request): "\(request.epoch)"
         case .layoutReply(let reply): "\(reply.layout.readableBytes) bytes"
         case .heartbeat(let beat): "#\(beat.sequence)\(beat.isReply ? " answer" : "")"

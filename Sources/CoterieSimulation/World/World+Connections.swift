@@ -71,9 +71,7 @@ extension World {
             }
             node.dialFailures[peer] = 0
             statistics.connections += 1
-            // In one of eight runs the cluster is being brought to a newer version.
-            let version = plan.seed.isMultiple(of: 8) ? 1 : hello.maxVersion
-            feed(node, .memberConnected(number, nonce: nonce, version: version))
+            feed(node, .memberConnected(number, nonce: nonce))
         case .client(let link):
             sockets[socket].isUp = true
             if socket.hasDialled {

@@ -336,6 +336,7 @@ extension Input {
     fileprivate var weight: Int {
         switch self {
         case .peer(.confirm(let confirm), _): confirm.keys.count
+        case .peer(.contextQuery(let query), _): query.keys.count
         case .peer(.storeBatch(let batch), _): batch.writes.list.count
         case .peer(.storeReply(let reply), _): 1 + reply.others.count
         default: 1

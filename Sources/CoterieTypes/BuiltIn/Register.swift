@@ -33,6 +33,11 @@ public enum ReplicatedRegister: ReplicatedType {
         return reader.rest()
     }
 
+    /// See `LastWriterWins.outranked`.
+    package static func outranked(by observed: VersionVector, in object: CausalObject) -> [Dot] {
+        LastWriterWins.outranked(by: observed, in: object, time: time)
+    }
+
     static func time(of payload: ByteBuffer) -> HybridTime? {
         payload.getInteger(at: payload.readerIndex + 1, as: UInt64.self).map { HybridTime(rawValue: $0) }
     }

@@ -29,8 +29,8 @@ public enum ReplicatedSiblings: ReplicatedType {
 /// A register of one value: of concurrent puts the one with the later hybrid time is shown, ties broken by dot.
 ///
 /// A put replaces all that its minter holds, and is later than all of it whatever the clocks say (INV 10). What lost
-/// stays live, unseen, until the next put: dropped at a merge, it would be lost to a delete that had only seen the
-/// winner, here and not there (rule 3 of `ReplicatedType`). It is one content for each owner at most.
+/// stays live, unseen, until the next put or the winner's delete. Only an event may drop it: dropped at a merge, it would be
+/// gone at one replica and not at another (rule 3 of `ReplicatedType`). It is one content for each owner at most.
 public enum LastWriterWins: ReplicatedType {
     public static let name = "lww"
 
@@ -55,6 +55,19 @@ public enum LastWriterWins: ReplicatedType {
 
     /// How many live contents the value leaves out.
     public static func hidden(in object: CausalObject) -> Int { max(0, object.siblings.count - 1) }
+
+    /// The live dots that lose to a value which `observed` covers, ascending. A delete takes them too, or it would uncover them.
+    package static func outranked(by observed: VersionVector, in object: CausalObject) -> [Dot] {
+        outranked(by: observed, in: object, time: { Content.written(in: $0) })
+    }
+
+    static func outranked(
+        by observed: VersionVector, in object: CausalObject, time: (ByteBuffer) -> HybridTime?
+    ) -> [Dot] {
+        let ranks = object.siblings.map { (time: time($0.payload) ?? HybridTime(rawValue: 0), dot: $0.dot) }
+        guard let seen = ranks.filter({ observed.covers($0.dot) }).max(by: { $0 < $1 }) else { return [] }
+        return ranks.filter { $0 < seen }.map(\.dot)
+    }
 
     /// The sibling with the greatest time, then with the greatest dot.
     static func latest(in object: CausalObject, time: (ByteBuffer) -> HybridTime?) -> Sibling? {

@@ -1,13 +1,19 @@
 // What a node must know of an operation before it chooses who performs it.
 
+import NIOCore
+
 /// How an operation may travel.
 public struct OperationTraits: Hashable, Sendable {
     /// See `ReplicatedType.mayRepeat`.
     public var mayRepeat: Bool
     /// See `ReplicatedType.needsOwner`.
     public var needsOwner: Bool
+    /// Whether it replaces a value, so that it must win over every write that was acknowledged before it began. Its minter
+    /// then first takes in what a majority of the owners holds, at the price of a round trip.
+    public var overwrites: Bool
 
-    public init(mayRepeat: Bool, needsOwner: Bool) {
+    public init(mayRepeat: Bool, needsOwner: Bool, overwrites: Bool = false) {
+        self.overwrites = overwrites
         self.mayRepeat = mayRepeat
         self.needsOwner = needsOwner
     }
@@ -40,6 +46,26 @@ extension ReplicatedFlag {
     public static func needsOwner(_ isOn: Bool) -> Bool { !isOn }
 }
 
+extension ReplicatedRegister {
+    public static func traits(of value: ByteBuffer) -> OperationTraits {
+        OperationTraits(mayRepeat: false, needsOwner: false, overwrites: true)
+    }
+}
+
+extension RedisUnion {
+    public static func traits(of operation: RedisOperation) -> OperationTraits {
+        OperationTraits(mayRepeat: false, needsOwner: needsOwner(operation), overwrites: overwrites(operation))
+    }
+
+    private static func overwrites(_ operation: RedisOperation) -> Bool {
+        switch operation {
+        case .assign, .append, .overwrite, .setFields, .setScores, .guarded: true
+        case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
+        default: false
+        }
+    }
+}
+
 extension ReplicatedMaximum {
     public static func mayRepeat(_ number: Int64) -> Bool { true }
 }
@@ -67,7 +93,8 @@ extension MapOf {
         let parts = operation.updates.map { traits(of: $0, at: depth) }
         return OperationTraits(
             mayRepeat: operation.removes.isEmpty && parts.allSatisfy { $0?.mayRepeat ?? false },
-            needsOwner: !operation.removes.isEmpty || parts.contains { $0?.needsOwner ?? false })
+            needsOwner: !operation.removes.isEmpty || parts.contains { $0?.needsOwner ?? false },
+            overwrites: parts.contains { $0?.overwrites ?? false })
     }
 
     /// Nil of what is no operation of the field's type, or too deep: it is refused where it is applied.

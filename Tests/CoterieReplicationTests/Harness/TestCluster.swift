@@ -69,8 +69,6 @@ final class TestCluster {
     private var tokens: UInt64 = 0
     /// How far wall clocks are off.
     var skews: [MemberNumber: TimeSpan] = [:]
-    /// Of the protocol, on connections from now on.
-    var version = Hello.versions.upperBound
     /// The test decides on layouts: the chain's messages get lost.
     var decidesByHand = false
     /// Each message arrives in a buffer of at least so many bytes, as it would from a socket.
@@ -154,8 +152,8 @@ final class TestCluster {
         guard links[Pair(a, b)] != true, nodes[a]!.isUp, nodes[b]!.isUp else { return }
         links[Pair(a, b)] = true
         wires[Pair(a, b)] = [[], []]
-        feed(.memberConnected(b, nonce: UInt64(b.rawValue) << 32 | nodes[b]!.life, version: version), to: a)
-        feed(.memberConnected(a, nonce: UInt64(a.rawValue) << 32 | nodes[a]!.life, version: version), to: b)
+        feed(.memberConnected(b, nonce: UInt64(b.rawValue) << 32 | nodes[b]!.life), to: a)
+        feed(.memberConnected(a, nonce: UInt64(a.rawValue) << 32 | nodes[a]!.life), to: b)
     }
 
     /// The connection breaks; what is on its way is lost.

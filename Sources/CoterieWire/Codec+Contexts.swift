@@ -1,0 +1,88 @@
+// Codecs of the query for causal contexts, and of its reply.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieRing
+import NIOCore
+
+extension ContextQuery {
+    func encode(into out: inout ByteBuffer) {
+        out.write(atMost: keys.reduce(20) { $0 + 40 + $1.key.bytes.readableBytes }) {
+            $0.field(1, varint: epoch.rawValue)
+            for key in keys {
+                $0.present(2) {
+                    $0.field(1, fixed64: key.request)
+                    $0.field(2, varint: UInt64(key.partition.rawValue))
+                    $0.present(3, bytes: key.key.bytes)
+                }
+            }
+        }
+    }
+
+    init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+        self.init(epoch: Epoch(0), keys: [])
+        while try reader.next() {
+            switch reader.field {
+            case 1: epoch = try reader.epoch()
+            case 2: keys.append(try reader.message(Key.init(decoding:)))
+            default: try reader.skip()
+            }
+        }
+    }
+}
+
+extension ContextQuery.Key {
+    fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
+        var request: UInt64 = 0
+        var partition = PartitionIndex(0)
+        var key: ObjectKey?
+        while try reader.next() {
+            switch reader.field {
+            case 1: request = try reader.fixed64()
+            case 2: partition = try reader.partition()
+            case 3: key = try reader.key()
+            default: try reader.skip()
+            }
+        }
+        guard let key else { throw .missingField(3) }
+        self.init(request: request, partition: partition, key: key)
+    }
+}
+
+extension ContextReply {
+    func encode(into out: inout ByteBuffer) {
+        out.write(atMost: answers.reduce(20) { $0 + 50 + ByteWriter.mostDotSize * ($1.context?.count ?? 0) }) {
+            $0.field(1, varint: epoch.rawValue)
+            for answer in answers {
+                $0.present(2) {
+                    $0.field(1, fixed64: answer.request)
+                    if let context = answer.context { $0.present(2) { $0.vector(context) } }
+                }
+            }
+        }
+    }
+
+    init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
+        self.init(epoch: Epoch(0), answers: [])
+        while try reader.next() {
+            switch reader.field {
+            case 1: epoch = try reader.epoch()
+            case 2: answers.append(try reader.message(Answer.init(decoding:)))
+            default: try reader.skip()
+            }
+        }
+    }
+}
+
+extension ContextReply.Answer {
+    fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
+        self.init(request: 0, context: nil)
+        while try reader.next() {
+            switch reader.field {
+            case 1: request = try reader.fixed64()
+            case 2: context = try reader.vector()
+            default: try reader.skip()
+            }
+        }
+    }
+}
