@@ -8,6 +8,7 @@ extension LayoutRequest {
     func encode(into out: inout ByteBuffer) {
         out.writeField(1, varint: epoch.rawValue)
         out.writeField(2, varint: exchange)
+        out.writeField(3, varint: era.rawValue)
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -16,6 +17,7 @@ extension LayoutRequest {
             switch reader.field {
             case 1: epoch = try reader.epoch()
             case 2: exchange = try reader.varint()
+            case 3: era = try reader.epoch()
             default: try reader.skip()
             }
         }
@@ -27,22 +29,25 @@ extension LayoutReply {
         out.writeField(1, bytes: layout)
         out.writeField(2, varint: round)
         out.writeField(3, varint: exchange)
+        out.writeField(4, varint: voteLoss)
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         var layout: ByteBuffer?
         var round: UInt64 = 0
         var exchange: UInt64 = 0
+        var voteLoss: UInt64 = 0
         while try reader.next() {
             switch reader.field {
             case 1: layout = try reader.slice()
             case 2: round = try reader.varint()
             case 3: exchange = try reader.varint()
+            case 4: voteLoss = try reader.varint()
             default: try reader.skip()
             }
         }
         guard let layout else { throw .missingField(1) }
-        self.init(layout: layout, round: round, exchange: exchange)
+        self.init(layout: layout, round: round, exchange: exchange, voteLoss: voteLoss)
     }
 }
 

@@ -346,10 +346,13 @@ public struct LayoutRequest: Hashable, Sendable {
     public var epoch: Epoch
     /// Not 0: a member answers with this number even where it has nothing newer, before a version is forced.
     public var exchange: UInt64
+    /// With `exchange`: the number that the forced version would have.
+    public var era: Epoch
 
-    public init(epoch: Epoch, exchange: UInt64 = 0) {
+    public init(epoch: Epoch, exchange: UInt64 = 0, era: Epoch = Epoch(0)) {
         self.epoch = epoch
         self.exchange = exchange
+        self.era = era
     }
 }
 
@@ -360,11 +363,14 @@ public struct LayoutReply: Hashable, Sendable {
     public var round: UInt64
     /// That of the request which it answers; else 0.
     public var exchange: UInt64
+    /// With `exchange`: names the loss by which the member is without its vote; 0: it has lost none.
+    public var voteLoss: UInt64
 
-    public init(layout: ByteBuffer, round: UInt64 = 0, exchange: UInt64 = 0) {
+    public init(layout: ByteBuffer, round: UInt64 = 0, exchange: UInt64 = 0, voteLoss: UInt64 = 0) {
         self.layout = layout
         self.round = round
         self.exchange = exchange
+        self.voteLoss = voteLoss
     }
 }
 
