@@ -22,7 +22,7 @@ struct OpenedStore {
     init(settings: NodeSettings, logger: Logger) throws(NodeStartError) {
         let disk: FileDisk
         do throws(DiskError) {
-            disk = try FileDisk(directory: settings.dataDirectory)
+            disk = try FileDisk(directory: settings.dataDirectory, maxDescriptors: settings.storeFiles)
         } catch {
             switch error {
             case .locked(let text): throw .locked(text)

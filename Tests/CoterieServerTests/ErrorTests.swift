@@ -1,6 +1,8 @@
 // What a person reads who mistyped something: the place, the name, what is allowed.
 
+import CoterieHTTP
 import CoterieServer
+import CoterieTransport
 import CoterieWire
 import Testing
 
@@ -123,6 +125,17 @@ import Testing
         let isLess = settings.limitConnections(toFiles: 1_024)
         let isStillLess = settings.limitConnections(toFiles: 1_024)
         #expect(!isEnough && isLess && !isStillLess)
+    }
+
+    @Test(arguments: [0, 1, 200, 5_000]) func connectionsLeaveTheNodeTheFilesThatItNeeds(spare: Int) throws {
+        var settings = try load("").settings
+        let least = settings.leastOpenFiles
+        _ = settings.limitConnections(toFiles: least + spare)
+        let limits = [
+            settings.http.maxConnections,
+            settings.transport.maxInboundConnections, settings.transport.maxInboundConnections,
+        ]
+        #expect(limits.allSatisfy { $0 >= 1 } && limits.reduce(0, +) <= 16 + spare)
     }
 
     @Test func largerValuesMakeRoomForThemselves() throws {

@@ -41,6 +41,8 @@ public struct NodeSettings: Sendable {
     /// Event loops, 1 ... 64. The first decides everything and speaks with members and native clients; the others, if there are any,
     /// take over the connections of Redis' and Riak's clients.
     public var eventLoops = 1
+    /// Files of the store that are kept open at once; see `limitConnections(toFiles:)`.
+    var storeFiles = 512
     public var transport = TransportSettings()
     public var http = HTTPDoor.Settings()
     public var riak = RiakDoor.Settings()
@@ -95,22 +97,4 @@ public struct NodeSettings: Sendable {
 
     /// The member that this node is; nil where the cluster has none of its name.
     public var member: Member? { cluster.members.first { $0.name == node } }
-}
-
-extension NodeSettings {
-    /// Files that a node may need beside its clients' connections: segments, peers, threads.
-    private static let ownFiles = 512
-
-    /// Lets all doors together have no more connections than files may be open: without one the store could not go on.
-    /// - Returns: whether that is less than was set.
-    public mutating func limitConnections(toFiles files: Int) -> Bool {
-        let doors: [WritableKeyPath<NodeSettings, Int>] = [
-            \.http.maxConnections, \.riak.maxConnections, \.resp.maxConnections, \.transport.maxInboundConnections,
-        ]
-        let wanted = doors.reduce(0) { $0 + self[keyPath: $1] }
-        let room = max(files - Self.ownFiles, files / 2)
-        guard wanted > room else { return false }
-        for door in doors { self[keyPath: door] = max(1, self[keyPath: door] * room / wanted) }
-        return true
-    }
 }
