@@ -1,4 +1,4 @@
-// What a client makes a node hold: a request that it does not end, answers that it does not take. Each door bounds both
+// What a client makes a node hold: a request that it does not end, requests under way, answers that it does not take. Each door bounds both
 // for a connection; here all connections of a door are bounded together, and in time, so that clients which never read, or
 // go away without a word, cost no more than was allowed.
 
@@ -17,30 +17,46 @@ import Synchronization
 /// Bytes that many may hold together. Any thread.
 public final class ByteBudget: Sendable {
     public let limit: Int
+    private let whole: ByteBudget?
     private let used = Mutex(0)
 
-    public init(limit: Int) { self.limit = limit }
+    /// - Parameter whole: a budget that this one is a part of.
+    public init(limit: Int, within whole: ByteBudget? = nil) {
+        self.limit = limit
+        self.whole = whole
+    }
 
     /// False, and nothing taken, where it would exceed the limit.
     public func take(_ bytes: Int) -> Bool {
         used.withLock { used in
-            guard used + bytes <= limit else { return false }
+            guard used + bytes <= limit, whole?.take(bytes) ?? true else { return false }
             used += bytes
             return true
         }
     }
 
-    public func give(_ bytes: Int) { used.withLock { $0 -= bytes } }
+    /// Counts bytes that are in memory already, also beyond the limit.
+    func add(_ bytes: Int) {
+        used.withLock { $0 += bytes }
+        whole?.add(bytes)
+    }
+
+    public func give(_ bytes: Int) { add(-bytes) }
 
     public var usedBytes: Int { used.withLock { $0 } }
 }
 
 /// What one connection holds. Confined to its event loop.
 public final class ClientHold: @unchecked Sendable {
+    public let flow = ClientFlow()
     private let budget: ByteBudget
     private let patience: TimeAmount
     private var ofRequest = 0
     private var ofAnswers = 0
+    /// Requests that were read and are not answered yet, and results that are not written yet: their bytes, and how many are in the budget.
+    private var underWay = (bytes: 0, counted: 0)
+    private var results = (bytes: 0, counted: 0)
+    private var hasEnded = false
     private var timer: Scheduled<Void>?
     /// What waited when it was last looked at; nil: more has come since.
     private var lastSeen: Int?
@@ -61,10 +77,43 @@ public final class ClientHold: @unchecked Sendable {
         return change(&ofRequest, to: bytes < Self.smallBytes ? 0 : bytes)
     }
 
+    /// Notes that requests of so many bytes have begun, or with a negative number that they are answered.
+    @inline(__always)
+    public func addRequests(_ bytes: Int) {
+        underWay.bytes += bytes
+        let counted = Self.counted(underWay.bytes)
+        guard counted != underWay.counted, !hasEnded else { return }
+        budget.add(counted - underWay.counted)
+        underWay.counted = counted
+    }
+
+    /// Whether nothing more is to be read until some requests are answered. Clients slow down before the budget forces any of them out.
+    public var isFull: Bool {
+        underWay.counted > 0 && (underWay.counted >= Self.mostUnderWay || budget.usedBytes > budget.limit / 2)
+    }
+
+    private static let mostUnderWay = 8 << 20
+
+    /// Notes results that wait for others of their command or for earlier answers, or with a negative number that they are gone.
+    /// - Returns: false if the connections hold too much together. The bytes are to be given back all the same.
+    @inline(__always)
+    @discardableResult
+    public func addResults(_ bytes: Int) -> Bool {
+        results.bytes += bytes
+        let counted = Self.counted(results.bytes)
+        return counted == results.counted || change(&results.counted, to: counted)
+    }
+
+    /// In whole steps, so that small requests take no lock.
+    private static func counted(_ bytes: Int) -> Int { bytes / smallBytes * smallBytes }
+
     /// Notes what was answered and not taken. To be called when the channel's writability has changed, and when more was
     /// written to one that is not writable. A client that takes nothing for `Limits.answerTimeout` is disconnected.
+    /// - Parameter unsent: bytes that the channel has not been handed yet.
     /// - Returns: as `holdsRequest`.
-    public func holdsAnswers(in channel: any Channel) -> Bool {
+    public func holdsAnswers(in channel: any Channel, unsent: Int = 0) -> Bool {
+        guard !hasEnded else { return true }
+        flow.set(channel.isWritable ? .open : .blocked)
         guard !channel.isWritable else {
             timer?.cancel()
             timer = nil
@@ -72,18 +121,21 @@ public final class ClientHold: @unchecked Sendable {
         }
         lastSeen = nil
         if timer == nil { watch(channel) }
-        return change(&ofAnswers, to: Self.bytesWaiting(in: channel))
+        return change(&ofAnswers, to: Self.bytesWaiting(in: channel) + unsent)
     }
 
     /// The connection has ended.
     public func end() {
         timer?.cancel()
         timer = nil
-        budget.give(ofRequest + ofAnswers)
-        (ofRequest, ofAnswers) = (0, 0)
+        guard !hasEnded else { return }
+        hasEnded = true
+        budget.give(ofRequest + ofAnswers + underWay.counted + results.counted)
+        flow.set(.closed)
     }
 
     private func change(_ part: inout Int, to bytes: Int) -> Bool {
+        guard !hasEnded else { return true }
         if bytes > part {
             guard budget.take(bytes - part) else { return false }
         } else {

@@ -18,13 +18,15 @@ public final class DoorListener: Sendable {
         var isStopping = false
     }
 
-    private struct NoRoom: Error {}
-
     private let maxConnections: Int
+    private let refusal: ByteBuffer
     private let state = Mutex(State())
 
-    /// - Parameter maxConnections: further ones are closed as they come.
-    public init(maxConnections: Int) { self.maxConnections = maxConnections }
+    /// - Parameter refusal: what a connection beyond `maxConnections` is sent before it is closed.
+    public init(maxConnections: Int, refusal: ByteBuffer) {
+        self.maxConnections = maxConnections
+        self.refusal = refusal
+    }
 
     /// How many clients are connected.
     public var count: Int { state.withLock { $0.connections.count } }
@@ -48,13 +50,14 @@ public final class DoorListener: Sendable {
                 .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 1_024, initial: 8_192, maximum: 1 << 20)
             )
             .noticingLostClients(limits)
+            .limitingAccepts(to: maxConnections)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     guard let session = makers.first(where: { $0.loop === channel.eventLoop })?.session else {
                         preconditionFailure("a connection is on a loop that is not the door's")
                     }
-                    try self.admit(channel)
-                    try channel.pipeline.syncOperations.addHandler(session(channel))
+                    let handler = try self.admits(channel) ? session(channel) : RefusingHandler(self.refusal)
+                    try channel.pipeline.syncOperations.addHandler(handler)
                 }
             }
         do {
@@ -66,13 +69,17 @@ public final class DoorListener: Sendable {
         }
     }
 
-    private func admit(_ channel: any Channel) throws {
+    /// - Throws: if the listener is stopping.
+    private func admits(_ channel: any Channel) throws -> Bool {
         let id = ObjectIdentifier(channel)
-        try state.withLock { state in
-            guard state.connections.count < maxConnections, !state.isStopping else { throw NoRoom() }
+        let hasRoom = try state.withLock { state in
+            if state.isStopping { throw ChannelError.alreadyClosed }
+            guard state.connections.count < maxConnections else { return false }
             state.connections[id] = channel
+            return true
         }
-        channel.closeFuture.whenComplete { _ in self.state.withLock { $0.connections[id] = nil } }
+        if hasRoom { channel.closeFuture.whenComplete { _ in self.state.withLock { $0.connections[id] = nil } } }
+        return hasRoom
     }
 
     /// Takes nobody in any more, and has all connections finish. Returns when they are closed: after `timeout` at the latest.

@@ -53,7 +53,8 @@ public struct ClientRequest: Hashable, Sendable {
 
     /// Whether its options come to the same as these for a write that returns no body. Neither is copied for it.
     package func isWritten(as other: borrowing RequestOptions) -> Bool {
-        parts.options.timeout == other.timeout && parts.options.sloppy == other.sloppy
+        parts.options.timeout == other.timeout && parts.options.timeLimit == other.timeLimit
+            && parts.options.sloppy == other.sloppy
             && (parts.options.counts.isEmpty && other.counts.isEmpty || parts.options.counts == other.counts)
     }
 

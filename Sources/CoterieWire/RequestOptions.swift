@@ -54,6 +54,12 @@ public struct RequestOptions: Hashable, Sendable {
     public var floor: VersionVector?
     /// Which entries are wanted of the object that the answer brings; nil: all.
     package var projection: Projection?
+    /// Of a forwarded write: the owner defers it if the stored object has more bytes than this; nil: any size.
+    package var allowance: UInt32?
+    /// The request was deferred for its size, and the node now has room for it. Never sent.
+    package var isAdmitted = false
+    /// Shortens whichever timeout applies, to the time that the listener has left for its answer. Never sent.
+    package var timeLimit: TimeSpan?
 
     /// One, or none where nothing is chosen. They would be half of a request's bytes, which are copied at each of its steps.
     @usableFromInline var counts: [Counts] = []

@@ -30,6 +30,8 @@ final class NodeBehindDoor: RESPNode {
         /// Of each announcement: how many requests had come before it, and which of its keys were to be written.
         var announced: [(after: Int, writes: [Bool])] = []
         var expected: [Bool] = []
+        /// How long each request says that it has taken.
+        var duration: TimeSpan?
     }
 
     init(limits: Limits = Limits()) { fake = FakeNode(limits: limits) }
@@ -40,11 +42,31 @@ final class NodeBehindDoor: RESPNode {
     var limits: Limits { fake.limits }
     var now: WallTime { state.withLock { WallTime(milliseconds: $0.time) } }
 
-    func perform(_ request: ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool {
+    func perform(_ request: ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void)
+        -> Bool
+    {
         fake.state.withLock { $0.clock = now.milliseconds }
-        let reply = Self.least(of: fake.performNow(request), for: request)
-        waiting.withLock { $0.append { done(reply) } }
+        var reply = Self.least(of: performInTime(request), for: request)
+        if request.options.head, case .object(let object) = reply.result {
+            reply.result = .object(RedisUnion.omittingValues(of: object))
+        }
+        waiting.withLock { [reply] in $0.append { done(reply) } }
         return request.operation.isWrite && state.withLock { $0.isOwner }
+    }
+
+    /// As a node does, it begins nothing that has no time left, and gives up when the time is over.
+    private func performInTime(_ request: ClientRequest) -> ClientReply {
+        let (limit, needed) = (request.options.timeLimit ?? limits.defaultTimeout, state.withLock { $0.duration })
+        var receipt = Receipt(coordinator: layout.members[0].number, epoch: layout.epoch)
+        guard limit > .zero else {
+            return ClientReply(result: .failed(Failure(.timeout, "not begun")), receipt: receipt)
+        }
+        var reply = fake.performNow(request)
+        guard let needed else { return reply }
+        receipt.duration = min(needed, limit)
+        reply.receipt.duration = receipt.duration
+        if needed > limit { reply.result = .failed(Failure(.timeout, "timed out")) }
+        return reply
     }
 
     /// However small the key is: so each command shows that it asks for all that it needs.
@@ -97,7 +119,7 @@ final class Conversation {
 
     /// - Parameter other: a connection of the same event loop.
     init(
-        _ node: NodeBehindDoor = NodeBehindDoor(), beside other: Conversation? = nil,
+        _ node: NodeBehindDoor = NodeBehindDoor(), beside other: Conversation? = nil, held: ByteBudget? = nil,
         _ change: (inout RESPDoor.Settings) -> Void = { _ in }
     ) throws {
         self.node = node
@@ -112,7 +134,7 @@ final class Conversation {
         ) { _ in 0 }
         channel = EmbeddedChannel(
             handler: RESPSession(
-                client, roster: roster, settings: settings, held: ByteBudget(limit: node.limits.maxHeldBytes),
+                client, roster: roster, settings: settings, held: held ?? ByteBudget(limit: node.limits.maxHeldBytes),
                 logger: Logger(label: "test")),
             loop: loop)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()

@@ -45,7 +45,7 @@ import Testing
             let answer = RESPValue.table(TableAnswer(table: table, form: form, numbers: [0]))
             let written = text(answer, version)
             #expect(written == text(parts, version))
-            #expect(answer.isLonger(than: written.utf8.count - 1) && !answer.isLonger(than: written.utf8.count + 72))
+            #expect((written.utf8.count ... written.utf8.count + 72).contains(answer.length))
         }
     }
 }

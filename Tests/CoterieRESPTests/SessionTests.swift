@@ -188,6 +188,7 @@ import Testing
             "-NOREPLICAS 1 of 2 (the write may have been applied)"
         ),
         (Failure(.overloaded, "busy"), "-TRYAGAIN busy"), (Failure(.diskFull, "full"), "-MISCONF full"),
+        (Failure(.ioError, "fsync failed"), "-MISCONF fsync failed"),
         (Failure(.valueTooLarge, "two\r\nlines"), "-ERR two lines"),
     ]) func failuresBeginWithRedisWords(_ failure: Failure, _ line: String) throws {
         let client = try Conversation()
@@ -206,7 +207,7 @@ import Testing
 }
 
 /// Counts how often the connection is read.
-private final class Reads: ChannelOutboundHandler {
+final class Reads: ChannelOutboundHandler {
     typealias OutboundIn = ByteBuffer
     private(set) var count = 0
 

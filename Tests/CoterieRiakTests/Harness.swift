@@ -27,7 +27,7 @@ final class NodeBehindDoor: RiakNode {
     var limits: Limits { fake.limits }
     var isDurable: Bool { true }
 
-    func ask(_ request: ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) {
+    func ask(_ request: ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void) {
         whenAsked.withLock { $0.take() }?()
         let reply = fake.performNow(request)
         let isHeld = held.withLock { held in

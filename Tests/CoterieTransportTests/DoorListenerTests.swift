@@ -31,7 +31,14 @@ import Testing
     }
 
     private let group = MultiThreadedEventLoopGroup.singleton
-    private let listener = DoorListener(maxConnections: 2)
+    private let listener = DoorListener(maxConnections: 2, refusal: Self.bytes(of: Self.noRoom))
+    private static let noRoom = Message.refused(Refusal(.tooManyConnections, "no room"))
+
+    private static func bytes(of message: Message) -> ByteBuffer {
+        var bytes = ByteBuffer()
+        message.encode(into: &bytes)
+        return bytes
+    }
 
     private func listen(closing: Bool = true) async throws -> Endpoint {
         let port = try await listener.listen(host: "127.0.0.1", port: 0, on: group, limits: Limits()) { _ in
@@ -48,7 +55,7 @@ import Testing
         let door = try await listen()
         let clients = [try await RawConnection.connect(to: door), try await RawConnection.connect(to: door)]
         try await wait(forClients: 2)
-        #expect(try await RawConnection.connect(to: door).waitForEnd() == [])
+        for _ in 0 ..< 10 { #expect(try await RawConnection.connect(to: door).waitForEnd() == [Self.noRoom]) }
         await listener.stop(within: .seconds(600))
         for client in clients { #expect(try await client.waitForEnd() == [Self.farewell]) }
         try await wait(forClients: 0)

@@ -164,7 +164,7 @@ extension Command {
             "HELLO", "[version [AUTH user password] [SETNAME name]]", .connection, keys: .none,
             "Chooses the protocol's version: 2 or 3", RESPClient.hello),
         .init(
-            "AUTH", "[user] password", .connection, keys: .none, "Refused: this door knows no passwords",
+            "AUTH", "[user] password", .connection, keys: .none, "Accepts the user default with any password",
             RESPClient.auth),
         .init("SELECT", "index", .connection, keys: .none, "There is one database, 0", RESPClient.select),
         .init(

@@ -16,9 +16,9 @@ extension RESPClient {
     }
 
     private func readField(
-        _ arguments: Arguments, _ answer: @escaping @Sendable (ByteBuffer?) -> RESPValue
+        _ arguments: Arguments, needsValue: Bool, _ answer: @escaping @Sendable (ByteBuffer?) -> RESPValue
     ) -> Step {
-        read(arguments[1], .named([arguments[2]])) { (found) throws(RESPError) in
+        read(arguments[1], .named([arguments[2]]), needsValues: needsValue) { (found) throws(RESPError) in
             .answer(answer(try found.state(of: .hash)?.text(of: .field(arguments[2]))))
         }
     }
@@ -37,24 +37,28 @@ extension RESPClient {
     private static func okay(_ step: consuming Step) -> Step {
         switch consume step {
         case .answer: .answer(.ok)
-        case .ask(let request, let then): .ask(request) { (reply) throws(RESPError) in okay(try then(reply)) }
+        case .part(let request, let then): .part(request) { (reply) throws(RESPError) in okay(try then(reply)) }
         case .write(let request, let then): .write(request) { (reply) throws(RESPError) in okay(try then(reply)) }
         case let other: other
         }
     }
 
     func hsetnx(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1], .named([arguments[2]])) { (found) throws(RESPError) in
+        read(arguments[1], .named([arguments[2]]), needsValues: false) { (found) throws(RESPError) in
             guard try found.state(of: .hash)?.text(of: .field(arguments[2])) == nil else { return .answer(.count(0)) }
             let operation = RedisOperation.fields([RedisPair(arguments[2], arguments[3])])
             return self.write(arguments[1], .guarded(.absent, operation), seen: found.context) { .flag($0.last != nil) }
         }
     }
 
-    func hget(_ arguments: Arguments) throws(RESPError) -> Step { readField(arguments) { .bulkOrNull($0) } }
-    func hexists(_ arguments: Arguments) throws(RESPError) -> Step { readField(arguments) { .flag($0 != nil) } }
+    func hget(_ arguments: Arguments) throws(RESPError) -> Step {
+        readField(arguments, needsValue: true) { .bulkOrNull($0) }
+    }
+    func hexists(_ arguments: Arguments) throws(RESPError) -> Step {
+        readField(arguments, needsValue: false) { .flag($0 != nil) }
+    }
     func hstrlen(_ arguments: Arguments) throws(RESPError) -> Step {
-        readField(arguments) { .count($0?.readableBytes ?? 0) }
+        readField(arguments, needsValue: false) { .count($0.map(RedisUnion.length(ofOmitted:)) ?? 0) }
     }
 
     func hmget(_ arguments: Arguments) throws(RESPError) -> Step {

@@ -25,7 +25,8 @@ extension RESPClient {
                     throw .bad("TIMEOUT takes milliseconds, 1 to \(node.limits.maxTimeout.milliseconds)")
                 }
                 chosen.timeout = .milliseconds(milliseconds)
-            case "DEFAULT": chosen = RequestOptions()
+                chosen.timeLimit = chosen.timeout
+            case "DEFAULT": chosen = defaultOptions
             default: throw .bad("COTERIE.OPT has R, W, PR, PW, DW, TIMEOUT and DEFAULT")
             }
         }
@@ -65,7 +66,7 @@ extension RESPClient {
             throw .bad("CONTEXT: \(error)")
         }
         // At once or not at all.
-        return replace(arguments[1], until: .now()) { (found) throws(RESPError) in
+        return replace(arguments[1], .outline, until: .now()) { (found) throws(RESPError) in
             guard context.descends(found.context) else { throw RESPError(RedisUnion.Refusal.changed) }
             return .write(.assign(arguments[2]), .ok)
         }

@@ -20,7 +20,6 @@ extension RESPClient {
 
     func hello(_ arguments: Arguments) throws(RESPError) -> Step {
         var chosen = version
-        var name: ByteBuffer?
         if arguments.count > 1 {
             guard let number = arguments[1].wholeNumber else {
                 throw .bad("Protocol version is not an integer or out of range")
@@ -30,18 +29,20 @@ extension RESPClient {
             }
             chosen = version
         }
-        var reader = OptionReader(arguments, from: 2)
-        while let option = reader.next() {
-            switch option {
-            case "AUTH":
-                let (user, password) = (try reader.value(), try reader.value())
-                try checkPassword(user, password)
-            case "SETNAME": name = try reader.value()
-            default: throw .bad("Syntax error in HELLO option '\(arguments.text(2).prefix(64))'")
+        // As in Redis, options take effect one by one, and the version only after all of them.
+        var place = 2
+        while place < arguments.count {
+            switch arguments.word(place) {
+            case "AUTH" where place + 2 < arguments.count:
+                try checkUser(arguments[place + 1])
+                place += 3
+            case "SETNAME" where place + 1 < arguments.count:
+                try setName(arguments[place + 1])
+                place += 2
+            default: throw .bad("Syntax error in HELLO option '\(arguments.text(place).prefix(64))'")
             }
         }
         version = chosen
-        if let name { try setName(name) }
         return .answer(
             .map([
                 .string("server"), .string("redis"), .string("version"), .string(Self.redisVersion), .string("proto"),
@@ -52,13 +53,20 @@ extension RESPClient {
 
     func auth(_ arguments: Arguments) throws(RESPError) -> Step {
         guard arguments.count < 4 else { throw .syntax }
-        let user = arguments.count > 2 ? arguments[1] : ByteBuffer(string: "default")
-        try checkPassword(user, arguments[arguments.count - 1])
+        guard arguments.count == 3 else {
+            throw .bad(
+                "AUTH <password> called without any password configured for the default user. Are you sure your "
+                    + "configuration is correct?")
+        }
+        try checkUser(arguments[1])
         return .answer(.ok)
     }
 
-    private func checkPassword(_ user: ByteBuffer, _ password: ByteBuffer) throws(RESPError) {
-        throw .bad("AUTH called, but this door knows no passwords: whoever reaches it may use it")
+    /// As in a Redis without passwords: there is one user, and any password fits.
+    private func checkUser(_ user: ByteBuffer) throws(RESPError) {
+        guard user == ByteBuffer(string: "default") else {
+            throw RESPError("WRONGPASS invalid username-password pair or user is disabled.")
+        }
     }
 
     func select(_ arguments: Arguments) throws(RESPError) -> Step {

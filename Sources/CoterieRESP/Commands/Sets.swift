@@ -37,7 +37,7 @@ extension RESPClient {
             if rest.isEmpty { return .answer(.count(newBefore + added)) }
             return try self.add(rest, to: name, newBefore: newBefore + added, isFirst: false, operation)
         }
-        return rest.isEmpty ? .write(request, then: then) : .ask(request, then: then)
+        return rest.isEmpty ? .write(request, then: then) : .part(request, then: then)
     }
 
     func srem(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -51,7 +51,7 @@ extension RESPClient {
         _ names: [ByteBuffer], from key: ByteBuffer, _ family: RedisFamily,
         _ present: @escaping @Sendable (RedisValue.Content) throws(RESPError) -> [ByteBuffer]
     ) -> Step {
-        read(key, .named(names)) { (found) throws(RESPError) in
+        read(key, .named(names), needsValues: false) { (found) throws(RESPError) in
             let there = Set(try present(found.content)).intersection(names)
             guard !there.isEmpty else { return .answer(.count(0)) }
             let operation = RedisOperation.take(ElementList(Array(there)), from: family)

@@ -68,7 +68,7 @@ extension RESPClient {
                 return .write(.assign(value, options.lifetime), try answer(true, old))
             }
         }
-        return read(name) { (found) throws(RESPError) in
+        return read(name, .outline) { (found) throws(RESPError) in
             if options.condition == (found.isThere ? .absent : .present) { return .answer(try answer(false, nil)) }
             let operation = RedisOperation.assign(value, options.lifetime, options.condition)
             return .write(self.writing(name, operation, seen: found.context)) { (reply) throws(RESPError) in
@@ -149,8 +149,8 @@ extension RESPClient {
     }
 
     func strlen(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1]) { (found) throws(RESPError) in
-            .answer(.count(try Self.string(found.content)?.readableBytes ?? 0))
+        read(arguments[1], .outline) { (found) throws(RESPError) in
+            .answer(.count(try Self.string(found.content).map(RedisUnion.length(ofOmitted:)) ?? 0))
         }
     }
 

@@ -30,6 +30,9 @@ struct AnswerQueue: ~Copyable {
     // This and `Hold` are not private: Swift 6.3 then crashes in the debug build ("Global is external").
     struct Place {
         let version: RESPVersion
+        let commandBytes: Int
+        /// How long the command may still wait for replicas.
+        var timeLeft: TimeSpan
         var answer: RESPValue?
 
         /// Looks at no more than whether there is one.
@@ -88,9 +91,9 @@ struct AnswerQueue: ~Copyable {
         return true
     }
 
-    mutating func begin(_ reach: Reach, _ version: RESPVersion) -> Ticket {
+    mutating func begin(_ reach: Reach, _ version: RESPVersion, bytes: Int = 0, timeLeft: TimeSpan = .zero) -> Ticket {
         let ticket = first + UInt64(places.count)
-        places.append(Place(version: version))
+        places.append(Place(version: version, commandBytes: bytes, timeLeft: timeLeft))
         open += 1
         switch reach {
         case .nothing: break
@@ -100,6 +103,15 @@ struct AnswerQueue: ~Copyable {
             for key in keys { hold(key, isWrite: isWrite, for: ticket) }
         }
         return ticket
+    }
+
+    func commandBytes(of ticket: Ticket) -> Int { places[Int(ticket - first)].commandBytes }
+
+    func timeLeft(of ticket: Ticket) -> TimeSpan { places[Int(ticket - first)].timeLeft }
+
+    mutating func spend(_ time: TimeSpan, of ticket: Ticket) {
+        let left = timeLeft(of: ticket) - time
+        places[Int(ticket - first)].timeLeft = left
     }
 
     private mutating func hold(_ key: KeyMark, isWrite: Bool, for ticket: Ticket) {

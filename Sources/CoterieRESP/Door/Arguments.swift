@@ -21,6 +21,7 @@ struct Arguments: Sendable {
     }
 
     var count: Int { words.count }
+    var bytes: Int { words.reduce(0) { $0 + $1.readableBytes } }
     /// Traps beyond the arguments: a command's table entry says how many there are at least.
     subscript(_ place: Int) -> ByteBuffer { words[place] }
     func dropFirst(_ count: Int) -> ArraySlice<ByteBuffer> { words.dropFirst(count) }

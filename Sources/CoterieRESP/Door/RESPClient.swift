@@ -23,7 +23,9 @@ final class RESPClient: @unchecked Sendable {
     var name = ByteBuffer()
     var library = ByteBuffer()
     /// Quorums that the client has chosen, for reads and for writes.
-    var options = RequestOptions()
+    var options: RequestOptions
+    /// Those of a new connection.
+    let defaultOptions: RequestOptions
     /// What the last command that asked for a key was worth.
     var lastReceipt: Receipt?
     /// What a GET makes of its reply: made once, not for each.
@@ -31,6 +33,7 @@ final class RESPClient: @unchecked Sendable {
 
     init(
         node: any RESPNode, door: DoorFigures, rankings: Rankings, id: Int, address: String = "",
+        timeout: TimeSpan = RESPDoor.Settings().requestTimeout,
         draw: @escaping @Sendable (Int) -> Int = { Int.random(in: 0 ..< $0) }
     ) {
         self.node = node
@@ -39,6 +42,9 @@ final class RESPClient: @unchecked Sendable {
         self.id = id
         self.address = address
         self.draw = draw
+        var options = RequestOptions()
+        options.timeLimit = timeout
+        (self.options, defaultOptions) = (options, options)
         answerString = { (reply) throws(RESPError) in .answer(try Self.string(in: reply, of: node)) }
     }
 
@@ -46,8 +52,11 @@ final class RESPClient: @unchecked Sendable {
     func reset() {
         version = .two
         name = ByteBuffer()
-        options = RequestOptions()
+        options = defaultOptions
     }
+
+    /// How long a command may wait for replicas, in all its steps together.
+    var timeLimit: TimeSpan { options.timeLimit ?? node.limits.defaultTimeout }
 
     // MARK: Keys
 
@@ -59,9 +68,11 @@ final class RESPClient: @unchecked Sendable {
 
     static func key(_ name: ByteBuffer) -> ObjectKey { ObjectKey(in: bucket, key: name) }
 
-    func reading(_ name: ByteBuffer, _ selection: RedisSelection = .all) -> ClientRequest {
+    /// - Parameter needsValues: false if presence or length is enough, as it is for an outline (`RedisUnion.omittingValues`).
+    func reading(_ name: ByteBuffer, _ selection: RedisSelection = .all, needsValues: Bool = true) -> ClientRequest {
         var options = options
         options.projection = selection.projection
+        options.head = !needsValues || selection.sufficientNames?.isEmpty == true
         return ClientRequest(key: Self.key(name), operation: .get, options: options)
     }
 
@@ -133,10 +144,10 @@ final class RESPClient: @unchecked Sendable {
     }
 
     func read(
-        _ name: ByteBuffer, _ selection: RedisSelection = .all,
+        _ name: ByteBuffer, _ selection: RedisSelection = .all, needsValues: Bool = true,
         _ then: @escaping @Sendable (Found) throws(RESPError) -> Step
     ) -> Step {
-        .ask(reading(name, selection)) { (reply) throws(RESPError) in
+        .ask(reading(name, selection, needsValues: needsValues)) { (reply) throws(RESPError) in
             try then(try Found(reply, selection, at: self.node.now))
         }
     }
@@ -244,7 +255,7 @@ extension RESPClient {
         _ name: ByteBuffer, _ selection: RedisSelection = .all, until deadline: NIODeadline? = nil,
         _ decide: @escaping @Sendable (Found) throws(RESPError) -> Replacement
     ) -> Step {
-        let deadline = deadline ?? .now() + (options.timeout ?? node.limits.defaultTimeout).timeAmount
+        let deadline = deadline ?? .now() + timeLimit.timeAmount
         return read(name, selection) { (found) throws(RESPError) in
             let (operation, answer): (RedisOperation, RESPValue)
             switch try decide(found) {
@@ -277,7 +288,7 @@ extension RESPError {
         case .insufficientReplicas, .timeout, .ownerLost: self.init("NOREPLICAS \(failure.message)\(outcome)")
         case .overloaded, .notInSync, .wrongEpoch, .notOwner, .shuttingDown:
             self.init("TRYAGAIN \(failure.message)\(outcome)")
-        case .readOnly, .diskFull: self.init("MISCONF \(failure.message)\(outcome)")
+        case .readOnly, .diskFull, .ioError: self.init("MISCONF \(failure.message)\(outcome)")
         case .unknownBucketType:
             self.init(
                 "ERR this cluster has no bucket type '\(RedisUnion.name)', in which the keys of this protocol lie; its "

@@ -13,7 +13,7 @@ public struct RESPDoor: Sendable {
     public struct Settings: Hashable, Sendable {
         /// Where to listen, on the host of the other doors; 0: not at all.
         public var port = 0
-        /// Connections at once; further ones are closed as they come.
+        /// Connections at once; further ones get an error and are closed.
         public var maxConnections = 10_000
         /// Commands of one connection that are under way at once.
         public var maxPipelined = 1_024
@@ -23,6 +23,9 @@ public struct RESPDoor: Sendable {
         public var maxArguments = 1 << 20
         /// Bytes that each event loop keeps of large sorted sets that were ranked lately, about; 0: none.
         public var rankingBytes = 32 << 20
+        /// How long a command may wait for replicas. Clients that hear nothing send the command again, go-redis after 3 s and redis-py
+        /// after 5 s, and an increment would count twice.
+        public var requestTimeout = TimeSpan.milliseconds(2_500)
         /// A command that has begun to come must go on coming, and be whole after twice so long at the latest.
         public var commandTimeout = TimeSpan.seconds(120)
         /// After so long without a command a connection is closed; zero: never.
@@ -42,7 +45,9 @@ public struct RESPDoor: Sendable {
         self.settings = settings
         self.limits = limits
         self.logger = logger
-        listener = DoorListener(maxConnections: settings.maxConnections)
+        listener = DoorListener(
+            maxConnections: settings.maxConnections,
+            refusal: ByteBuffer(string: "-ERR max number of clients reached\r\n"))
     }
 
     /// Listens.
@@ -58,7 +63,9 @@ public struct RESPDoor: Sendable {
             return { channel in
                 let id = figures.accepted.add(1, ordering: .relaxed).newValue
                 let address = channel.remoteAddress.map { "\($0.endpoint)" } ?? ""
-                let client = RESPClient(node: roster.node, door: figures, rankings: rankings, id: id, address: address)
+                let client = RESPClient(
+                    node: roster.node, door: figures, rankings: rankings, id: id, address: address,
+                    timeout: settings.requestTimeout)
                 return RESPSession(client, roster: roster, settings: settings, held: held, logger: logger)
             }
         }

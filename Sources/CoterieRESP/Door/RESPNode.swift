@@ -2,6 +2,7 @@
 
 import CoteriePrimitives
 import CoterieRing
+import CoterieTransport
 import CoterieWire
 import NIOCore
 
@@ -16,7 +17,9 @@ public protocol RESPNode: AnyObject, Sendable {
     var now: WallTime { get }
 
     /// - Returns: whether it is known to be a write that this node has made itself, so that whatever it is asked from now on comes after it.
-    func perform(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool
+    func perform(
+        _ request: consuming ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) -> Bool
 
     /// Advice: a request for the key with these bytes is likely to come soon. It changes no answer.
     func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool)

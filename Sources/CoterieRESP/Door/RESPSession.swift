@@ -33,6 +33,9 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var entries = 0
     /// Commands that were read, and whose turn has not come.
     private var ahead = UniqueDeque<Turn>()
+    /// As of the last command that was read.
+    private var transaction = Transaction()
+    private var stall = Stall()
     private var context: ChannelHandlerContext?
     private var isBeginning = false
     /// It has had the event loop for long enough: others have their turn before it goes on.
@@ -119,6 +122,8 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
         if !hold.holdsAnswers(in: context.channel) { closeGreedy() }
+        // Commands have waited for the client, not for replicas.
+        stall.end()
         begin()
         context.fireChannelWritabilityChanged()
     }
@@ -128,7 +133,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     private var mayRead: Bool {
         guard let context else { return false }
         if !context.channel.isWritable { return reader.waiting < settings.maxCommandBytes }
-        return !isResting && ahead.isEmpty && answers.count < window.size
+        return !isResting && ahead.isEmpty && answers.count < window.size && !hold.isFull
     }
 
     /// Begins what can begin now, and sends what is answered; what leaves makes room for more.
@@ -172,7 +177,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
             }
             guard let turn = ahead.popFirst() else { return }
             switch consume turn {
-            case .refusal(let error): answer(.error(error))
+            case .answer(let value): answer(value)
             case .end(let error):
                 answer(.error(error))
                 stopReading()
@@ -183,14 +188,14 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
                 let reach = Reach.key(KeyMark(key), isWrite: false)
                 guard answers.admits(reach) else { return ahead.prepend(.get(key)) }
                 client.door.commands.add(1, ordering: .relaxed)
-                perform(client.get(key), answers.begin(reach, client.version))
+                perform(client.get(key), ticket(for: reach))
                 if slice.isOver(lookingEvery: 4) { return rest() }
                 continue
             case .set(let key, let value):
                 let reach = Reach.key(KeyMark(key), isWrite: true)
                 guard answers.admits(reach) else { return ahead.prepend(.set(key, value)) }
                 client.door.commands.add(1, ordering: .relaxed)
-                perform(client.set(key, value), answers.begin(reach, client.version))
+                perform(client.set(key, value), ticket(for: reach))
                 if slice.isOver(lookingEvery: 8) { return rest() }
                 continue
             }
@@ -207,8 +212,17 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
             step = .answer(.error(error))
         }
         // HELLO is answered in the version that it has chosen.
-        perform(step, answers.begin(reach, client.version))
+        perform(step, ticket(for: reach, bytes: arguments.bytes))
     }
+
+    @inline(__always)
+    private func ticket(for reach: Reach, bytes: Int = 0) -> AnswerQueue.Ticket {
+        hold.addRequests(bytes)
+        let timeLeft = client.timeLimit - stall.timeLost(byCommandReceivedAt: lastHeard, now: now)
+        return answers.begin(reach, client.version, bytes: bytes, timeLeft: timeLeft)
+    }
+
+    private var now: NIODeadline { context?.eventLoop.now ?? lastHeard }
 
     private func rest() {
         isResting = true
@@ -223,10 +237,14 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         let waiting = reader.waiting
         guard waiting > 0, ahead.isEmpty else { return }
         while !isEnding, ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
-            if reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
+            if !transaction.isOpen, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
             do throws(ProtocolFault) {
                 guard let words = try reader.next() else { break }
-                ahead.append(Turn(words, roster))
+                if let answer = transaction.answer(to: words) {
+                    ahead.append(.answer(answer))
+                } else {
+                    ahead.append(Turn(words, roster))
+                }
             } catch {
                 ahead.append(.end(.bad("\(error)")))
                 break
@@ -248,7 +266,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     /// What is read ahead is not counted among the bytes that clients hold.
     private static let mostAhead = (commands: Prefetch.keysAtOnce, bytes: 4 << 10)
 
-    private func answer(_ value: RESPValue) { answers.answer(answers.begin(.nothing, client.version), value) }
+    private func answer(_ value: RESPValue) { answer(answers.begin(.nothing, client.version), value) }
 
     private func stopReading() {
         isEnding = true
@@ -260,63 +278,65 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
 
     private func perform(_ step: consuming Step, _ ticket: AnswerQueue.Ticket) {
         switch consume step {
-        case .answer(let value): answers.answer(ticket, value)
+        case .answer(let value): answer(ticket, value)
         case .end(let value):
-            answers.answer(ticket, value)
+            answer(ticket, value)
             stopReading()
         case .ask(let request, let then): _ = ask(request, ticket, then)
+        case .part(let request, let then): _ = ask(request, ticket, spendsTime: false, then)
         case .write(let request, let then): if ask(request, ticket, then) { answers.release(ticket) }
-        case .askAll(let requests, let then): askAll(requests, ticket, then)
+        case .askAll(let requests, let then): ask(Gathering(requests, hold: hold, limit: longestAnswer), ticket, then)
         case .list(let page, let deadline, let then):
             client.node.list(page, until: deadline) { status in
+                self.stall.end()
                 self.goOn(ticket) { () throws(RESPError) in try then(status) }
             }
         }
     }
 
     private func ask(
-        _ request: consuming ClientRequest, _ ticket: AnswerQueue.Ticket,
+        _ request: consuming ClientRequest, _ ticket: AnswerQueue.Ticket, spendsTime: Bool = true,
         _ then: consuming @escaping @Sendable (ClientReply) throws(RESPError) -> Step
     ) -> Bool {
-        client.node.perform(request) { [then = consume then] reply in
-            self.client.lastReceipt = reply.receipt
-            self.entries += reply.result.entries
+        client.node.perform(limited(request, ticket), from: hold.flow) { [then = consume then] reply in
+            self.note(reply)
+            if spendsTime { self.answers.spend(reply.receipt.duration, of: ticket) }
             self.goOn(ticket) { () throws(RESPError) in try then(reply) }
         }
     }
 
-    private func askAll(
-        _ requests: [ClientRequest], _ ticket: AnswerQueue.Ticket,
+    /// Makes as many of a command's requests as there is room for, and goes on with the command once all are answered.
+    private func ask(
+        _ gathering: Gathering, _ ticket: AnswerQueue.Ticket,
         _ then: @escaping @Sendable ([ClientReply]) throws(RESPError) -> Step
     ) {
-        guard !requests.isEmpty else {
-            goOn(ticket) { () throws(RESPError) in try then([]) }
-            return
+        if gathering.isComplete {
+            answers.spend(gathering.timeSpent, of: ticket)
+            return goOn(ticket) { () throws(RESPError) in try then(try gathering.result()) }
         }
-        let gathered = Gathered(requests.count, mostBytes: longestAnswer)
-        for place in 0 ..< min(Self.askedAtOnce, requests.count) {
-            ask(requests, from: place, gathered) { (replies, receipt) in
-                self.client.lastReceipt = receipt
-                self.goOn(ticket) { () throws(RESPError) in try then(replies) }
+        while let (request, place) = gathering.next() {
+            _ = client.node.perform(limited(request, ticket), from: hold.flow) { reply in
+                self.note(reply)
+                gathering.take(reply, at: place)
+                if self.context != nil { self.ask(gathering, ticket, then) }
             }
         }
     }
 
-    /// Requests of one command that are under way at once: each may bring the largest value.
-    private static let askedAtOnce = 64
+    /// The request with the time that its command has left.
+    @inline(__always)
+    private func limited(_ request: ClientRequest, _ ticket: AnswerQueue.Ticket) -> ClientRequest {
+        var request = request
+        let timeLeft = answers.timeLeft(of: ticket)
+        if request.options.timeLimit != timeLeft { request.options.timeLimit = timeLeft }
+        return request
+    }
 
-    /// Asks for one, and once it is answered for the next one whose turn it is.
-    private func ask(
-        _ requests: [ClientRequest], from place: Int, _ gathered: Gathered,
-        _ whenAll: @escaping @Sendable ([ClientReply], Receipt) -> Void
-    ) {
-        _ = client.node.perform(requests[place]) { reply in
-            self.entries += reply.result.entries
-            let next = place + Self.askedAtOnce
-            let replies = gathered.take(reply, at: place)
-            if next < requests.count, self.context != nil { self.ask(requests, from: next, gathered, whenAll) }
-            if let replies { whenAll(replies, reply.receipt) }
-        }
+    @inline(__always)
+    private func note(_ reply: ClientReply) {
+        client.lastReceipt = reply.receipt
+        entries += reply.result.entries
+        stall.note(reply, now: now)
     }
 
     private func goOn(_ ticket: AnswerQueue.Ticket, _ next: () throws(RESPError) -> Step) {
@@ -324,12 +344,20 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         do throws(RESPError) {
             perform(try next(), ticket)
         } catch {
-            answers.answer(ticket, .error(error))
+            answer(ticket, .error(error))
         }
         beginSoon()
     }
 
     // MARK: Answering
+
+    private func answer(_ ticket: AnswerQueue.Ticket, _ value: RESPValue) {
+        let length = value.length
+        if length > longestAnswer { return answer(ticket, Self.tooLong) }
+        hold.addRequests(-answers.commandBytes(of: ticket))
+        answers.answer(ticket, value)
+        if !hold.addResults(length) { closeGreedy() }
+    }
 
     /// Writes the answers whose turn it is.
     /// - Returns: whether there were any.
@@ -337,18 +365,28 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         guard answers.isReady else { return false }
         var (count, bytes) = (0, 0)
         while let (value, version) = answers.next() {
-            let before = outbound.readableBytes
-            if value.isLonger(than: longestAnswer) {
-                outbound.write(Self.tooLong, version)
-            } else {
-                outbound.write(value, version)
-            }
-            count += 1
-            bytes += outbound.readableBytes - before
-            if outbound.readableBytes >= Self.pieceBytes { flush() }
+            let length = value.length
+            hold.addResults(-length)
+            write(value, version)
+            (count, bytes) = (count + 1, bytes + length)
         }
         window.sent(count, bytes: bytes + Self.bytesOfEntry * exchange(&entries, with: 0))
         return true
+    }
+
+    /// A long answer leaves in pieces, and a long value without a copy: neither is in memory twice.
+    private func write(_ value: RESPValue, _ version: RESPVersion) {
+        switch value {
+        case .array(let parts):
+            outbound.writeHead(of: .array, parts: parts.count, version)
+            for part in parts where context != nil { write(part, version) }
+        case .bulk(let bytes) where bytes.readableBytes >= Self.pieceBytes:
+            outbound.writeHead("$", Int64(bytes.readableBytes))
+            flush(followedBy: bytes.detached)
+            outbound.writeStaticString("\r\n")
+        default: outbound.write(value, version)
+        }
+        if outbound.readableBytes >= Self.pieceBytes { flush() }
     }
 
     /// A short answer about a large collection takes as much memory and time as a long one.
@@ -358,12 +396,14 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         .bad("the answer would be too long: ask for less (limits.maxHeldBytes)"))
 
     /// Sends what is written, in one piece.
-    private func flush() {
+    private func flush(followedBy value: ByteBuffer? = nil) {
         guard let context, outbound.readableBytes > 0 else { return }
         // Emptied first: sending may call back to say that the channel can take more.
         var bytes = ByteBuffer()
         swap(&bytes, &outbound)
-        context.writeAndFlush(wrapOutboundOut(bytes), promise: nil)
+        context.write(wrapOutboundOut(bytes), promise: nil)
+        if let value { context.write(wrapOutboundOut(value), promise: nil) }
+        context.flush()
         if !context.channel.isWritable, !hold.holdsAnswers(in: context.channel) { closeGreedy() }
         // Where the operating system took all at once, the buffer is ours alone again and is used on.
         if outbound.capacity == 0, bytes.capacity <= Self.keptCapacity {
@@ -400,7 +440,6 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
             reader.waiting > 0 && answers.isEmpty && ahead.isEmpty && !isResting && context.channel.isWritable
         let isIdle = answers.isEmpty && settings.idleTimeout > .zero
         let limit = isPartial || isClosing ? settings.commandTimeout : isIdle ? settings.idleTimeout : nil
-        let now = context.eventLoop.now
         let silence = TimeSpan(nanoseconds: (now - lastHeard).nanoseconds)
         if !isPartial {
             partial = nil
@@ -432,34 +471,5 @@ extension ClientResult {
         case .stored(_, let object): object?.siblings.count ?? 0
         case .failed: 0
         }
-    }
-}
-
-/// Answers to several requests of one command. Confined to the event loop.
-private final class Gathered: @unchecked Sendable {
-    private var replies: [ClientReply?]
-    private var missing: Int
-    private var bytesLeft: Int
-
-    init(_ count: Int, mostBytes: Int) {
-        replies = Array(repeating: nil, count: count)
-        missing = count
-        bytesLeft = mostBytes
-    }
-
-    /// All of them, once the last one is there.
-    func take(_ reply: ClientReply, at place: Int) -> [ClientReply]? {
-        var reply = reply
-        // One name may be there a thousand times: what comes behind the limit is not kept.
-        if case .object(let object) = reply.result {
-            bytesLeft -= object.memory
-            if bytesLeft < 0 {
-                reply.result = .failed(
-                    Failure(.valueTooLarge, "the values are too long for one command: ask for fewer"))
-            }
-        }
-        replies[place] = reply
-        missing -= 1
-        return missing == 0 ? replies.compactMap { $0 } : nil
     }
 }

@@ -11,7 +11,9 @@ enum Step: ~Copyable {
     /// The last that the command asks for: where the node has made the write itself, the next command need not wait for its
     /// acknowledgements.
     case write(ClientRequest, then: @Sendable (ClientReply) throws(RESPError) -> Step)
-    /// Several at once; their answers in the same order.
+    /// One of the writes that a command of very many members is split into. Each has the whole timeout.
+    case part(ClientRequest, then: @Sendable (ClientReply) throws(RESPError) -> Step)
+    /// Several at once; the command fails if one does. Their answers come in the same order.
     case askAll([ClientRequest], then: @Sendable ([ClientReply]) throws(RESPError) -> Step)
     case list(ListPage, until: NIODeadline, then: @Sendable (ListedPage.Status) throws(RESPError) -> Step)
     /// The connection ends behind this answer.

@@ -10,7 +10,7 @@ enum Turn: ~Copyable {
     /// Of a short value, without options.
     case set(ObjectKey, ByteBuffer)
     /// It is answered with this.
-    case refusal(RESPError)
+    case answer(RESPValue)
     /// And nothing behind it is looked at.
     case end(RESPError)
 
@@ -23,14 +23,15 @@ enum Turn: ~Copyable {
         guard let command = named else {
             self =
                 Self.isBrowser(arguments)
-                ? .end(.bad("this is no HTTP server")) : .refusal(Refused.error(for: arguments))
+                ? .end(.bad("this is no HTTP server")) : .answer(.error(Refused.error(for: arguments)))
             return
         }
         if !command.words.contains(count) {
-            self = .refusal(.bad("wrong number of arguments for '\(command.name.lowercased())' command"))
+            self = .answer(.error(.bad("wrong number of arguments for '\(command.name.lowercased())' command")))
         } else if count > Self.mostKeys, command.hasManyKeys {
-            self = .refusal(
-                .bad("too many keys for '\(command.name.lowercased())' command: at most \(Self.mostKeys) words"))
+            self = .answer(
+                .error(.bad("too many keys for '\(command.name.lowercased())' command: at most \(Self.mostKeys) words"))
+            )
         } else {
             let reach = command.reach(of: &arguments)
             if let key = arguments.key { roster.expect(key, isWrite: command.isWrite) }

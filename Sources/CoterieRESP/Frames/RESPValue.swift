@@ -37,25 +37,11 @@ enum RESPValue: Sendable {
     static func flag(_ isSo: Bool) -> Self { .integer(isSo ? 1 : 0) }
     static func bulkOrNull(_ value: ByteBuffer?) -> Self { value.map { .bulk($0) } ?? .null }
 
-    /// Whether it has more bytes than that when it is written. O(parts): one string may be in an answer a million times.
-    func isLonger(than limit: Int) -> Bool {
-        switch self {
-        case .array(let parts), .set(let parts), .map(let parts):
-            var left = limit
-            for part in parts {
-                left -= part.length
-                if left < 0 { return true }
-            }
-            return false
-        default: return length > limit
-        }
-    }
-
     /// The bytes that are counted for the sign, number and ends of lines around a value.
     static let framing = 24
 
-    /// Its bytes when it is written, or a few more.
-    private var length: Int {
+    /// Its bytes when it is written, or a few more. O(parts): one string may be in an answer a million times.
+    var length: Int {
         switch self {
         case .ok, .integer, .null, .nullArray, .double: Self.framing
         case .bulk(let bytes): bytes.readableBytes + Self.framing
@@ -133,7 +119,7 @@ extension ByteBuffer {
         }
     }
 
-    private mutating func writeHead(_ sign: Unicode.Scalar, _ number: Int64) {
+    mutating func writeHead(_ sign: Unicode.Scalar, _ number: Int64) {
         write(atMost: 23) { $0.head(sign, number) }
     }
 }

@@ -49,6 +49,9 @@ struct ResolvedOptions: Equatable {
                 .badRequest,
                 "timeout=\(timeout.milliseconds) ms is not allowed: 1 to \(limits.maxTimeout.milliseconds) ms")
         }
+        if let limit = options.timeLimit, limit <= .zero {
+            throw Failure(.timeout, "request timed out before it began")
+        }
         return ResolvedOptions(
             asked: AskedQuorum(
                 n: n, quorum: quorum, primary: primary, durable: durable, nodeConfirms: confirms),
@@ -57,7 +60,7 @@ struct ResolvedOptions: Equatable {
             sloppy: options.sloppy ?? properties.sloppy ?? true,
             durableOwnersOnly: (options.dw ?? properties.dw) != nil,
             returnBody: options.returnBody || properties.returnBody ?? false, head: options.head,
-            timeout: timeout)
+            timeout: min(timeout, options.timeLimit ?? timeout))
     }
 
     /// The quorums of a read that precedes a write (a condition, or a delete without context). What such a write decides

@@ -13,7 +13,7 @@ public struct RiakDoor: Sendable {
     public struct Settings: Hashable, Sendable {
         /// Where to listen, on the host of the other doors; 0: not at all.
         public var port = 0
-        /// Connections at once; further ones are closed as they come.
+        /// Connections at once; further ones get an error and are closed.
         public var maxConnections = 8_192
         /// Requests of one connection that are under way at once.
         public var maxPipelined = 256
@@ -34,7 +34,9 @@ public struct RiakDoor: Sendable {
         self.settings = settings
         self.limits = limits
         self.logger = logger
-        listener = DoorListener(maxConnections: settings.maxConnections)
+        listener = DoorListener(
+            maxConnections: settings.maxConnections,
+            refusal: RiakSession.frame(of: RiakError(.overloaded, "too many connections (riak.maxConnections)")))
     }
 
     /// Listens.

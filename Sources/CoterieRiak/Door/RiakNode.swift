@@ -2,6 +2,7 @@
 
 import CoteriePrimitives
 import CoterieRing
+import CoterieTransport
 import CoterieWire
 import NIOCore
 
@@ -17,7 +18,7 @@ public protocol RiakNode: AnyObject, Sendable {
     /// Whether a write is fsynced before it is acknowledged.
     var isDurable: Bool { get }
 
-    func ask(_ request: ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void)
+    func ask(_ request: ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void)
 
     /// A part of a listing. Exchange and epoch are the node's to fill in.
     func list(

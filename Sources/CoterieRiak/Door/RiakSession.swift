@@ -112,7 +112,7 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     private var isFull: Bool {
-        held != nil || answers.count >= window.size || !(context?.channel.isWritable ?? false)
+        held != nil || answers.count >= window.size || hold.isFull || !(context?.channel.isWritable ?? false)
     }
 
     /// Begins what can begin now, and sends what is answered; what leaves makes room for more.
@@ -121,6 +121,8 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
         isBeginning = true
         repeat { beginFrames() } while send()
         isBeginning = false
+        // What was begun is held no more: it only gives back.
+        _ = hold.holdsRequest(frames.waiting)
         // While nothing is begun for want of room, what waits may be whole.
         let isPartial = held == nil && frames.waiting > 0 && !isEnding && answers.count < window.size
         patience?.watch(isPartial: isPartial, behind: frames.count)
@@ -141,7 +143,8 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
                 held = frame
                 return
             }
-            begin(frame, answers.begin(key))
+            hold.addRequests(frame.body.readableBytes)
+            begin(frame, answers.begin(key, bytes: frame.body.readableBytes))
         }
     }
 
@@ -164,7 +167,7 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
         } catch {
             logger.warning("a client sends what is no frame", metadata: ["reason": "\(error)"])
             let ticket = answers.begin(nil)
-            answers.answer(ticket, Self.frame(of: .bad("\(error)")))
+            answer(ticket, Self.frame(of: .bad("\(error)")))
             isEnding = true
             frames = FrameReader(maxBytes: 0)
             return nil
@@ -175,15 +178,15 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
         do throws(RiakError) {
             perform(try conversation.begin(frame), ticket)
         } catch {
-            answers.answer(ticket, Self.frame(of: error))
+            answer(ticket, Self.frame(of: error))
         }
     }
 
     private func perform(_ step: Step, _ ticket: AnswerQueue.Ticket) {
         switch step {
-        case .answer(let frames): answers.answer(ticket, frames)
+        case .answer(let frames): answer(ticket, frames)
         case .ask(let request, let then):
-            conversation.node.ask(request) { reply in
+            conversation.node.ask(request, from: hold.flow) { reply in
                 self.goOn(ticket) { () throws(RiakError) in try then(reply) }
             }
         case .properties(let bucket, let type, let then):
@@ -216,15 +219,21 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
         do throws(RiakError) {
             perform(try next(), ticket)
         } catch {
-            answers.answer(ticket, Self.frame(of: error))
+            answer(ticket, Self.frame(of: error))
         }
         begin()
     }
 
     // MARK: Answering
 
+    private func answer(_ ticket: AnswerQueue.Ticket, _ frames: ByteBuffer) {
+        hold.addRequests(-answers.requestBytes(of: ticket))
+        answers.answer(ticket, frames)
+        if !hold.addResults(frames.readableBytes) { closeGreedy() }
+    }
+
     /// RpbErrorResp; `errcode` is the stable number of the code.
-    private static func frame(of error: RiakError) -> ByteBuffer {
+    static func frame(of error: RiakError) -> ByteBuffer {
         var out = ByteBuffer()
         out.writeFrame(AnswerCode.error) {
             $0.writePresent(1, string: error.message)
@@ -240,6 +249,7 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
         var answer: ByteBuffer? = first
         var (count, size) = (0, 0)
         while let bytes = answer {
+            hold.addResults(-bytes.readableBytes)
             context.write(wrapOutboundOut(bytes), promise: nil)
             (count, size) = (count + 1, size + bytes.readableBytes)
             answer = answers.next()

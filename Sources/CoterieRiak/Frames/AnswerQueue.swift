@@ -14,6 +14,7 @@ struct AnswerQueue {
 
     private struct Place {
         let key: ObjectKey?
+        let requestBytes: Int
         var answer: ByteBuffer?
     }
 
@@ -32,11 +33,13 @@ struct AnswerQueue {
         return places.isEmpty || (places[0].key != nil && !busy.contains(key))
     }
 
-    mutating func begin(_ key: ObjectKey?) -> Ticket {
-        places.append(Place(key: key))
+    mutating func begin(_ key: ObjectKey?, bytes: Int = 0) -> Ticket {
+        places.append(Place(key: key, requestBytes: bytes))
         if let key { busy.insert(key) }
         return first + UInt64(places.count) - 1
     }
+
+    func requestBytes(of ticket: Ticket) -> Int { places[Int(ticket - first)].requestBytes }
 
     mutating func answer(_ ticket: Ticket, _ frames: ByteBuffer) {
         precondition(ticket >= first && ticket < first + UInt64(places.count), "\(ticket) was answered before")

@@ -5,6 +5,7 @@ import CoterieRESP
 import CoterieReplication
 import CoterieRiak
 import CoterieRing
+import CoterieTransport
 import CoterieWire
 import NIOCore
 
@@ -26,11 +27,15 @@ final class DoorGateway: RiakNode, RESPNode, @unchecked Sendable {
     var version: String { CoterieVersion.current }
     var now: WallTime { core.wallTime }
 
-    func ask(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) {
+    func ask(
+        _ request: consuming ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) {
         core.ask(request, done)
     }
 
-    func perform(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool {
+    func perform(
+        _ request: consuming ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) -> Bool {
         core.ask(request, done)
     }
 

@@ -5,6 +5,7 @@ import CoteriePrimitives
 import CoterieRESP
 import CoterieRiak
 import CoterieRing
+import CoterieTransport
 import CoterieWire
 import NIOCore
 
@@ -12,12 +13,13 @@ import NIOCore
 final class RelayedGateway: RiakNode, RESPNode {
     private struct Question: Parcel {
         let request: ClientRequest
+        let client: ClientFlow
         let done: @Sendable (ClientReply) -> Void
         let gateway: RelayedGateway
 
         func deliver() {
             gateway.core.ask(request) { [answers = gateway.answers, done] in
-                answers.add(.reply($0, to: .function(done)))
+                answers.add(.reply($0, to: done))
             }
         }
     }
@@ -44,13 +46,17 @@ final class RelayedGateway: RiakNode, RESPNode {
     var layout: Layout { core.layout }
     var now: WallTime { core.clock.now }
 
-    func ask(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) {
-        questions.add(Question(request: request, done: done, gateway: self))
+    func ask(
+        _ request: consuming ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) {
+        questions.add(Question(request: request, client: client, done: done, gateway: self))
     }
 
     /// Whether the node has made the write itself is not known here: a connection's next command of that key waits for the answer.
-    func perform(_ request: consuming ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) -> Bool {
-        ask(request, done)
+    func perform(
+        _ request: consuming ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) -> Bool {
+        ask(request, from: client, done)
         return false
     }
 

@@ -14,4 +14,7 @@ package protocol Projecting: Sendable {
     /// Of two projections onto these names one that tells of them what the settled merge of the objects does, and may be merged again.
     /// Nil where that depends on what they leave out.
     static func merge(_ part: CausalObject, _ other: CausalObject, onto names: [ByteBuffer]) -> CausalObject?
+
+    /// The object for a reader that needs no values. Apply it once only, and never store the result.
+    static func omittingValues(of object: CausalObject) -> CausalObject
 }
