@@ -1,4 +1,4 @@
-// The examples of Documentation.docc, compiled and run: each of its Swift blocks must stand in this file.
+// The examples of the API guide and of the manual's Swift page, compiled and run: each Swift block must stand in a test.
 
 import CoterieClient
 import Foundation
@@ -118,15 +118,16 @@ import Testing
         #expect(try await visits.value == 7)
     }
 
-    @Test func everyExampleIsOneThatWasRun() throws {
+    @Test(arguments: [("Sources/CoterieClient/Documentation.docc/CoterieClient.md", 9), ("docs/clients/swift.md", 6)])
+    func everyExampleIsOneThatWasRun(_ page: String, _ least: Int) throws {
         let here = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        let article = here.appending(path: "../../Sources/CoterieClient/Documentation.docc/CoterieClient.md")
+        let article = here.appending(path: "../../\(page)")
         let text = try String(contentsOf: article, encoding: .utf8)
         let run = try ["DocumentationTests.swift", "BucketTests.swift", "ServiceTests.swift"]
             .map { try String(contentsOf: here.appending(path: $0), encoding: .utf8) }.joined()
         let blocks = text.components(separatedBy: "```swift\n").dropFirst()
             .compactMap { $0.components(separatedBy: "\n```").first }
-        #expect(blocks.count >= 9)
+        #expect(blocks.count >= least)
         for block in blocks { #expect(lines(run).contains(lines(block)), "not run: \(block)") }
     }
 

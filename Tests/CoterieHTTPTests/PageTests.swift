@@ -1,5 +1,6 @@
 // The page about the HTTP door, held against the code.
 
+import CoterieWire
 import Foundation
 import HTTPTypes
 import Testing
@@ -55,6 +56,16 @@ import Testing
         let known = Resource.known.split(separator: ", ").map(String.init)
         #expect(Set(named) == Set(known.filter { !$0.hasPrefix("/admin") && $0 != "/cart" }))
         for path in named { _ = try Resource(try Target(parsing: path).segments) }
+    }
+
+    @Test func theReferenceListsEveryErrorWithItsNumberAndStatus() throws {
+        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent()
+        let page = try String(contentsOf: root.appending(path: "docs/reference/errors.md"), encoding: .utf8)
+        for code in ErrorCode.allCases {
+            let row = "| `\(code)` | \(code.rawValue) | \(code.httpStatus.code) |"
+            #expect(page.contains(row), "\(row)")
+        }
     }
 
     @Test func thePathsThatAnErrorNamesAreOnThePage() throws {

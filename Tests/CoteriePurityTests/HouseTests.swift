@@ -33,7 +33,7 @@ import Testing
     }
 
     @Test func everyFileIsTidy() {
-        let folders = ["Sources", "Tests"].flatMap {
+        let folders = ["Sources", "Tests", "docs"].flatMap {
             tree.files(under: $0, ending: [".swift", ".md", ".proto", ".c", ".h"])
         }
         let others = ["README.md", "Makefile", ".ci/run", "Package.swift"].compactMap { tree.file($0) }

@@ -1,4 +1,4 @@
-// The rules of the house that a compiler does not check (Architecture, "The rules of the house").
+// The rules of the house that a compiler does not check (docs/internals/contributing.md, "House rules").
 
 import Foundation
 
