@@ -1,5 +1,5 @@
 // swift-tools-version: 6.2
-// The house and its arrows: see Sources/CoterieServer/Documentation.docc/Architecture.md.
+// The house and its arrows: see docs/internals/architecture.md.
 import PackageDescription
 
 let strict: [SwiftSetting] = [

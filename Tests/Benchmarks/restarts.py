@@ -1,7 +1,7 @@
 """Whether clients notice that nodes go and come in turn: `make restarts`.
 
 Each client has keys of its own, gives each command to a node drawn at random, and reads what it wrote through another; now and then it lists them. One Redis would answer as the
-model here does. No quorum promises all of that (Redis.md): on a machine that stalls nodes for half a second answers may differ.
+model here does. No quorum promises all of that (docs/clients/redis.md): on a machine that stalls nodes for half a second answers may differ.
 
 Only commands at the node whose turn it is may fail; and, where that node goes without warning, one of each client that it was carrying.
 """

@@ -1,5 +1,5 @@
 // `GET /cart`: a page on which one cart is shopped for by hand through two nodes, side by side. It is one text without
-// outside resources, and talks to the nodes as any client does (HTTP.md): what it shows is what the store answers.
+// outside resources, and talks to the nodes as any client does (docs/clients/http.md): what it shows is what the store answers.
 
 import HTTPTypes
 

@@ -1,4 +1,4 @@
-// Making objects smaller that grow with their operations: counters (<doc:Types>, "Folding").
+// Making objects smaller that grow with their operations: counters (docs/internals/types.md, "Folding").
 //
 // What must hold, for what the types do (`ReplicatedType.fold`):
 //

@@ -1,4 +1,4 @@
-// Types whose commonest operation is an assignment: a node performs it on bytes where they lie (<doc:Architecture>, "Plain writes").
+// Types whose commonest operation is an assignment: a node performs it on bytes where they lie (docs/internals/architecture.md, "Plain writes").
 
 import CoteriePrimitives
 

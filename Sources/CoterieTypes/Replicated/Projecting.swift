@@ -1,4 +1,4 @@
-// Types whose readers can do with a part of an object (<doc:Types>, "Projections").
+// Types whose readers can do with a part of an object (docs/internals/types.md, "Projections").
 
 import CoterieCausality
 import NIOCore

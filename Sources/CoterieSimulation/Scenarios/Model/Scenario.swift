@@ -1,7 +1,7 @@
 // A scenario: a story about a cluster that a person can read, and that both stages can play. The simulator plays it in
 // virtual time, the process stage on a real cluster; both judge it by the same checkers and by its expectations.
 //
-// The format, with every name and its values, is explained on the documentation page "Scenarios".
+// The format, with every name and its values, is explained in docs/reference/scenarios.md.
 
 import CoteriePrimitives
 import CoterieReplication
