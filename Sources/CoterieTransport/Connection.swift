@@ -58,6 +58,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private var outbound = ByteBuffer()
     /// Earlier outbound buffers that have not left yet, the oldest first, and their bytes.
     private var full: (buffers: [ByteBuffer], bytes: Int) = ([], 0)
+    /// Whether the other end takes messages that are longer than a frame; the owner's to set.
+    var sendsPieces = false
+    private var longMessages = LongMessages()
     private var isDirty = false
     /// All that is unsent is in no hurry.
     private var isPatient = false
@@ -110,6 +113,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         self.pauseBytes = pauseBytes
     }
 
+    /// From now on the other end may send messages that are longer than a frame.
+    func acceptPieces() { decoder.maxMessageBytes = Limits.maxMessageBytes }
+
     /// From now on a frame that has begun must go on to its end.
     func expectWholeFrames(within timeout: TimeSpan) {
         guard let context else { return }
@@ -160,6 +166,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         let start = outbound.writerIndex
         let waiting = backlogBytes
         let size = message.encode(into: &outbound, packing: packing)
+        if size > maxFrameBytes, sendsPieces, size <= Limits.maxMessageBytes { return sendInPieces(message.kind, size) }
         guard size <= maxFrameBytes, waiting == 0 || waiting + size <= maxBacklogBytes else {
             outbound.moveWriterIndex(to: start)
             traffic.dropped += 1
@@ -174,6 +181,24 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             markDirty()
         }
         if let pauseBytes, backlogBytes > pauseBytes { pauseReading() }
+        return .accepted
+    }
+
+    /// Moves the message that was encoded last, of `size` bytes, to those that leave in pieces.
+    @inline(never)
+    private func sendInPieces(_ kind: MessageKind, _ size: Int) -> SendOutcome {
+        var encoded = exchange(&outbound, with: ByteBuffer())
+        if let earlier = encoded.readSlice(length: encoded.readableBytes - size) {
+            outbound.writeImmutableBuffer(earlier)
+        }
+        guard longMessages.add(MessagePieces(kind: kind, encoded: encoded), maxBacklogBytes: maxBacklogBytes) else {
+            traffic.dropped += 1
+            return .backlogFull
+        }
+        traffic.framesOut += 1
+        markDirty()
+        if pauseBytes != nil { pauseReading() }
+        countHeldBuffers()
         return .accepted
     }
 
@@ -223,7 +248,12 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     /// Hands what waits to the channel, where that takes anything.
     private func handOver() {
-        guard let context, unsentBytes > 0, context.channel.isWritable else { return }
+        guard let context, context.channel.isWritable else { return }
+        if !longMessages.isEmpty {
+            longMessages.writeNextPiece(into: &outbound, maxFrameBytes: maxFrameBytes)
+            if longMessages.isEmpty { countHeldBuffers() } else { markDirty() }
+        }
+        guard unsentBytes > 0 else { return }
         traffic.flushes += 1
         // Each is taken out just before: writing may call back to say that the channel can take more, or to end it when none is left.
         while full.bytes > 0 {
@@ -288,6 +318,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             return
         }
         state = .draining(end)
+        longMessages = LongMessages()
         resumeReading()
         handOver()
         closeOutputWhenDrained()
@@ -307,7 +338,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         let told: ConnectionEnd = if case .draining(let first) = state { first } else { end }
         state = .ended
         helloTimer.take()?.cancel()
-        (outbound, full) = (ByteBuffer(), ([], 0))
+        (outbound, full, longMessages) = (ByteBuffer(), ([], 0), LongMessages())
         faults?.discard()
         faults = nil
         decoder = FrameDecoder(maxFrameBytes: Frame.headerBytes)
@@ -381,7 +412,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     private func resumeWhereDrained() {
-        guard isPaused, !isResting, backlogBytes <= (pauseBytes ?? 0) / 2 else { return }
+        guard isPaused, !isResting, longMessages.isEmpty, backlogBytes <= (pauseBytes ?? 0) / 2 else { return }
         resumeReading()
         decode()
     }
@@ -449,7 +480,12 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         guard isOpen else { return }
         decoder.append(bytes)
         decode()
-        if let hold, !hold.holdsRequest(decoder.bufferedBytes) { doom(Self.greedy) }
+        countHeldBuffers()
+    }
+
+    /// What is held for a client outside of the channel.
+    private func countHeldBuffers() {
+        if let hold, !hold.holdsRequest(decoder.bufferedBytes + longMessages.bytes) { doom(Self.greedy) }
     }
 
     private static let greedy = ConnectionEnd.lost("clients hold too much (limits.maxHeldBytes), and it wants more")

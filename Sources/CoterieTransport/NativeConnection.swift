@@ -108,6 +108,7 @@ extension NativeConnection: ConnectionOwner {
             isConnected = true
             connection.raiseLimits(
                 maxFrameBytes: limits.maxFrameBytes, maxBacklogBytes: settings.maxClientBacklogBytes, pauseBytes: nil)
+            connection.acceptPieces()
             owner?.connected(self, hello)
         case .hello: connection.refuse(Refusal(.malformed, "a second hello"))
         default:

@@ -78,7 +78,7 @@ public final class Network: @unchecked Sendable {
     // MARK: Sending
 
     /// Sends to a member at the end of the tick. False: certainly not sent, for want of a connection, or because more
-    /// than `Limits.maxPeerBacklogBytes` wait for it, or because the frame would exceed `Limits.maxFrameBytes`.
+    /// than `Limits.maxPeerBacklogBytes` wait for it, or because it would exceed `Limits.maxMessageBytes`.
     ///
     /// - Parameter patiently: with the next message that does not wait, after `TransportSettings.patience` at the latest.
     public func send(_ message: Message, to member: MemberNumber, patiently: Bool = false) -> Bool {
@@ -89,7 +89,7 @@ public final class Network: @unchecked Sendable {
     }
 
     /// Answers a client. False: certainly not sent; a client that does not read its answers is disconnected. An answer
-    /// that no frame can hold is replaced by one that says so.
+    /// that no frame can hold goes in pieces; a client that takes none gets one that says so.
     public func send(_ message: Message, to client: ConnectionID) -> Bool {
         eventLoop.assertInEventLoop()
         guard let connection = clients[client] else { return false }

@@ -21,12 +21,14 @@ extension ByteBuffer {
     mutating func writeBatch(
         _ number: Int, packed: Int?, expecting size: Int, _ body: (inout ByteBuffer) -> Void
     ) {
-        guard let packed, size >= Packing.leastBytes else {
+        guard let packed, size >= Packing.leastBytes, size <= Packing.mostBytes else {
             return writeField(number, expecting: size, message: body)
         }
         var message = ByteBuffer(capacity: size)
         body(&message)
-        guard let smaller = message.compressed() else { return writeField(number, bytes: message) }
+        guard message.readableBytes <= Packing.mostBytes, let smaller = message.compressed() else {
+            return writeField(number, bytes: message)
+        }
         writeField(packed, expecting: smaller.readableBytes + 5) {
             $0.writeVarint(UInt64(message.readableBytes))
             $0.writeImmutableBuffer(smaller)

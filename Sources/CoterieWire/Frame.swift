@@ -5,7 +5,7 @@
 //          4     4  CRC-32 (zlib) of everything behind it: bytes 8 to the end of the body
 //          8     1  wire version: 1
 //          9     1  kind of the message (`MessageKind`)
-//         10     2  reserved: 0
+//         10     2  flags: 0, or which piece of a long message this is (`FramePiece`)
 //         12     n  body
 //
 // The length stands outside the checksum: a wrong one makes the checksum of other bytes wrong. A kind that the version
@@ -41,6 +41,10 @@ public enum FrameError: Error, Hashable, Sendable {
     case unknownVersion(UInt8)
     case unknownKind(UInt8)
     case reservedBitsSet(UInt16)
+    /// The pieces of one message have more bytes than the limit.
+    case messageTooLong(limit: Int)
+    /// A piece of another kind came before the last piece of a message.
+    case mixedPieces(MessageKind, MessageKind)
 }
 
 extension FrameError: CustomStringConvertible {
@@ -52,6 +56,8 @@ extension FrameError: CustomStringConvertible {
         case .unknownVersion(let version): "wire version \(version); this build speaks \(Frame.version)"
         case .unknownKind(let kind): "a message of the unknown kind \(kind)"
         case .reservedBitsSet(let bits): "a frame has reserved bits set: \(String(bits, radix: 16))"
+        case .messageTooLong(let limit): "a message in pieces has more than \(limit) bytes"
+        case .mixedPieces(let begun, let other): "a piece of a \(other) among those of a \(begun)"
         }
     }
 }
@@ -61,17 +67,21 @@ struct FrameHeader {
     let bodyLength: Int
     let checksum: UInt32
     let kind: MessageKind
+    /// Nil where the frame is a whole message.
+    let piece: FramePiece?
 
     var frameLength: Int { Frame.headerBytes + bodyLength }
 
     /// Reads the first twelve of `bytes`, which must be there, and refuses all that can be refused without the body.
-    init(_ bytes: UnsafeRawBufferPointer, maxFrameBytes: Int) throws(FrameError) {
+    init(_ bytes: UnsafeRawBufferPointer, maxFrameBytes: Int, takesPieces: Bool) throws(FrameError) {
         bodyLength = Int(UInt32(bigEndian: bytes.loadUnaligned(fromByteOffset: 0, as: UInt32.self)))
         checksum = UInt32(bigEndian: bytes.loadUnaligned(fromByteOffset: 4, as: UInt32.self))
         guard bytes[8] == Frame.version else { throw .unknownVersion(bytes[8]) }
         guard let kind = MessageKind(rawValue: bytes[9]) else { throw .unknownKind(bytes[9]) }
-        let reserved = UInt16(bytes[10]) << 8 | UInt16(bytes[11])
-        guard reserved == 0 else { throw .reservedBitsSet(reserved) }
+        let flags = UInt16(bytes[10]) << 8 | UInt16(bytes[11])
+        let piece = takesPieces ? FramePiece(rawValue: flags) : nil
+        guard flags == 0 || piece != nil else { throw .reservedBitsSet(flags) }
+        self.piece = piece
         self.kind = kind
         guard frameLength <= maxFrameBytes else { throw .tooLong(bytes: frameLength, limit: maxFrameBytes) }
     }
@@ -80,11 +90,11 @@ struct FrameHeader {
 extension ByteBuffer {
     /// Appends a frame around the body that `write` appends; returns the frame's bytes.
     @inline(__always)
-    mutating func writeFrame(_ kind: MessageKind, _ write: (inout ByteBuffer) -> Void) -> Int {
+    mutating func writeFrame(_ kind: MessageKind, flags: UInt16 = 0, _ write: (inout ByteBuffer) -> Void) -> Int {
         let start = writerIndex
         self.write(atMost: Frame.headerBytes) {
             $0.integer(UInt64(0))
-            $0.integer(UInt32(Frame.version) << 24 | UInt32(kind.rawValue) << 16)
+            $0.integer(UInt32(Frame.version) << 24 | UInt32(kind.rawValue) << 16 | UInt32(flags))
         }
         write(&self)
         let length = writerIndex - start

@@ -15,6 +15,11 @@ public struct FrameDecoder: Sendable {
     private var failure: FrameError?
     /// May be raised between frames: before the hello less is let in than behind it.
     public var maxFrameBytes: Int
+    /// The longest message that may come in pieces; nil: pieces are refused.
+    public var maxMessageBytes: Int?
+    /// Set where the frame that was cut last is a piece.
+    private var piece: FramePiece?
+    private var assembly = MessageAssembly()
 
     /// `maxFrameBytes`: as `Limits.maxFrameBytes`; it counts the header.
     public init(maxFrameBytes: Int) {
@@ -34,28 +39,37 @@ public struct FrameDecoder: Sendable {
         }
     }
 
-    /// The next whole frame, its body a slice; nil where more bytes are needed. After an error the decoder only
-    /// repeats it. O(bytes of the frame), for the checksum.
+    /// The next whole message, its body a slice unless it came in pieces; nil where more bytes are needed. After an error
+    /// the decoder only repeats it. O(bytes of the frame), for the checksum.
     public mutating func next() throws(FrameError) -> Frame? {
         if let failure { throw failure }
         do {
-            return partial.readableBytes > 0 ? try nextFromPartial() : try nextFromInbound()
+            while let frame = try partial.readableBytes > 0 ? nextFromPartial() : nextFromInbound() {
+                guard let piece, let maxMessageBytes else { return frame }
+                if let whole = try assembly.add(frame, piece, maxMessageBytes: maxMessageBytes) { return whole }
+            }
+            return nil
         } catch {
             failure = error
             inbound = nil
             partial = ByteBuffer()
+            assembly = MessageAssembly()
             throw error
         }
     }
 
+    private var takesPieces: Bool { maxMessageBytes != nil }
+
     private mutating func nextFromInbound() throws(FrameError) -> Frame? {
         guard let available = inbound?.readableBytes else { return nil }
-        guard let header = try inbound?.frameHeader(maxFrameBytes: maxFrameBytes), available >= header.frameLength
+        guard let header = try inbound?.frameHeader(maxFrameBytes: maxFrameBytes, takesPieces: takesPieces),
+            available >= header.frameLength
         else {
             // Put aside, so that the next read need not be copied behind it.
             move(upTo: .max)
             return nil
         }
+        piece = header.piece
         if available > header.frameLength { return try inbound?.readFrame(header) }
         guard var body = inbound.take() else { return nil }
         try body.passHeader(header)
@@ -66,9 +80,12 @@ public struct FrameDecoder: Sendable {
         if partial.readableBytes < Frame.headerBytes {
             move(upTo: Frame.headerBytes)
         }
-        guard let header = try partial.frameHeader(maxFrameBytes: maxFrameBytes) else { return nil }
+        guard let header = try partial.frameHeader(maxFrameBytes: maxFrameBytes, takesPieces: takesPieces) else {
+            return nil
+        }
         move(upTo: header.frameLength)
         guard partial.readableBytes >= header.frameLength else { return nil }
+        piece = header.piece
         let frame = try partial.readFrame(header)
         partial = ByteBuffer()
         return frame
@@ -85,10 +102,10 @@ public struct FrameDecoder: Sendable {
 
 extension ByteBuffer {
     /// The header at the front; nil where it is not there yet.
-    fileprivate func frameHeader(maxFrameBytes: Int) throws(FrameError) -> FrameHeader? {
+    fileprivate func frameHeader(maxFrameBytes: Int, takesPieces: Bool) throws(FrameError) -> FrameHeader? {
         guard readableBytes >= Frame.headerBytes else { return nil }
         return try withUnsafeReadableBytes { (bytes) throws(FrameError) -> FrameHeader in
-            try FrameHeader(bytes, maxFrameBytes: maxFrameBytes)
+            try FrameHeader(bytes, maxFrameBytes: maxFrameBytes, takesPieces: takesPieces)
         }
     }
 

@@ -23,7 +23,7 @@ public struct Limits: Hashable, Sendable {
     public var maxUpdateEntries = 1_000
     /// Entries of a causal context.
     public var maxContextEntries = 10_000
-    /// Bytes of one frame: one object with all its siblings must fit, also with those that came at once.
+    /// Bytes of one frame. A client's request must fit; a node sends longer messages in pieces.
     public var maxFrameBytes = 64 << 20
     /// How long a request may take if it does not say.
     public var defaultTimeout = TimeSpan.seconds(10)
@@ -41,6 +41,11 @@ public struct Limits: Hashable, Sendable {
     /// A client that was silent for so long is asked by the operating system whether it is still there.
     public var keepAlive = TimeSpan.seconds(60)
 
+    /// Bytes of one message that comes in pieces. Not configurable: a decoder refuses more.
+    public static let maxMessageBytes = 1 << 30
+    /// Bytes up to which merges may grow one replica's object. Not configurable: a message has room for it and a batch of
+    /// others.
+    public static let maxMergedObjectBytes = 768 << 20
     /// Dots of one event. Not configurable: a decoder refuses more, and a record's note has room for them.
     public static let maxRunDots = 1_000
     /// Vtags of one condition. Not configurable: a decoder refuses more.

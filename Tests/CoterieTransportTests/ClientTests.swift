@@ -247,7 +247,10 @@ struct ClientTests {
         limits.maxFrameBytes = 70_000
         let node = try await node(limits: limits)
         let raw = try await RawConnection.connect(to: node.endpoint)
-        try await raw.say(.helloClient(), .get(1))
+        // A client from before there were pieces.
+        let hello = Hello(
+            clusterName: "", speaker: .client(name: "old"), maxVersion: 3, epoch: Epoch(0), layoutDigest: 0)
+        try await raw.say(.hello(hello), .get(1))
         try await node.waitFor(.received(.get(1), .client(first)))
         var object = CausalObject()
         let replica = ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 1))

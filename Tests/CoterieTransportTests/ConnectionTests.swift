@@ -50,6 +50,7 @@ struct ConnectionTests {
     /// All that was written, as messages, and in how many writes.
     private func written() throws -> (messages: [Message], writes: Int) {
         var decoder = FrameDecoder(maxFrameBytes: 1 << 20)
+        decoder.maxMessageBytes = Limits.maxMessageBytes
         var messages: [Message] = []
         var writes = 0
         while let bytes = try channel.readOutbound(as: ByteBuffer.self) {
@@ -227,6 +228,30 @@ struct ConnectionTests {
         channel.embeddedEventLoop.run()
         #expect(try written().messages.map(\.sequence) == answers.map(\.sequence))
         #expect(owner.end != nil)
+    }
+
+    @Test func aLongMessageLeavesInPiecesAndOthersOvertakeIt() throws {
+        connection.sendsPieces = true
+        let long = Message.answer(2, size: 3 << 20)
+        #expect(accepted(.heartbeat(1)) && accepted(long) && accepted(.heartbeat(3)))
+        channel.embeddedEventLoop.run()
+        #expect(try written().messages == [.heartbeat(1), .heartbeat(3), long])
+        try channel.writeInbound(frames([.get(4)]))
+        #expect(owner.received == [.get(4)], "reading goes on behind the last piece")
+    }
+
+    @Test func longMessagesThatWaitAreBounded() throws {
+        connection.sendsPieces = true
+        connection.raiseLimits(maxFrameBytes: 1 << 20, maxBacklogBytes: 1 << 20, pauseBytes: nil)
+        channel.isWritable = false
+        let long = Message.answer(1, size: 3 << 19)
+        #expect(accepted(long) && accepted(long) && !accepted(long) && accepted(.heartbeat(2)))
+        channel.embeddedEventLoop.run()
+        channel.isWritable = true
+        channel.pipeline.fireChannelWritabilityChanged()
+        channel.embeddedEventLoop.run()
+        #expect(try written().messages == [.heartbeat(2), long, long])
+        #expect(accepted(long))
     }
 
     @Test func theOtherEndIsNamedAsAddressesAreWritten() { #expect(connection.remoteAddress == "127.0.0.1:1") }
