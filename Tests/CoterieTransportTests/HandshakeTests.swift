@@ -60,8 +60,8 @@ struct HandshakeTests {
         #expect(handshake.objection(to: hello { ($0.epoch, $0.layoutDigest) = (Epoch(2), 77) }) == nil)
     }
 
-    @Test func aNodeOfTheFirstReleaseIsToldToUpgradeAndItsClientsAreLetIn() {
-        let old = refusal { $0.maxVersion = 3 }
+    @Test func aNodeOfTheFirstReleaseIsToldToUpgradeAndItsClientsAreLetIn() throws {
+        let old = try #require(handshake.objection(to: hello { $0.maxVersion = 3 }))
         #expect(old.reason == .unsupportedVersion && old.text.contains("stop all nodes"))
         #expect(handshake.objection(to: hello { ($0.speaker, $0.maxVersion) = (.client(name: "cli"), 3) }) == nil)
     }
