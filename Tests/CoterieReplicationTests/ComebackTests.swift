@@ -155,8 +155,8 @@ import Testing
     @Test func whereOwnersAreSilentItIsTakenAllTheSame() {
         comeBack()
         cluster.swallow { [others] _, from, _ in others.contains(from) }
-        #expect(cluster.call(back, append("c") { $0.timeout = .milliseconds(600) }).isStored)
-        #expect(readsFirst(back) == 1)
+        let reply = cluster.call(back, append("c") { $0.timeout = .milliseconds(600) })
+        #expect(reply.isStored && !reply.receipt.isRanked)
     }
 
     @Test func andWhereTheyGo() {
@@ -167,12 +167,12 @@ import Testing
         #expect(cluster.reply(write)?.isStored == true && readsFirst(back) == 1)
     }
 
-    @Test func aLargeObjectIsReadOnce() throws {
+    @Test func aLargeObjectThatLacksNothingIsNotRead() throws {
         let hash = try LargeHash()
         hash.cluster.restart(hash.owners[0])
         hash.cluster.settle()
         for field in 1 ... 3 { hash.write(hash.renew(field)) }
-        #expect(hash.cluster[hash.owners[0]].machine.counters.updatesCatchingUp == 1)
+        #expect(hash.cluster[hash.owners[0]].machine.counters.updatesCatchingUp == 0)
     }
 }
 

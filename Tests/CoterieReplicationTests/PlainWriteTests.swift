@@ -50,15 +50,20 @@ import Testing
 
     // MARK: The same as others
 
-    private func draw(_ draws: inout SeededGenerator, seen: [ObjectKey: VersionVector]) -> ClientRequest {
+    /// - Parameter isRacing: another node writes at the same time. Such writes ask nobody before they are minted, or their
+    ///   results would depend on the order of the messages.
+    private func draw(_ draws: inout SeededGenerator, seen: [ObjectKey: VersionVector], isRacing: Bool) -> ClientRequest
+    {
         let (name, value) = ("k\(draws.below(4))", String(repeating: "7", count: draws.below(3) * draws.below(100)))
-        let (type, w) = (["default", "lww"][draws.below(2)], [nil, nil, Quorum.one, .all][draws.below(4)])
+        let (type, w) = (
+            ["default", "lww"][draws.below(2)], isRacing ? .one : [nil, nil, Quorum.one, .all][draws.below(4)]
+        )
         let context = draws.chance(2, in: 3) ? seen[key(name, type: type)] : nil
         func redis(_ operation: RedisOperation) -> ClientRequest {
             update(name, RedisUnion.self, operation, bucketType: "redis") { $0.w = w }
         }
         switch draws.below(12) {
-        case 0: return delete(name, context: context ?? VersionVector(), type: type)
+        case 0: return delete(name, context: context ?? VersionVector(), type: type) { $0.w = w }
         case 1: return redis(.addMembers(ElementList([ByteBuffer(string: value)]), replacing: true))
         case 2: return redis(.assign(ByteBuffer(string: value), .kept))
         case 3: return redis(.assign(ByteBuffer(string: value), .until(WallTime(milliseconds: 1 << 50))))
@@ -74,8 +79,12 @@ import Testing
         var seen: [ObjectKey: VersionVector] = [:]
         for step in 1 ... 40 {
             // Two nodes write at once in one step of four.
-            let bursts = (0 ..< 1 + draws.below(4) / 3).map { _ in
-                (node: 1 + draws.below(3), requests: (0 ... draws.below(8)).map { _ in draw(&draws, seen: seen) })
+            let isRacing = draws.below(4) == 3
+            let bursts = (0 ..< (isRacing ? 2 : 1)).map { _ in
+                (
+                    node: 1 + draws.below(3),
+                    requests: (0 ... draws.below(8)).map { _ in draw(&draws, seen: seen, isRacing: isRacing) }
+                )
             }
             let replies = try clusters.map { cluster in
                 cluster.pass(TimeSpan(nanoseconds: 2_000_000_000 + Int64(step) * 5_000_000 - cluster.clock))
@@ -190,13 +199,15 @@ import Testing
         let sent = Sent(cluster)
         let append = update("k1", RedisUnion.self, .append(ByteBuffer(string: "w")), bucketType: "redis")
         _ = cluster.ask(1, [set("k0", "v"), set("k1", "v"), append, set("k2", "v")])
-        #expect(sent.sizes[2] == [2, 1, 1])
+        cluster.settle()
+        #expect(sent.sizes[2] == [3, 1], "the append waits for the write of its key, and no other write does")
     }
 
     @Test func aMessageIsBounded() throws {
         let cluster = try cluster()
         let sent = Sent(cluster)
         _ = cluster.ask(1, (0 ..< 20).map { set("k\($0)", String(repeating: "v", count: 4_096)) })
+        cluster.settle()
         #expect(sent.sizes[2] == [8, 8, 4])
     }
 
@@ -222,6 +233,7 @@ import Testing
         let sent = Sent(cluster)
         cluster[1].engine.refusal = .diskFull("told so")
         let writes = cluster.ask(1, [set("k", "a"), set("k", "b")])
+        cluster.settle()
         #expect(writes.allSatisfy { cluster.reply($0)?.failure?.outcome == .notApplied } && sent.sizes.isEmpty)
         cluster[1].engine.refusal = nil
         let next = cluster.ask(1, [set("k", "c"), set("k", "d")])
@@ -273,14 +285,15 @@ import Testing
     /// Rule 3, in the midst of others.
     @Test func oneWhoseMinterForgotAnEventIsRefusedAlone() throws {
         let cluster = try cluster()
-        _ = cluster.ask(1, names.map { put($0, "first", type: "lww") })
+        let first = cluster.ask(1, names.map { put($0, "first") })
         cluster.settle()
-        let lost = key("k3", type: "lww")
+        let lost = key("k3")
         cluster[1].engine.lose(cluster.layout.group(for: lost, n: 3), lost.bytes)
-        let writes = cluster.ask(1, names.map { put($0, "second", type: "lww") })
+        let second = zip(names, first).map { put($0, "second", context: $0 == "k3" ? nil : cluster.reply($1)?.context) }
+        let writes = cluster.ask(1, second)
         cluster.settle()
         #expect(writes.map { cluster.reply($0)?.isStored } == names.map { $0 != "k3" })
-        #expect(cluster.held(2, "k3", type: "lww")?.values == ["first"])
+        #expect(cluster.held(2, "k3")?.values == ["first"])
     }
 
     /// Rule 5: the write comes again to an owner that has lost it without noticing.

@@ -84,8 +84,11 @@ extension NodeMachine {
     }
 
     /// The owners have been silent for a share of the write's time: it goes on without them, if it can.
-    func contextsAreLate(_ coordination: Coordination, _ slot: UInt64) {
+    func contextsAreLate(_ coordination: Coordination, _ slot: UInt64, _ now: Now) {
         guard coordination.ranking.stage == .asking, canDoWithoutMajority(coordination) else { return }
+        for (place, owner) in coordination.plan.owners.enumerated() where !coordination.ranking.hasAnswered(place) {
+            if owner != me { owesAnswer(owner, now) }
+        }
         coordination.ranking.giveUp()
         rankings.markReady(slot)
     }

@@ -33,6 +33,8 @@ struct Ranking {
 
     var isRanked: Bool { stage == .answered || stage == .read }
 
+    func hasAnswered(_ place: Int) -> Bool { answered & 1 << place != 0 }
+
     /// Takes another owner's context. The minter itself is one of the majority.
     mutating func add(_ context: VersionVector, from place: Int, of owners: Int) {
         if required.isEmpty { required = context } else { required.merge(context) }

@@ -83,7 +83,7 @@ extension NodeMachine {
             endCatchingUp(coordination, machine, slot, now, &effects)
         case .ranking where !isDue:
             requests.put(coordination, at: slot)
-            contextsAreLate(coordination, slot)
+            contextsAreLate(coordination, slot, now)
         // It was parked once; that instant means nothing now.
         case _ where !isDue: requests.put(coordination, at: slot)
         case .reading(let machine, let then): readIsDue(coordination, machine, then, slot, now, &effects)

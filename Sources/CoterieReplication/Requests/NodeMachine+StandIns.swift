@@ -124,7 +124,7 @@ extension NodeMachine {
             looksAtOwnHints = askFallbacksOfMissing(coordination, machine, slot, now, &effects)
             for _ in silent { askNextFallback(coordination, machine, slot, now, &effects) }
             coordination.phase = .reading(machine, then)
-        case .ranking: contextsAreLate(coordination, slot)
+        case .ranking: contextsAreLate(coordination, slot, now)
         default: break
         }
         requests.put(coordination, at: slot)
