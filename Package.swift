@@ -216,7 +216,7 @@ let package = Package(
                 "Primitives", "Ring", "Wire", "Storage", "Replication", "Transport", "HTTP", "Server",
                 "C_CCoterieSystem",
             ],
-            [nioCore, nioPosix, embedded]),
+            [nioCore, nioPosix, logging, embedded]),
         tests(
             "CommandLine",
             uses: [

@@ -84,7 +84,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        logger.debug("a connection of the RESP door broke", metadata: ["error": "\(error)"])
+        logger.debug("a RESP connection failed", metadata: ["error": "\(error)"])
         context.close(promise: nil)
     }
 
@@ -448,7 +448,7 @@ final class RESPSession: ChannelDuplexHandler, @unchecked Sendable {
         }
         let isTrickling = partial.map { TimeSpan(nanoseconds: (now - $0.since).nanoseconds) >= settings.commandTimeout }
         if let limit, silence >= limit || isTrickling == true {
-            logger.info("a client of the RESP door was silent for too long", metadata: ["partial": "\(isPartial)"])
+            logger.info("a RESP client timed out", metadata: ["partial": "\(isPartial)"])
             context.close(promise: nil)
             return
         }

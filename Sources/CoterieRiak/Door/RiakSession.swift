@@ -73,7 +73,7 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        logger.debug("a connection of the protocol buffers door broke", metadata: ["error": "\(error)"])
+        logger.debug("a protobuf connection failed", metadata: ["error": "\(error)"])
         context.close(promise: nil)
     }
 
@@ -165,7 +165,7 @@ final class RiakSession: ChannelDuplexHandler, @unchecked Sendable {
         do throws(FrameFault) {
             return try frames.next()
         } catch {
-            logger.warning("a client sends what is no frame", metadata: ["reason": "\(error)"])
+            logger.warning("a client sent a malformed frame", metadata: ["reason": "\(error)"])
             let ticket = answers.begin(nil)
             answer(ticket, Self.frame(of: .bad("\(error)")))
             isEnding = true
