@@ -48,6 +48,27 @@ import Testing
         }
     }
 
+    @Test func shortLivedClientsAreForgottenButNoneThatMayStillRepeatAWrite() {
+        var remembered = RememberedRequests(limit: 10, bytes: 0, originLimit: 50)
+        func write(from origin: UInt64, timeLeft: TimeSpan, at milliseconds: Int64) {
+            let id = RequestID(origin: origin, sequence: 8)
+            let request = Request(id: id, epoch: Epoch(1), timeLeft: timeLeft, request: put("k", "v"))
+            remembered.noteDeadline(of: request, at: Instant(nanoseconds: milliseconds * 1_000_000), limits: Limits())
+            #expect(remembered[id] == nil && !remembered.mayHaveForgotten(id), "a new client is never turned away")
+            remembered.begin(id, slot: origin)
+            #expect(remembered[id] == .underWay(origin))
+        }
+        write(from: 0, timeLeft: .seconds(60), at: 0)
+        for origin in 1 ... 200 as ClosedRange<UInt64> { write(from: origin, timeLeft: .seconds(1), at: 0) }
+        #expect(remembered.originCount == 201)
+        for step in 1_001 ... 5_000 as ClosedRange<Int64> {
+            write(from: UInt64(step), timeLeft: .milliseconds(5), at: step)
+        }
+        #expect(remembered.originCount == 50)
+        #expect(remembered.mayHaveForgotten(RequestID(origin: 0, sequence: 8)))
+        #expect(remembered.mayHaveForgotten(RequestID(origin: 4_980, sequence: 8)))
+    }
+
     /// Mostly in the order of the requests; some overtake others, and some come when their request has fallen out.
     @Test(arguments: [1, 7, 300]) func anAnswerIsThatOfItsOwnRequest(limit: Int) throws {
         var generator = SeededGenerator(seed: UInt64(limit))

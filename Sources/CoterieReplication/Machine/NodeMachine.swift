@@ -345,7 +345,9 @@ public final class NodeMachine {
         case .contextReply(let reply):
             hasAnswered(member, now)
             receive(reply, from: member, &effects)
-        case .request(let request): receive(request, from: member, now, &effects)
+        case .request(let request):
+            remembered.noteDeadline(of: request, at: now.monotonic, limits: limits)
+            receive(request, from: member, now, &effects)
         case .response(let response):
             hasAnswered(member, now)
             receive(response, from: member, now, &effects)
@@ -388,6 +390,7 @@ public final class NodeMachine {
     ) {
         switch message {
         case .request(let request):
+            remembered.noteDeadline(of: request, at: now.monotonic, limits: limits)
             remembered.forget(before: request.firstIncomplete, of: request.id)
             arrive(
                 request.request, for: .connection(connection, request.id), timeLeft: request.timeLeft, id: request.id,

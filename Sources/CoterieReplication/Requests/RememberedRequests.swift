@@ -1,7 +1,9 @@
 // What this owner answered to the writes that came to it with a request id: one client write gets one dot, whatever
 // is retried on the way (INV 5). Bounded in number and bytes; what falls out can no longer be retried here and its sender says `unknown`.
 // A client tells which of its requests it waits for no more: those fall out at once, while their answers are still in the processor's caches.
-// To know what has fallen out takes a number for each origin, and these are never forgotten.
+// To know what has fallen out takes a number for each origin. An origin is forgotten once none of its requests is remembered, the
+// deadlines of all have passed, so that it repeats none, and more than `originLimit` are known. Only a copy that the network has held
+// back beyond all of that would be taken for a new request.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -34,16 +36,61 @@ struct RememberedRequests {
     private var behindAnswered = 0
     private var origins: [Origin] = []
     private var originIndexes: [UInt64: Int] = [:]
+    /// Places in `origins` that are free.
+    private var vacancies: [Int] = []
+    /// All that are known, in the order in which they are considered for forgetting.
+    private var originQueue: Deque<UInt64> = []
+    private let originLimit: Int
     /// Of the last request. Mostly more of its origin follow, which is not hashed for them.
     private var lastOrigin: (name: UInt64, index: Int)?
     /// Those that were answered with an object, the oldest first, and how many more bytes they may take.
     private var objects: Deque<(id: RequestID, bytes: Int)> = []
     private var room: Int
 
-    init(limit: Int, bytes: Int) {
+    init(limit: Int, bytes: Int, originLimit: Int = 65_536) {
         precondition(limit > 0, "\(limit) requests cannot be remembered")
         self.limit = limit
+        self.originLimit = originLimit
         room = bytes
+    }
+
+    /// How many senders are known.
+    var originCount: Int { originIndexes.count }
+
+    /// A request has come. If it is a write, its sender may repeat it until its deadline.
+    mutating func noteDeadline(of request: Request, at now: Instant, limits: Limits) {
+        guard request.request.operation.isWrite else { return }
+        if origin(of: request.id) == nil { forgetIdleOrigins(at: now) }
+        let origin = makeOrigin(of: request.id)
+        origins[origin].deadline = max(origins[origin].deadline, now + min(request.timeLeft, limits.maxTimeout))
+    }
+
+    /// Looks at a few for each new one, so that the table shrinks to its limit again after a burst.
+    private mutating func forgetIdleOrigins(at now: Instant) {
+        for _ in 0 ..< 4 where originCount >= originLimit {
+            guard let name = originQueue.popFirst(), let index = originIndexes[name] else { return }
+            guard origins[index].first == nil, origins[index].deadline < now else {
+                originQueue.append(name)
+                continue
+            }
+            origins[index] = Origin()
+            originIndexes[name] = nil
+            vacancies.append(index)
+            lastOrigin = nil
+        }
+    }
+
+    /// Its place in `origins`, where it is added if it is new.
+    private mutating func makeOrigin(of id: RequestID) -> Int {
+        let known = origin(of: id)
+        let index = known ?? vacancies.popLast() ?? origins.count
+        if known == nil {
+            if index == origins.count { origins.append(Origin()) }
+            originIndexes[id.origin] = index
+            originQueue.append(id.origin)
+        }
+        lastOrigin = (id.origin, index)
+        return index
     }
 
     subscript(id: RequestID) -> Memory? {
@@ -121,12 +168,7 @@ struct RememberedRequests {
             pieces[piece].reserveCapacity(min(Self.pieceCount, limit))
         }
         begun += 1
-        let origin = origin(of: id) ?? origins.count
-        if origin == origins.count {
-            originIndexes[id.origin] = origin
-            origins.append(Origin())
-        }
-        lastOrigin = (id.origin, origin)
+        let origin = makeOrigin(of: id)
         origins[origin].add(id.sequence, at: place)
         return place
     }
@@ -148,6 +190,8 @@ private struct Origin {
     private var highest: UInt64 = 0
     /// The highest sequence that fell out.
     private(set) var forgotten: UInt64?
+    /// The latest of its writes' deadlines.
+    var deadline = Instant(nanoseconds: 0)
 
     /// That with the lowest sequence.
     var first: (sequence: UInt64, place: Int)? { requests.first }
