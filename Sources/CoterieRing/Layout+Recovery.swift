@@ -1,6 +1,6 @@
-// The layout with which survivors go on when a majority of the voters is gone for ever, and nobody can decide the next version.
-// Nothing proves that those who are gone had not decided one. So its number begins an era of its own: it is above all numbers
-// that they can have given, and names who began it, so that two who do so at once do not begin the same.
+// The layout with which a cluster goes on when too many voters are gone or have lost their votes, and nobody can decide the next
+// version. Nothing proves that they had not decided one. So its number begins an era of its own, above all numbers that they can
+// have given. It carries a random mark, because the same node may recover from the same layout twice: after a second restore.
 
 import CoteriePrimitives
 
@@ -12,18 +12,23 @@ extension Epoch {
     /// How many forced versions lie before this one, itself included.
     public var era: UInt64 { rawValue >> Self.eraShift }
 
-    fileprivate func nextEra(begunBy member: MemberNumber) -> Epoch {
-        Epoch((era + 1) << Self.eraShift | UInt64(member.rawValue) << Self.versionBits)
-    }
+    /// The first version of the era that this one belongs to.
+    public var eraStart: Epoch { Epoch((rawValue >> Self.versionBits) << Self.versionBits) }
+
+    /// The first version of an era after this one.
+    /// - Parameter mark: a random number.
+    public func nextEra(mark: UInt32) -> Epoch { Epoch((era + 1) << Self.eraShift | UInt64(mark) << Self.versionBits) }
 }
 
 extension Layout {
-    /// The first version of an era that `member` begins: the same slots, no moves, and these members lost. They have no vote any
-    /// more, and are replaced like others that are lost.
-    /// - Parameter joining: new members, so that enough are there to replace them.
+    /// The first version of a new era: the same slots, and these members lost. They have no vote any more, and are replaced like
+    /// others that are lost. A transition goes on only where nobody is lost.
+    /// - Parameters:
+    ///   - joining: new members, so that enough are there to replace them.
+    ///   - start: from `Epoch.nextEra(mark:)`.
     /// - Throws: where too few members are left.
     public func recovering(
-        without lost: [MemberNumber], joining: [Member] = [], by member: MemberNumber
+        without lost: [MemberNumber], joining: [Member] = [], at start: Epoch
     ) throws(LayoutError) -> Layout {
         var next = parts.content
         next.members = (next.members + joining).sorted { $0.number < $1.number }
@@ -31,9 +36,9 @@ extension Layout {
         for index in next.members.indices where lost.contains(next.members[index].number) {
             next.members[index].standing = .lost
         }
-        next.epoch = epoch.nextEra(begunBy: member)
+        next.epoch = start
         // Former owners that have not learnt of it are still waited for.
-        next.hand(over: [])
+        if !lost.isEmpty { next.hand(over: []) }
         return try Layout(next)
     }
 
@@ -41,7 +46,9 @@ extension Layout {
     public var isForced: Bool { epoch.rawValue.trailingZeroBitCount >= Epoch.versionBits }
 
     /// Whether the voters that are left without `lost` can decide by themselves.
-    public func canDecide(without lost: [MemberNumber]) -> Bool {
-        voters.count { !lost.contains($0) } > voters.count / 2
+    /// - Parameter voteless: those that have lost their votes. They regain them if a majority of the other voters has its own.
+    public func canDecide(without lost: [MemberNumber], voteless: [MemberNumber] = []) -> Bool {
+        let left = voters.filter { !lost.contains($0) }
+        return left.count > voters.count / 2 && left.count { !voteless.contains($0) } > (voters.count - 1) / 2
     }
 }

@@ -52,10 +52,11 @@ extension Promised {
         switch outcome {
         case .promised(let pledge): out.writeField(3) { pledge.encode(into: &$0) }
         case .refused(let ballot): out.writeField(4) { ballot.encode(into: &$0) }
+        case .voteless: out.writeField(5, bool: true)
         }
     }
 
-    /// One of both outcomes must be there: an empty answer must not pass for a promise.
+    /// One of the outcomes must be there: an empty answer must not pass for a promise.
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         var epoch = Epoch(0)
         var ballot = Ballot.none
@@ -66,6 +67,7 @@ extension Promised {
             case 2: ballot = try Ballot(decoding: reader.message())
             case 3: outcome = .promised(try Pledge(decoding: reader.message()))
             case 4: outcome = .refused(try Ballot(decoding: reader.message()))
+            case 5: if try reader.bool() { outcome = .voteless }
             default: try reader.skip()
             }
         }

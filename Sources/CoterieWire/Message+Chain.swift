@@ -48,6 +48,8 @@ public struct Promised: Hashable, Sendable {
         case promised(Pledge)
         /// It has promised that higher ballot.
         case refused(Ballot)
+        /// It has lost its vote with its store. This counts for nothing; it tells the asker that the voter is not just silent.
+        case voteless
     }
     public var epoch: Epoch
     public var ballot: Ballot

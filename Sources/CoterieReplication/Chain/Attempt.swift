@@ -35,6 +35,8 @@ struct Attempt {
     var phase: Phase
     /// How often another ballot was in the way.
     var refusals = 0
+    /// Voters whose last answer was that they have lost their votes.
+    var voteless: Set<MemberNumber> = []
     /// When those that have not answered are asked again.
     var again: Instant
 

@@ -38,8 +38,9 @@
 // and asks for its vote with a higher ballot. It must not just take the number: of two votes that it got back, the later is the higher
 // only because a majority has promised each.
 //
-// Where a majority of the voters has lost its store at once, nobody can tell any more, and the chain stands until an operator
-// takes the consequences (`NodeMachine.recover`).
+// Where a majority of the voters has lost its store at once, nobody can tell any more what was said of the next version. Its number
+// is never used: the chain goes on in a new era (NodeMachine+Recovery.swift). A voter that is told an era's number before the era
+// begins has never voted in it, whatever it has forgotten.
 //
 // What must come about: while a majority is connected and remembers, every proposal ends. Those that have not answered are
 // asked again; whoever meets a higher ballot rests, for a time that is drawn and grows, before it tries a higher one. A
@@ -72,8 +73,8 @@ enum ProposalOutcome: Equatable {
     case decided
     /// Another layout got the number.
     case lost
-    /// Certainly not decided, and withdrawn: these voters did not answer.
-    case notDecided(silent: [MemberNumber])
+    /// Certainly not decided, and withdrawn: these voters did not answer, or had lost their votes.
+    case notDecided(silent: [MemberNumber], voteless: [MemberNumber] = [])
     /// It may have been decided, or may still be.
     case unknown
 }
@@ -102,6 +103,10 @@ struct LayoutChain {
     private var wanted: Wanted?
     /// The highest number of a ballot that was seen.
     private var highest: UInt64 = 0
+    /// How often `votes` was replaced in this process, as it is at each loss.
+    private var openings: UInt64 = 0
+    /// The era that a recovery is about to begin, as told since the last loss.
+    private var comingEra: Epoch?
 
     /// - Parameter nonce: never used before, so that ballots of an earlier life are not used again.
     init(
@@ -124,10 +129,27 @@ struct LayoutChain {
     /// Whether a proposal of this node is under way.
     var isProposing: Bool { wanted != nil }
 
+    /// Names the loss by which this voter is without its vote: each loss has another name. 0: it has a vote, or has yet to serve.
+    var voteLoss: UInt64 { votes?.canVote == false ? max(1, nonce &+ openings << 40) : 0 }
+
+    /// Whether the next version is decided, and not durable here yet.
+    var hasDecided: Bool { if case .decided = attempt?.phase { true } else { false } }
+
+    /// The number for an era that this node would begin.
+    mutating func drawEra() -> Epoch { newest.nextEra(mark: UInt32(truncatingIfNeeded: random.next())) }
+
+    /// A recovery may begin this era. The answers that the attempt has collected count no more: their voters may have lost their
+    /// votes since. Not once `hasDecided`.
+    mutating func expect(era: Epoch) {
+        comingEra = era
+        if let attempt { self.attempt = attempt.resting(until: attempt.due) }
+    }
+
     /// This store is the member's: it may vote, on what its record remembers.
     /// - Parameter wall: above the ballots of an earlier life.
     mutating func open(_ remembered: Votes, at now: Instant, wall: WallTime, _ effects: inout [ChainEffect]) {
         highest = max(highest, UInt64(clamping: wall.milliseconds))
+        (openings, comingEra) = (openings + 1, nil)
         var remembered = remembered
         remembered.begin(next, voters: voters, isFollowing: false)
         // A record of later than the newest layout: this store has lost a part of what it had.
@@ -169,8 +191,11 @@ struct LayoutChain {
         wanted = nil
         let next = next
         votes?.begin(next, voters: voters, isFollowing: isFollowing)
+        let regains = votes?.canVote == false && comingEra == epoch.eraStart
+        if regains { votes = Votes(regainedAt: next) }
+        comingEra = nil
         // Who reads an older record at its next start does not know who has decided since.
-        if let votes, !votes.isWhole, votes.isRestored { effects.append(.remember(votes.encoded())) }
+        if let votes, regains || !votes.isWhole && votes.isRestored { effects.append(.remember(votes.encoded())) }
         begin(now, &effects)
     }
 
@@ -209,7 +234,9 @@ struct LayoutChain {
         guard let wanted, wanted.deadline <= now else { return }
         self.wanted = nil
         if wanted.isOut { return effects.append(.ended(.unknown)) }
-        effects.append(.ended(.notDecided(silent: attempt?.missing ?? [])))
+        let voteless = attempt?.voteless ?? []
+        let silent = attempt?.missing.filter { !voteless.contains($0) } ?? []
+        effects.append(.ended(.notDecided(silent: silent, voteless: voteless.sorted())))
         if case .propose = attempt?.purpose { attempt = nil }
         begin(now, &effects)
     }
@@ -291,6 +318,7 @@ struct LayoutChain {
     /// Somebody has heard an earlier store of this voter ask in that ballot, and would never count the present vote.
     private mutating func askForVoteAgain(above ballot: Ballot, _ now: Instant, _ effects: inout [ChainEffect]) {
         highest = max(highest, ballot.number)
+        (openings, comingEra) = (openings + 1, nil)
         votes = Votes(version: next, isWhole: false)
         attempt = nil
         begin(now, &effects)
@@ -317,10 +345,11 @@ struct LayoutChain {
     private mutating func receive(
         _ promise: Promised, from member: MemberNumber, _ now: Instant, _ effects: inout [ChainEffect]
     ) {
-        guard var attempt, attempt.ballot == promise.ballot, attempt.version == promise.epoch,
-            case .asking(var pledges) = attempt.phase
-        else { return }
+        guard attempt?.version == promise.epoch else { return }
+        if promise.outcome == .voteless { attempt?.voteless.insert(member) } else { attempt?.voteless.remove(member) }
+        guard var attempt, attempt.ballot == promise.ballot, case .asking(var pledges) = attempt.phase else { return }
         switch promise.outcome {
+        case .voteless: break
         case .refused(let ballot): rest(behind: ballot, now)
         case .promised(let pledge):
             if let later = pledges[member], later.restored > pledge.restored { return }

@@ -39,6 +39,10 @@ extension NodeMachine {
     ) {
         // What cannot be served here is not accepted, lest a majority decide what nobody can learn.
         if case .accept(let accept) = message, !isSound(accept) { return }
+        if case .prepare(let prepare) = message, prepare.epoch == chain.votes?.version, chain.voteLoss != 0 {
+            let answer = Promised(epoch: prepare.epoch, ballot: prepare.ballot, outcome: .voteless)
+            effects.append(.send(.promised(answer), to: member))
+        }
         tellChain(now, &effects) { $0.receive(message, from: member, at: $1, &$2) }
     }
 
@@ -115,7 +119,7 @@ extension NodeMachine {
         case .askForLayout(let member): askForLayout(of: member, nil, &effects)
         case .decided(let bytes): learn(LayoutReply(layout: bytes), from: me, now, &effects)
         case .ended(let outcome):
-            effects.append(.note(.proposalEnded(outcome.text(in: layout))))
+            effects.append(.note(.proposalEnded(text(of: outcome))))
             if let token = proposer { reply(outcome, to: token, &effects) }
             proposer = nil
         }
@@ -164,7 +168,7 @@ extension NodeMachine {
     }
 
     private func reply(_ outcome: ProposalOutcome, to token: ReplyToken, _ effects: inout Effects) {
-        let text = outcome.text(in: layout)
+        let text = text(of: outcome)
         let result: ClientResult =
             switch outcome {
             case .decided: .stored(context: .init(), object: nil)
@@ -185,32 +189,46 @@ extension NodeMachine {
         let what = attempt.purpose == .restore ? "vote on layout \(version)" : "layout \(version)"
         let why: String
         switch attempt.phase {
-        case .resting: why = "another node proposes it too, and goes first"
+        case .resting where attempt.voteless.isEmpty: why = "another node proposes it too, and goes first"
         case .decided: why = "it is decided, and not durable here yet"
-        case .asking, .deciding:
-            let silent = attempt.missing.map { member in
+        case .resting, .asking, .deciding:
+            let silent = attempt.missing.filter { !attempt.voteless.contains($0) }.map { member in
                 "\(name(of: member)) (\(member == me ? "this node's disk" : obstacle(member, at: now) ?? "no answer yet"))"
             }
             why =
-                "\(attempt.needed) of \(attempt.voters.count) voters must answer; silent: "
-                + silent.joined(separator: ", ")
+                "\(attempt.needed) of \(attempt.voters.count) voters must answer"
+                + describe(silent: silent, voteless: attempt.voteless.sorted())
         }
         return [Waiting(what: what, why: why, span: now - attempt.since)]
     }
 
+    /// Who keeps the voters from deciding, and what ends that.
+    /// - Parameter voteless: other voters that have said so.
+    private func describe(silent: [String], voteless: [MemberNumber]) -> String {
+        let voteless = includingOwnLoss(voteless)
+        var parts = silent.isEmpty ? [] : ["silent: " + silent.joined(separator: ", ")]
+        if !voteless.isEmpty {
+            parts.append("votes lost with a wiped, damaged or restored store: \(names(of: voteless))")
+        }
+        if let advice = recoveryAdvice(voteless: voteless) { parts.append(advice) }
+        return parts.map { "; " + $0 }.joined()
+    }
+
     /// For people.
     func name(of member: MemberNumber) -> String { layout.member(member)?.name ?? "\(member)" }
-}
 
-extension ProposalOutcome {
+    func names(of members: [MemberNumber], separator: String = ", ") -> String {
+        members.map(name(of:)).joined(separator: separator)
+    }
+
     /// For the log and the operator.
-    func text(in layout: Layout) -> String {
-        switch self {
+    private func text(of outcome: ProposalOutcome) -> String {
+        switch outcome {
         case .decided: "the proposed layout is decided"
         case .lost: "another change was decided first: the layout is version \(layout.epoch.rawValue) now; plan again"
-        case .notDecided(let silent):
-            "not decided, and withdrawn: no majority of the voters answered; silent: "
-                + silent.map { layout.member($0)?.name ?? "\($0)" }.joined(separator: ", ")
+        case .notDecided(let silent, let voteless):
+            "not decided, and withdrawn: no majority of the voters could vote"
+                + describe(silent: silent.map(name(of:)), voteless: voteless)
         case .unknown: "the proposed layout may still be decided: look at the cluster's status"
         }
     }

@@ -22,6 +22,13 @@ struct Votes: Equatable {
         self.isWhole = isWhole
     }
 
+    /// The memory of a voter that had lost its vote, and saw the era of `version` begin afterwards: no store of it has voted there.
+    init(regainedAt version: Epoch) {
+        self.init(version: version, isWhole: true)
+        // Above every request for its vote that others remember of earlier eras.
+        pledge.restored = Restoration(epoch: version.eraStart, ballot: .none)
+    }
+
     /// Whether it may answer: it remembers all that it has said of this version, or has asked enough others.
     var canVote: Bool { isWhole || isRestored }
     /// Whether enough others have told it what it may have said of this version, or know that what it said does not count.

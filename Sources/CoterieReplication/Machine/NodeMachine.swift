@@ -351,7 +351,7 @@ public final class NodeMachine {
         case .response(let response):
             hasAnswered(member, now)
             receive(response, from: member, now, &effects)
-        case .layoutRequest(let request) where request.exchange != 0: answerRecovery(request, of: member, &effects)
+        case .layoutRequest(let request) where request.exchange != 0: answerRecovery(request, of: member, now, &effects)
         case .layoutRequest(let request):
             guard request.epoch < layout.epoch else { break }
             // What it was told under this epoch it could not take in: it is told again when it speaks under it.

@@ -92,6 +92,7 @@ extension Promised.Outcome {
         switch self {
         case .promised(let pledge): pledge.accepted.map { ", has accepted in \($0.ballot)" } ?? ""
         case .refused(let ballot): " refused for \(ballot)"
+        case .voteless: " has no vote"
         }
     }
 }

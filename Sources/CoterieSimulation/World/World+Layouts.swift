@@ -194,9 +194,11 @@ extension World {
         return tooFewVotersRemember
     }
 
+    /// While all members are there and one voter remembers, the others regain their votes in a new era.
     var tooFewVotersRemember: Bool {
         let voters = newest.voters
         let knowing = members.count { voters.contains($0.member.number) && $0.machine?.hasItsVotes == true }
+        if knowing > 0, !members.contains(where: \.isGivenUp) { return false }
         return knowing <= (voters.count - 1) / 2
     }
 

@@ -41,8 +41,8 @@ extension World {
         var lost = newest.voters
         layoutDraws.shuffle(&lost)
         lost.removeLast(lost.count / 2)
-        guard let first = newest.members.first(where: { !lost.contains($0.number) }),
-            possible.allSatisfy({ (try? $0.recovering(without: lost, by: first.number)) != nil })
+        guard newest.members.contains(where: { !lost.contains($0.number) }),
+            possible.allSatisfy({ (try? $0.recovering(without: lost, at: $0.epoch.nextEra(mark: 1))) != nil })
         else { return false }
         probes.reach(.majorityLost)
         for node in members where lost.contains(node.member.number) {
@@ -133,7 +133,10 @@ extension World {
             let isOver = members == layout.members && layout.departed.contains(where: lost.contains)
             return isOver ? nil : planned(layout, members)
         }
-        return members == layout.members ? nil : try? layout.aborting(lost: lost)
+        guard members != layout.members else { return nil }
+        // Operators abort and plan anew, or commit the loss at once.
+        let atOnce = layout.epoch.rawValue.isMultiple(of: 2) ? planned(layout, members) : nil
+        return atOnce ?? (try? layout.aborting(lost: lost))
     }
 
     /// Somebody must be free to stand in for an owner, and to tell whoever has lost its disk; a majority must be left; and whoever

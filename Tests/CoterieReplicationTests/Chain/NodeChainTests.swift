@@ -96,22 +96,24 @@ import Testing
         cluster.pass(.seconds(5))
         #expect(cluster[3].machine.isServing && cluster[3].machine.chain.votes?.isWhole == true)
 
-        // Of three two have lost theirs: the third alone cannot tell them.
+        // Of three two have lost theirs: the third alone cannot tell them, and version 2 is never decided.
         cluster.kill(2)
         cluster.kill(3)
         cluster.restart(2, wiped: true)
         cluster.restart(3, wiped: true)
-        cluster.pass(.seconds(5))
+        cluster.pass(.seconds(1))
         #expect(cluster[2].machine.chain.votes?.canVote != true && cluster[3].machine.chain.votes?.canVote != true)
         propose(try next(cluster, at: 1, type: "a"), at: 1, cluster, token: 900)
         cluster.pass(.seconds(11))
-        #expect(failure(cluster.reply(900))?.code == .insufficientReplicas)
+        #expect(failure(cluster.reply(900))?.outcome == .notApplied)
+        #expect(cluster[1].machine.layout.bucketType(named: "a") == nil)
     }
 
     @Test func whereAMajorityOfTheVotersIsGoneForEverOneNodeGoesOnWithReplacements() throws {
         let cluster = try TestCluster()
         let others = [MemberNumber(2), MemberNumber(3)]
         cluster.feed(.recover(ReplyToken(rawValue: 900), lost: [MemberNumber(2)]), to: MemberNumber(1))
+        cluster.settle()
         #expect(failure(cluster.reply(900))?.message.contains("a majority of the voters is left") == true)
         cluster.kill(2)
         cluster.kill(3)
@@ -128,8 +130,6 @@ import Testing
         cluster.settle()
         let layout = cluster[1].machine.layout
         #expect(layout.voters.map(\.rawValue) == [1, 4, 5] && layout.epoch > Epoch(1 << 52))
-        // Another node that had done the same would have begun another era.
-        #expect(try cluster.layout.recovering(without: [], by: MemberNumber(2)).epoch != layout.epoch)
         #expect(cluster[1].machine.stagedChanges == [])
     }
 
