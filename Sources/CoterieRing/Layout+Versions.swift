@@ -6,16 +6,17 @@ import CoteriePrimitives
 
 extension Layout {
     /// The next version, which begins a transition: the same owners, these moves, and perhaps new members, other weights,
-    /// zones, addresses and standings. Without moves it changes just the members.
+    /// zones, addresses and standings. Without moves it changes just the members. A version that declares a member lost may
+    /// take the place of a transition that is under way, since that one may be waiting for the member.
     /// - Parameters:
     ///   - members: all there are to be; who is in the layout is among them, new ones have numbers from `nextMember`.
     ///   - partitionsAtOnce: of how many partitions slots are handed over at a time, at least 1; nil: of all.
-    /// - Throws: where a transition is under way, a member is missing or takes a number that may have been another's, and
+    /// - Throws: where a transition is in the way, a member is missing or takes a number that may have been another's, and
     ///   whatever makes no sound layout.
     public func beginning(
         _ moves: [SlotMove], members: [Member], partitionsAtOnce: Int? = nil
     ) throws(LayoutError) -> Layout {
-        guard self.moves.isEmpty else { throw .transitionUnderWay(epoch, moves: self.moves.count) }
+        try checkNoTransition(before: members)
         var known: Set<MemberNumber> = []
         for member in members {
             known.insert(member.number)
@@ -30,6 +31,15 @@ extension Layout {
         next.hand(over: moves, partitionsAtOnce: partitionsAtOnce)
         next.nextMember = max(nextMember, Content.number(behind: next.members))
         return try Layout(next)
+    }
+
+    func checkNoTransition(before members: [Member]) throws(LayoutError) {
+        guard moves.isEmpty || declaresLost(members) else { throw .transitionUnderWay(epoch, moves: moves.count) }
+    }
+
+    /// Whether one of these members is lost, and is not yet in this layout.
+    private func declaresLost(_ members: [Member]) -> Bool {
+        members.contains { $0.standing == .lost && member($0.number)?.standing != .lost }
     }
 
     /// The next version, in which each move that is under way is done: the successors own their slots, the former owners
@@ -111,8 +121,7 @@ extension Layout {
     private func dropped(declaredLostIn members: [Member]) -> [DroppedSlot] {
         if dropped.isEmpty { return [] }
         let lost = members.filter { $0.standing == .lost }.map(\.number)
-        let isNew = lost.contains { member($0)?.standing != .lost }
-        return isNew ? dropped.filter { lost.contains($0.member) } : []
+        return declaresLost(members) ? dropped.filter { lost.contains($0.member) } : []
     }
 
     /// This content under the next epoch.

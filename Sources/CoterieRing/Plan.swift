@@ -21,7 +21,7 @@ public struct Plan: Sendable {
     /// - Throws: what `beginning` and `placement` throw, and where lost members leave too few others to rebuild from.
     public init(of layout: Layout, members: [Member], acceptingLoss: Bool = false) throws(PlanError) {
         do throws(LayoutError) {
-            guard layout.moves.isEmpty else { throw .transitionUnderWay(layout.epoch, moves: layout.moves.count) }
+            try layout.checkNoTransition(before: members)
             let placement = try layout.placement(for: members)
             next = try layout.beginning(
                 placement.moves, members: members, partitionsAtOnce: Self.partitionsAtOnce(of: layout))

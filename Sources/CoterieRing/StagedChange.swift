@@ -121,7 +121,10 @@ extension Layout {
             }
             if let weight = change.weight { members[index].weight = weight }
             if let zone = change.zone { members[index].zone = zone }
-            if let standing = change.standing { members[index].standing = standing }
+            // Nothing can be handed over by a member that is lost.
+            if let standing = change.standing, standing != .leaving || members[index].standing != .lost {
+                members[index].standing = standing
+            }
         }
         return members
     }

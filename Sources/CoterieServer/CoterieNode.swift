@@ -32,7 +32,7 @@ public final class CoterieNode: Sendable {
     /// A node that has not touched its disk or the network yet.
     /// - Throws: what is wrong with the settings.
     public init(settings: NodeSettings, logger: Logger) throws(NodeStartError) {
-        guard settings.member != nil || settings.joining != nil else {
+        guard settings.mayBeAMember else {
             throw .unknownNode(name: settings.node, known: settings.cluster.members.map(\.name))
         }
         if let problem = settings.limits.problem ?? settings.replication.problem ?? settings.transport.problem {
@@ -121,9 +121,19 @@ public final class CoterieNode: Sendable {
             layout = try await admission.ask()
             self.admission.withLock { $0 = nil }
         }
-        guard let layout = layout ?? first, let member = layout.member(named: settings.node) else {
-            throw NodeStartError.left(
-                name: settings.node, epoch: layout?.epoch ?? Epoch(0), directory: settings.dataDirectory)
+        guard let layout = layout ?? first else {
+            throw NodeStartError.notAdmitted(name: settings.node, directory: settings.dataDirectory)
+        }
+        guard let member = layout.member(named: settings.node) else {
+            // Where only the command line has the name, it may be mistyped.
+            throw first == nil && settings.joining == nil
+                ? NodeStartError.unknownNode(name: settings.node, known: layout.members.map(\.name))
+                : NodeStartError.left(name: settings.node, epoch: layout.epoch, directory: settings.dataDirectory)
+        }
+        if let wanted = settings.joining?.member, (wanted.peer, wanted.http) != (member.peer, member.http) {
+            logger.warning(
+                "a member keeps the addresses with which it joined; to move it, replace it by a new node",
+                metadata: ["peer": "\(member.peer)", "http": "\(member.http)"])
         }
         if let objection = settings.types.objection(to: layout) { throw NodeStartError.unknownType(objection) }
         return (layout, member)
@@ -153,6 +163,9 @@ public final class CoterieNode: Sendable {
         let gateway = Gateway(settings: settings, core: core, network: network)
         let host = settings.listenHost ?? member.http.host
         try await doors.open(host: host)
+        let announcer = LayoutAnnouncer(network)
+        network.eventLoop.execute { announcer.begin() }
+        defer { network.eventLoop.execute { announcer.end() } }
         let door = HTTPDoor(
             gateway: gateway, bind: Endpoint(host: host, port: member.http.port), settings: settings.http,
             tracer: settings.activeTracer, logger: logger)

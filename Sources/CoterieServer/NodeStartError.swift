@@ -21,6 +21,8 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     case left(name: String, epoch: Epoch, directory: String)
     /// The cluster has another node of that name.
     case nameTaken(name: String, at: Endpoint)
+    /// Neither the configuration nor the data directory makes this node a member, and it is told nobody to ask.
+    case notAdmitted(name: String, directory: String)
     case cannotCreate(directory: String, reason: String)
     /// Another process has the data directory.
     case locked(String)
@@ -46,7 +48,10 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
             "\(name) has left the cluster: layout \(epoch.rawValue) does not name it. To take it in again as a new member, "
                 + "start it with --join and another data directory than \(directory)"
         case .nameTaken(let name, let endpoint):
-            "the cluster has a node '\(name)' already, at \(endpoint): give this one another name"
+            "the cluster has a node '\(name)' already, at \(endpoint): start it at that address, or give this one "
+                + "another name. If that one is gone for ever, coterie cluster leave \(name) --lost and commit free its name"
+        case .notAdmitted(let name, let directory):
+            "\(directory) does not show that \(name) was taken into a cluster: start it with --join, --peer and --http"
         case .cannotCreate(let directory, let reason): "cannot use \(directory) as data directory: \(reason)"
         case .locked(let text): text
         case .store(let error): "\(error)"
@@ -61,6 +66,7 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     public var exitStatus: ExitStatus {
         switch self {
         case .unknownNode, .layout, .configuration, .unknownType, .otherCluster, .nameTaken: .badConfiguration
+        case .notAdmitted: .badConfiguration
         case .left: .noMember
         case .cannotCreate: .cannotCreate
         case .locked: .locked

@@ -42,7 +42,7 @@ extension Network: ConnectionOwner {
 
     private func receive(_ message: Message, from client: ConnectionID, _ connection: Connection) {
         switch message {
-        case .request, .layoutRequest, .joinRequest, .listPage:
+        case .request, .layoutRequest, .layoutReply, .joinRequest, .listPage:
             tick.touch()
             receiver?.received(message, from: .client(client))
         case .heartbeat(let heartbeat): if !heartbeat.isReply { answer(heartbeat, connection) }

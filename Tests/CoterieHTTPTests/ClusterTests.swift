@@ -108,6 +108,34 @@ import Testing
         #expect(!node.layout.moves.isEmpty)
     }
 
+    @Test func aCommitThatDeclaresANodeLostTakesThePlaceOfTheTransition() async throws {
+        let replacement = #"{"node":"n6","join":{"peer":"h:7106","http":"h:8106"},"replaces":"n2"}"#
+        _ = try await node.answer(.post, "/admin/staged", body: replacement)
+        #expect(try await node.answer(.post, "/admin/commit").status == .ok)
+        _ = try await node.answer(.post, "/admin/staged", body: #"{"node":"n2","standing":"lost"}"#)
+        #expect(try await node.answer(.get, "/admin/plan").status == .ok)
+        #expect(try await node.answer(.post, "/admin/commit").status == .ok)
+        #expect(node.layout.epoch == Epoch(3) && node.layout.member(named: "n2")?.standing == .lost)
+        #expect(!node.layout.moves.isEmpty && node.layout.moves.allSatisfy { $0.to == MemberNumber(6) })
+    }
+
+    @Test(
+        arguments: [
+            (StagedChange(node: "n2", standing: .leaving), "slots are copied from it"),
+            (StagedChange(node: "n2", weight: 2), "slots are copied to it"),
+            (StagedChange(node: "n3", standing: .lost), "slots are copied to it"),
+            (StagedChange(node: "n2", standing: .lost), nil),
+        ] as [(StagedChange, String?)])
+    func aPlanNamesTheAbsentMembersThatItNeeds(_ change: StagedChange, _ text: String?) async throws {
+        let next = try Plan(of: node.layout, members: node.layout.members(after: [change])).next
+        var status = await node.status()
+        #expect(AbsentMembers(status).warnings(for: next) == [])
+        status.peers = [NodeStatus.Peer(name: "n2", number: 2, state: .dead, sinceMilliseconds: 1, connected: false)]
+        let warnings = AbsentMembers(status).warnings(for: next)
+        guard let text else { return #expect(warnings == []) }
+        #expect(warnings.count == 1 && warnings.allSatisfy { $0.contains(text) && $0.contains("leave n2 --lost") })
+    }
+
     @Test func aStagedChangeIsTakenBack() async throws {
         for name in ["n2", "n3"] {
             _ = try await node.answer(.post, "/admin/staged", body: #"{"node":"\#(name)","standing":"leaving"}"#)

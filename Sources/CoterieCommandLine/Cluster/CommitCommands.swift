@@ -40,8 +40,9 @@ struct ClusterCommitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "commit", abstract: "Do what is staged: the members decide the next version of the layout.",
         discussion: """
-            One transition goes on at a time: where another does, this waits, and says for what. With --plan it does what \
-            that plan showed, or nothing.
+            One transition goes on at a time: where another does, this waits, and says for what. But a change that \
+            declares a node lost takes its place at once, and plans the slots that are left anew. With --plan it does what that \
+            plan showed, or nothing.
 
             Examples:
               coterie cluster commit
@@ -84,25 +85,30 @@ struct ClusterAbortCommand: AsyncParsableCommand {
 
 struct ClusterRecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "recover", abstract: "Go on when a majority of the voters is gone for ever.",
+        commandName: "recover", abstract: "Go on when most voters are gone, or have lost their votes.",
         discussion: """
             The members decide changes of the layout by majority; where that is gone, nobody can decide. This goes on without \
             the nodes that are named, which nobody has agreed to: without --accept-loss it only says what may be lost. \
             Afterwards they are replaced like any that are lost.
 
+            A voter loses its vote with a wiped, damaged or restored data directory. Votes return by themselves while all \
+            members answer and one voter has kept its own. Where none has, name no node. "status" says what is needed.
+
             Examples:
+              coterie cluster recover --accept-loss
               coterie cluster recover n2 n3
               coterie cluster recover n2 n3 --accept-loss
             """)
 
     @OptionGroup var cluster: ClusterOptions
-    @Argument(help: "The nodes that will never answer again.") var lost: [String]
+    @Argument(help: "The nodes that will never answer again.") var lost: [String] = []
     @Flag(help: "What only they knew may be lost for ever.") var acceptLoss = false
 
     func run() async throws {
         let known = try cluster.find()
         let version = try await Deciding(cluster: known).decide(
             "/admin/recover", RecoveryDescription(lost: lost, acceptLoss: acceptLoss))
+        guard !lost.isEmpty else { return Output.standard.line("the layout is version \(version), and all vote again") }
         Output.standard.line("the layout is version \(version), without \(lost.joined(separator: ", "))")
         Output.standard.line("have their slots rebuilt with  \(ProgramName.text) cluster plan\(known.flag)")
     }
@@ -121,7 +127,9 @@ struct Deciding {
         var told = ""
         while true {
             do {
-                return try await client.send(.POST, path, body, as: DecidedDescription.self).version
+                let decided = try await client.send(.POST, path, body, as: DecidedDescription.self)
+                for warning in decided.warnings ?? [] { Output.error.line("\(indent)warning: \(warning)") }
+                return decided.version
             } catch let refused as RefusedChange {
                 guard refused.mustWait else { throw refused.failure }
                 if told != refused.failure.message { Output.error.line("\(indent)waits: \(refused.failure.message)") }

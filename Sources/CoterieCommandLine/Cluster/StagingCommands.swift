@@ -16,18 +16,25 @@ struct Staging {
         try await show(.POST, "/admin/staged", change)
     }
 
+    /// Stages a change after which another one shows the list.
+    func stageQuietly(_ change: StagedDescription) async throws { _ = try await send(.POST, "/admin/staged", change) }
+
     func clear(_ node: String?) async throws {
         try await show(.DELETE, "/admin/staged" + (node.map { "?node=\(AdminClient.encoded($0))" } ?? ""), nil)
     }
 
-    private func show(_ method: HTTPMethod, _ path: String, _ body: StagedDescription?) async throws {
-        let client = AdminClient(cluster: cluster)
-        let staged: [StagedDescription]
+    private func send(
+        _ method: HTTPMethod, _ path: String, _ body: StagedDescription?
+    ) async throws -> [StagedDescription] {
         do {
-            staged = try await client.send(method, path, body, as: [StagedDescription].self)
+            return try await AdminClient(cluster: cluster).send(method, path, body, as: [StagedDescription].self)
         } catch let refused as RefusedChange {
             throw refused.failure
         }
+    }
+
+    private func show(_ method: HTTPMethod, _ path: String, _ body: StagedDescription?) async throws {
+        let staged = try await send(method, path, body)
         for line in Self.lines(staged) { Output.standard.line(line) }
         guard !staged.isEmpty else { return }
         Output.standard.line("see what it would do with  \(ProgramName.text) cluster plan\(cluster.flag)")
@@ -93,7 +100,7 @@ struct ClusterLeaveCommand: AsyncParsableCommand {
         commandName: "leave", abstract: "Stage that a node hands its slots over and leaves.",
         discussion: """
             With --lost the node never answers again, or its disk is gone: its slots are rebuilt from the other owners. The \
-            plan says what may be lost with it.
+            plan says what may be lost with it. That can be committed while slots move, too.
 
             Examples:
               coterie cluster leave n3
@@ -116,18 +123,25 @@ struct ClusterReplaceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replace", abstract: "Stage that a new node takes the place of another, which leaves.",
         discussion: """
-            The new node has asked to join (coterie serve --join). It gets the weight and the zone of the old one.
+            The new node has asked to join (coterie serve --join). It gets the weight and the zone of the old one, \
+            and copies its slots from it. With --lost they are rebuilt from the other owners instead.
 
             Examples:
               coterie cluster replace n3 n6
+              coterie cluster replace n3 n6 --lost
             """)
 
     @OptionGroup var cluster: ClusterOptions
     @Argument(help: "The node that leaves.") var old: String
     @Argument(help: "The node that comes.") var new: String
+    @Flag(help: "The old node is gone for ever.") var lost = false
 
     func run() async throws {
-        try await Staging(cluster: cluster.find()).stage(StagedDescription(node: new, replaces: old))
+        let staging = Staging(cluster: try cluster.find())
+        let replacement = StagedDescription(node: new, replaces: old)
+        guard lost else { return try await staging.stage(replacement) }
+        try await staging.stageQuietly(replacement)
+        try await staging.stage(StagedDescription(node: old, standing: "lost"))
     }
 }
 

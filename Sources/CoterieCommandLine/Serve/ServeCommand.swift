@@ -101,18 +101,19 @@ struct ServeCommand: AsyncParsableCommand {
             var file: ClusterFile
             if let path = config ?? environment["COTERIE_CONFIG"], !path.isEmpty {
                 file = try ClusterFile.read(path)
-            } else if !seeds.isEmpty {
+            } else if !seeds.isEmpty || NodeSettings.holdsData(data ?? environment["COTERIE_DATA"] ?? "") {
                 file = ClusterFile(cluster: ClusterDefinition(name: "", members: []))
             } else {
                 throw SettingsError(
                     "is missing: give the YAML file with the cluster's definition "
                         + "(coterie serve --help-settings shows one), or --join", setting: "--config")
             }
-            if !seeds.isEmpty {
-                file.joined.append(try joining.member(named: node ?? environment["COTERIE_NODE"] ?? ""))
-            }
+            let name = node ?? environment["COTERIE_NODE"] ?? ""
+            let listed = (file.cluster.members + file.joined).first { $0.name == name }
+            let asking = seeds.isEmpty ? nil : try listed ?? joining.member(named: name)
+            if let asking, listed == nil { file.joined.append(asking) }
             var loaded = try NodeSettings.load(file: file, environment: environment, flags: flags)
-            if !seeds.isEmpty { loaded.settings.joining?.seeds = seeds }
+            if let asking { loaded.settings.joining = NodeSettings.Joining(seeds: seeds, member: asking) }
             return loaded
         } catch let error as SettingsError {
             throw CommandFailure(error)

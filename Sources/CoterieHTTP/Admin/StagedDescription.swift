@@ -83,9 +83,11 @@ public struct PlanDescription: Codable, Hashable, Sendable {
 public struct DecidedDescription: Codable, Hashable, Sendable {
     /// The layout's version now.
     public var version: UInt64
+    /// Members that the change needs and that do not answer, each with what to do; absent where there are none.
+    public var warnings: [String]?
 }
 
-/// Members that are gone for ever.
+/// Members that are gone for ever; none where all are there, and no voter has its vote.
 public struct RecoveryDescription: Codable, Hashable, Sendable {
     public var lost: [String]
     /// What may be lost with them is accepted. Without it the answer says what that is.

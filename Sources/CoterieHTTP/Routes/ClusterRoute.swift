@@ -51,26 +51,30 @@ extension Routes {
 
     func plan(_ query: Query) async throws -> Answer {
         let staged = await gateway.stagedChanges()
-        let plan = try plan(staged, query)
         let status = await gateway.status()
+        let absent = AbsentMembers(status)
+        let plan = try plan(staged, query, absent)
         let slots = plan.before.owners.count { $0 == gateway.member }
         let sizes = status.storage["live_bytes"].flatMap { bytes in
             status.background.map { PlanSizes(bytesPerSlot: bytes / max(slots, 1), bytesPerSecond: $0.bytesPerSecond) }
         }
+        var report = plan.report(sizes: sizes)
+        report.notes = absent.warnings(for: plan.next) + report.notes
         return Answer(
             .ok,
             json: PlanDescription(
                 id: plan.next.id, version: plan.next.epoch.rawValue, staged: staged.map(StagedDescription.init),
-                report: plan.report(sizes: sizes)))
+                report: report))
     }
 
     /// Proposes what the plan says; `?plan=ID` only if it is still that.
     func commit(_ query: Query) async throws -> Answer {
-        let next = try plan(await gateway.stagedChanges(), query).next
+        let absent = AbsentMembers(await gateway.status())
+        let next = try plan(await gateway.stagedChanges(), query, absent).next
         if let wanted = query.bytes("plan").map({ String(buffer: $0) }), wanted != next.id {
             throw Self.conflict("the plan is another now (\(next.id), not \(printable(wanted))): look at it again")
         }
-        return try await propose(next)
+        return try await propose(next, warnings: absent.warnings(for: next))
     }
 
     func abort() async throws -> Answer {
@@ -114,7 +118,7 @@ extension Routes {
         return try await propose(next)
     }
 
-    /// A majority of the voters is gone for ever.
+    /// Too many voters are gone for ever, or have lost their votes.
     func recover(_ call: Call) async throws -> Answer {
         let wanted = try await body(of: call, as: RecoveryDescription.self)
         let layout = gateway.layout
@@ -128,19 +132,24 @@ extension Routes {
             return member.number
         }
         guard wanted.acceptLoss else {
-            let names = wanted.lost.joined(separator: ", ")
-            throw Problem(
-                .conflict, "loss_not_accepted",
-                """
-                this cannot be undone, and what only \(names) knew is lost for ever:
-                  - writes that no other owner has: those acknowledged by them alone, as with w=1, or on partitions whose other \
-                owners are lost too
-                  - changes of members and bucket types behind layout \(layout.epoch.rawValue), if they had decided any
-                If one of them comes back it must not be started on its old data.
-                """)
+            throw Problem(.conflict, "loss_not_accepted", Self.loss(without: wanted.lost, after: layout.epoch))
         }
         try check(await gateway.recover(without: lost))
         return Answer(.ok, json: DecidedDescription(version: gateway.layout.epoch.rawValue))
+    }
+
+    private static func loss(without lost: [String], after epoch: Epoch) -> String {
+        guard !lost.isEmpty else {
+            return "this cannot be undone: changes of members and bucket types behind layout \(epoch.rawValue), "
+                + "if the voters had decided any before they lost their votes, are lost for ever"
+        }
+        return """
+            this cannot be undone, and what only \(lost.joined(separator: ", ")) knew is lost for ever:
+              - writes that no other owner has: those acknowledged by them alone, as with w=1, or on partitions whose other \
+            owners are lost too
+              - changes of members and bucket types behind layout \(epoch.rawValue), if they had decided any
+            If one of them comes back it must not be started on its old data.
+            """
     }
 
     /// This node's lost records; or the one that is written off, where the method asks for that.
@@ -161,25 +170,31 @@ extension Routes {
 
     // MARK: Parts
 
-    private func propose(_ next: Layout) async throws -> Answer {
+    private func propose(_ next: Layout, warnings: [String] = []) async throws -> Answer {
         try check(await gateway.propose(next))
-        return Answer(.ok, json: DecidedDescription(version: next.epoch.rawValue))
+        return Answer(
+            .ok, json: DecidedDescription(version: next.epoch.rawValue, warnings: warnings.isEmpty ? nil : warnings))
     }
 
     /// `accept_loss=true` plans also what writes that were acknowledged may not survive.
-    private func plan(_ staged: [StagedChange], _ query: Query) throws(Problem) -> Plan {
+    private func plan(_ staged: [StagedChange], _ query: Query, _ absent: AbsentMembers) throws(Problem) -> Plan {
         let layout = gateway.layout
         let lost = layout.members.filter { $0.standing == .lost }.map(\.number)
-        let members = try members(after: staged)
+        let members = try members(after: staged, advice: "; coterie cluster clear NODE takes a staged change back")
         let acceptsLoss = query.bytes("accept_loss").map { String(buffer: $0) } == "true"
         let plan: Plan
         do throws(PlanError) {
             plan = try Plan(of: layout, members: members, acceptingLoss: acceptsLoss)
         } catch {
-            if case .layout(.transitionUnderWay) = error {
-                throw Problem(.conflict, "transition_under_way", "\(error)")
+            switch error {
+            case .layout(.transitionUnderWay):
+                let text = (["\(error)"] + absent.warnings(for: layout)).joined(separator: "; ")
+                throw Problem(.conflict, "transition_under_way", text)
+            case .layout(.tooFewStay) where !layout.moves.isEmpty:
+                throw Self.conflict(
+                    "\(error); have another node join, or keep those that were to leave with coterie cluster abort")
+            default: throw Self.conflict("\(error)")
             }
-            throw Self.conflict("\(error)")
         }
         // What was given up before is still to be done: slots of those that are lost, and weights that are not met.
         guard !staged.isEmpty || layout.owners.contains(where: lost.contains) || !plan.next.moves.isEmpty else {
@@ -188,11 +203,11 @@ extension Routes {
         return plan
     }
 
-    private func members(after staged: [StagedChange]) throws(Problem) -> [Member] {
+    private func members(after staged: [StagedChange], advice: String = "") throws(Problem) -> [Member] {
         do throws(StagedChangeError) {
             return try gateway.layout.members(after: staged)
         } catch {
-            throw Self.conflict("\(error)")
+            throw Self.conflict("\(error)\(advice)")
         }
     }
 

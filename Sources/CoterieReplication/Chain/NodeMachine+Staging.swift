@@ -19,6 +19,11 @@ public enum StagingChange: Hashable, Sendable {
 /// All that was staged and is remembered, by node.
 struct StagingTable {
     private var byNode: [String: StagedUpdate] = [:]
+    /// By node, the latest processes whose request to join a newer one has replaced. One that still runs goes on asking.
+    private var replaced: [String: [UInt64]] = [:]
+
+    private static let mostReplaced = 8
+    private static let mostNodes = LayoutLimits.members.upperBound
 
     init() {}
 
@@ -49,15 +54,21 @@ struct StagingTable {
 
     subscript(node: String) -> StagedUpdate? { byNode[node] }
 
-    /// Whoever reaches a node may ask to join: as many names are remembered as a layout can have.
+    /// Whoever reaches a node may ask to join: as many names may wait as a layout can have.
     func hasRoom(for node: String) -> Bool {
-        byNode[node] != nil || byNode.count < LayoutLimits.members.upperBound
+        byNode[node]?.isOver == false || byNode.values.count { !$0.isOver } < Self.mostNodes
     }
 
-    /// Whether this very process is staged, or was refused; or another one waits under the name at another address.
-    func isTaken(_ node: String, by joining: StagedChange.Joining) -> Bool {
-        guard let known = byNode[node], let other = known.change.joining else { return false }
-        return other.process == joining.process || !known.isOver && other.peer != joining.peer
+    /// Whether this very process is staged, was refused, or has made way for a newer one that still waits.
+    func hasHeard(_ joining: StagedChange.Joining, as node: String) -> Bool {
+        guard let known = byNode[node] else { return false }
+        return known.change.joining?.process == joining.process
+            || !known.isOver && replaced[node]?.contains(joining.process) == true
+    }
+
+    /// What is staged for the node, with `change` over it.
+    func merged(with change: StagedChange) -> StagedChange {
+        byNode[change.node].flatMap { $0.isOver ? nil : $0.change.merging(change) } ?? change
     }
 
     /// Takes an update that is newer than what is known. True where it was.
@@ -67,8 +78,20 @@ struct StagingTable {
         {
             return false
         }
-        byNode[update.change.node] = update
+        let node = update.change.node
+        if let old = byNode.updateValue(update, forKey: node)?.change.joining, old != update.change.joining {
+            replaced[node] = Array((replaced[node, default: []] + [old.process]).suffix(Self.mostReplaced))
+        }
+        if byNode.count > Self.mostNodes { forgetOldest() }
         return true
+    }
+
+    /// Makes room at the expense of what has been over for the longest time.
+    private mutating func forgetOldest() {
+        let oldest = byNode.values.filter(\.isOver).min { ($0.time, $0.change.node) < ($1.time, $1.change.node) }
+        guard let node = oldest?.change.node else { return }
+        byNode[node] = nil
+        replaced[node] = nil
     }
 
     /// Marks what has come about as over: whoever acts on the same layout does the same. True where there was any.
@@ -87,9 +110,7 @@ extension NodeMachine {
     func stage(_ change: StagingChange, for token: ReplyToken, _ now: Now, _ effects: inout Effects) {
         var updates: [StagedUpdate] = []
         switch change {
-        case .stage(let change):
-            let known = staging[change.node].flatMap { $0.isOver ? nil : $0.change } ?? StagedChange(node: change.node)
-            updates = [update(known.merging(change), isOver: false, now)]
+        case .stage(let change): updates = [update(staging.merged(with: change), isOver: false, now)]
         case .clear(let node):
             updates = staging.updates.filter { !$0.isOver && (node == nil || $0.change.node == node) }
                 .map { update($0.change, isOver: true, now) }
@@ -107,19 +128,28 @@ extension NodeMachine {
         spread(updates, &effects)
     }
 
-    /// A process that is no member asks to be taken in: that is staged, once, and it is told the layout.
+    /// A process that is no member asks to be taken in: that is staged, once, and it is told the layout. The newest request for a
+    /// name or an address counts; what operators have staged for the name stays.
     func receive(
         _ request: JoinRequest, from connection: ConnectionToken, _ now: Now, _ effects: inout Effects
     ) {
         effects.append(.answer(.layoutReply(LayoutReply(layout: layout.encoded())), to: connection))
         guard let joining = request.change.joining, request.change.objection == nil,
             layout.member(named: request.change.node) == nil, staging.hasRoom(for: request.change.node),
-            !staging.isTaken(request.change.node, by: joining)
+            !staging.hasHeard(joining, as: request.change.node)
         else { return }
-        let update = update(request.change, isOver: false, now)
-        guard staging.take(update), recordStaging(&effects) else { return }
+        let outdated = staging.changes.filter { $0.node != request.change.node && $0.joining?.peer == joining.peer }
+        let updates =
+            outdated.map { update($0, isOver: true, now) }
+            + [update(staging.merged(with: request.change), isOver: false, now)]
+        let before = staging
+        for update in updates { _ = staging.take(update) }
+        guard recordStaging(&effects) else {
+            staging = before  // It asks again.
+            return
+        }
         effects.append(.note(.joinOffered(request.change.node, joining.peer)))
-        spread([update], &effects)
+        spread(updates, &effects)
     }
 
     func receive(_ update: StagedUpdate, _ effects: inout Effects) {

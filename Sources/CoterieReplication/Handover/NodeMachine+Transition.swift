@@ -7,6 +7,7 @@
 //     that has the old layout would else read a quorum without this node.
 //   - A move that goes on in the next version is not begun anew; one that was given up and begun again is. Whoever has missed
 //     a version cannot tell, and begins anew. So a move is complete only in the version in which its successor has said so.
+//   - A move of a partition whose owner is declared lost is begun anew: its sources are others from then on (rule 8).
 //   - A successor that may have said so removes nothing in that version, whatever it finds lost: the next may be decided already.
 
 import CoterieCausality
@@ -44,10 +45,11 @@ extension NodeMachine {
     /// - Returns: false where this node owns a slot now of which it has not everything.
     func beginTransition(after older: Layout, _ now: Now, _ effects: inout Effects) -> Bool {
         let isNext = older.epoch.rawValue + 1 == layout.epoch.rawValue
-        let lasting = Set(
-            layout.movesUnderWay.lazy.filter { isNext && older.handover(in: $0.partition) == $0 }.map(\.partition))
+        let goingOn = layout.movesUnderWay.filter { isNext && older.handover(in: $0.partition) == $0 }
+        let lasting = Set(goingOn.map(\.partition).filter { !hasLostOwner($0, since: older) })
         transition.begin(with: peers.keys)
         transition.since = now.monotonic
+        if older.isFirst { transition.hasMissedFirstChange = !isNext || chain.votes?.pledge.accepted == nil }
         for partition in lasting { transition.takeovers[partition]?.interrupt() }
         raiseFences(now, &effects)
         var isWhole = true
@@ -67,6 +69,13 @@ extension NodeMachine {
         tellTransition(&effects)
         scheduleHandover(now, &effects)
         return isWhole
+    }
+
+    private func hasLostOwner(_ partition: PartitionIndex, since older: Layout) -> Bool {
+        !settings.omitted.contains(.sourcesAfterLoss)
+            && layout.slots(of: partition).contains {
+                layout.member($0)?.standing == .lost && older.member($0)?.standing != .lost
+            }
     }
 
     /// A life begins under a layout that is not the first one.

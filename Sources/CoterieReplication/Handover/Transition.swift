@@ -34,6 +34,8 @@ struct Transition {
     var changes: [MetadataChange] = []
     /// Ticks of anti-entropy since all were told.
     var ticks = 0
+    /// This process has gone from the first layout to a later one in whose decision it had no part.
+    var hasMissedFirstChange = false
     /// When the version was learnt; nil: before this life.
     var since: Instant?
 

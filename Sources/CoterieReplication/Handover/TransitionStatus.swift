@@ -88,10 +88,19 @@ extension NodeMachine {
         if takeover.awaitsVersion { return "it has to begin anew, under the next layout" }
         if !takeover.isCleared { return "what was here of it before is being removed" }
         for scan in takeover.scans where !scan.isComplete {
-            if let obstacle = obstacle(scan.source, at: now) { return "\(name(of: scan.source)): \(obstacle)" }
+            if let obstacle = obstacleWithRemedy(scan.source, at: now) {
+                return "\(name(of: scan.source)): \(obstacle)"
+            }
             if let refusal = scan.refusal { return "\(name(of: scan.source)) answered \(refusal)" }
         }
         return nil
+    }
+
+    /// Why a member does not answer, and how a transition goes on without it.
+    private func obstacleWithRemedy(_ member: MemberNumber, at now: Instant) -> String? {
+        guard let obstacle = obstacle(member, at: now) else { return nil }
+        guard peers[member]?.isDead == true, layout.member(member)?.standing != .lost else { return obstacle }
+        return "\(obstacle); if it is gone for ever: coterie cluster leave \(name(of: member)) --lost, then commit"
     }
 
     /// What the transition waits for, in the words of the status.
@@ -106,7 +115,7 @@ extension NodeMachine {
                 member: takeover.sources.first)
         }
         for member in status.unfenced {
-            let why = obstacle(member, at: now) ?? "it has yet to learn the layout of \(layout.epoch)"
+            let why = obstacleWithRemedy(member, at: now) ?? "it has yet to learn the layout of \(layout.epoch)"
             waiting.append(Waiting(what: "the layout after \(layout.epoch)", why: why, span: span, member: member))
         }
         for member in Set(transition.leftovers.flatMap(unheardOwners)).sorted() {

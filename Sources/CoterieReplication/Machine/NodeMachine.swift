@@ -398,6 +398,7 @@ public final class NodeMachine {
         case .layoutRequest:
             let reply = LayoutReply(layout: layout.encoded(), round: rounds.current)
             effects.append(.answer(.layoutReply(reply), to: connection))
+        case .layoutReply(let reply): learn(announced: reply, now, &effects)
         case .joinRequest(let request): receive(request, from: connection, now, &effects)
         default: break  // A client has no business with the rest.
         }

@@ -76,6 +76,15 @@ extension NodeMachine {
         }
     }
 
+    /// A member that this node does not know yet tells its layout, on a client's connection. It counts if it is newer, and names
+    /// this node as the present one does. The peers are told in turn.
+    func learn(announced reply: LayoutReply, _ now: Now, _ effects: inout Effects) {
+        guard let newer = read(reply.layout), newer.epoch > max(layout.epoch, learning), let own = layout.member(me),
+            let named = newer.member(me), (named.name, named.peer) == (own.name, own.peer)
+        else { return }
+        learn(reply, from: me, now, &effects)
+    }
+
     /// The version is durable here: from now on everything is done under it.
     func adopt(_ newer: Layout, _ now: Now, _ effects: inout Effects) {
         guard newer.epoch > layout.epoch else { return }

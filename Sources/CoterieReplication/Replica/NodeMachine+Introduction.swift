@@ -15,6 +15,10 @@
 // voters must say that they have accepted nothing; one that has sees to the end of it, and tells the result. Where voters have lost their
 // votes none may be able to say so: then it is enough that all others have answered, for none of them holds that word any more.
 //
+// A founder whose store is lost starts with the first layout. If none of its members is left who knew it, it takes itself for new
+// until it hears of a later one. So a store that serves, and has missed the first change of the layout, asks the members that it has
+// not met.
+//
 // A store is named by the nonce of its first start. The same store may ask again, after a crash before it first served:
 // it has lost nothing. Another store of a known member has.
 
@@ -54,7 +58,7 @@ extension NodeMachine {
 
     /// Introduces this node to a peer, where it still needs to.
     func greet(_ member: MemberNumber, _ effects: inout Effects) {
-        guard service == .introducing || service == .refilling, isConnected(member), isAwaited(member),
+        guard isConnected(member), isAwaited(member),
             let store: UInt64 = engine.metadata(MetadataName.store)?.getInteger(at: 0)
         else { return }
         effects.append(.send(.introduce(Introduce(epoch: layout.epoch, store: store)), to: member))
@@ -62,9 +66,16 @@ extension NodeMachine {
 
     /// Whether its answer is missing, or another one is needed of it.
     private func isAwaited(_ member: MemberNumber) -> Bool {
+        if service == .serving { return mayBeLostUnawares && engine.metadata(MetadataName.known(member)) == nil }
+        guard service != .starting else { return false }
         guard acquainted.contains(member) else { return true }
         return service == .refilling && !acceptedNothing.contains(member) && layout.voters.contains(member)
             && !knowsNewestLayout
+    }
+
+    /// A store that has lost its vote once is known to be another than the member's first: that tells nothing new.
+    private var mayBeLostUnawares: Bool {
+        transition.hasMissedFirstChange && chain.voteLoss == 0 && chain.votes?.pledge.restored == Restoration.none
     }
 
     /// Another layout came before this node served: what was answered under the old one counts no more, so that whoever
@@ -100,6 +111,10 @@ extension NodeMachine {
     func receive(
         _ reply: IntroduceReply, from member: MemberNumber, _ now: Now, _ effects: inout Effects
     ) {
+        if service == .serving, mayBeLostUnawares, reply.knownBefore {
+            loseVotes(now, &effects)
+            return quarantine(&effects)
+        }
         guard service == .introducing || service == .refilling else { return }
         // Before it serves it knows the newest layout that a majority of the others has: it asks again under that.
         noteEpoch(reply.epoch, of: member, &effects)

@@ -145,7 +145,7 @@ extension NodeSettings.Loaded {
                 "is missing: say which of the cluster's nodes this is by --node "
                     + "(\(names.joined(separator: ", ")))", setting: "node")
         }
-        guard settings.member != nil || settings.joining != nil else {
+        guard settings.mayBeAMember else {
             throw SettingsError(
                 "is no node of the cluster \"\(settings.cluster.name)\""
                     + NearestName.suggestion(for: settings.node, among: names)
