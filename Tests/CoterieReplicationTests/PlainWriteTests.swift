@@ -50,13 +50,13 @@ import Testing
 
     // MARK: The same as others
 
-    /// - Parameter isRacing: another node writes at the same time. Such writes ask nobody before they are minted, or their
-    ///   results would depend on the order of the messages.
-    private func draw(_ draws: inout SeededGenerator, seen: [ObjectKey: VersionVector], isRacing: Bool) -> ClientRequest
+    /// - Parameter quorum: of the writes that do not ask for one owner only.
+    private func draw(_ draws: inout SeededGenerator, seen: [ObjectKey: VersionVector], quorum: Quorum?)
+        -> ClientRequest
     {
         let (name, value) = ("k\(draws.below(4))", String(repeating: "7", count: draws.below(3) * draws.below(100)))
         let (type, w) = (
-            ["default", "lww"][draws.below(2)], isRacing ? .one : [nil, nil, Quorum.one, .all][draws.below(4)]
+            ["default", "lww"][draws.below(2)], draws.chance(1, in: 4) ? .one : quorum
         )
         let context = draws.chance(2, in: 3) ? seen[key(name, type: type)] : nil
         func redis(_ operation: RedisOperation) -> ClientRequest {
@@ -80,10 +80,12 @@ import Testing
         for step in 1 ... 40 {
             // Two nodes write at once in one step of four.
             let isRacing = draws.below(4) == 3
+            // The order of the answers to context queries must not matter: racing writes ask nobody, and others all ask alike.
+            let quorum: Quorum? = isRacing ? .one : draws.chance(1, in: 3) ? .all : nil
             let bursts = (0 ..< (isRacing ? 2 : 1)).map { _ in
                 (
                     node: 1 + draws.below(3),
-                    requests: (0 ... draws.below(8)).map { _ in draw(&draws, seen: seen, isRacing: isRacing) }
+                    requests: (0 ... draws.below(8)).map { _ in draw(&draws, seen: seen, quorum: quorum) }
                 )
             }
             let replies = try clusters.map { cluster in
