@@ -7,20 +7,39 @@
 #include <sched.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
+/// The mapping is never touched, so it reads nothing and raises no signal.
+static bool is_in_memory(int fd, size_t count, int64_t offset) {
+    const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+    const size_t lead = (size_t)offset % page, length = lead + count;
+    char *start = mmap(NULL, length, PROT_READ, MAP_SHARED, fd, (off_t)(offset - (int64_t)lead));
+    if (start == MAP_FAILED) return false;
+    unsigned char pages[256];
+    const size_t most = sizeof pages * page;
+    bool is_there = true;
+    for (size_t place = 0; is_there && place < length; place += most) {
+        const size_t part = length - place < most ? length - place : most;
+        is_there = mincore(start + place, part, (void *)pages) == 0;
+        for (size_t number = 0; is_there && number * page < part; number++) is_there = pages[number] & 1;
+    }
+    munmap(start, length);
+    return is_there;
+}
+
 ssize_t coterie_read_now(int fd, void *buffer, size_t count, int64_t offset) {
 #if defined(__linux__) && defined(RWF_NOWAIT)
     struct iovec vector = {.iov_base = buffer, .iov_len = count};
-    return preadv2(fd, &vector, 1, (off_t)offset, RWF_NOWAIT);
-#else
-    (void)fd; (void)buffer; (void)count; (void)offset;
-    errno = EOPNOTSUPP;
-    return -1;
+    const ssize_t result = preadv2(fd, &vector, 1, (off_t)offset, RWF_NOWAIT);
+    if (result >= 0 || (errno != EOPNOTSUPP && errno != ENOSYS)) return result;
 #endif
+    if (is_in_memory(fd, count, offset)) return pread(fd, buffer, count, (off_t)offset);
+    errno = EAGAIN;
+    return -1;
 }
 
 void coterie_read_huge_pages(int fd, int64_t offset, size_t count) {
@@ -56,6 +75,27 @@ int coterie_data_sync(int fd) {
 #else
     return fdatasync(fd);
 #endif
+}
+
+int coterie_full_sync(int fd) {
+#if defined(__APPLE__)
+    return fcntl(fd, F_FULLFSYNC);
+#else
+    return fsync(fd);
+#endif
+}
+
+int64_t coterie_free_bytes(int fd) {
+    struct statvfs status;
+    if (fstatvfs(fd, &status) != 0) return -1;
+    // A tmpfs without a size, and some FUSE file systems.
+    if (status.f_blocks == 0 || status.f_frsize == 0) {
+        errno = ENOTSUP;
+        return -1;
+    }
+    // Others claim more than a signed number holds.
+    const uint64_t most = (UINT64_C(1) << 60) / status.f_frsize;
+    return (int64_t)((status.f_bavail < most ? status.f_bavail : most) * status.f_frsize);
 }
 
 int64_t coterie_thread_waits(void) {

@@ -6,7 +6,7 @@
 // read.
 //
 // Durability: `fsync` is fdatasync on the file (F_FULLFSYNC on Darwin) and, for a name that is new, fsync of the
-// directory; renames and removals fsync the directory before they return.
+// directory; renames and removals fsync the directory before they return. On Darwin these are F_FULLFSYNC too.
 //
 // A file is grown ahead of its end by zeros (`FileExtent`). The room is given back when the file is truncated or renamed, or
 // the disk is closed; only a crash leaves it behind the end. A file that was rewound keeps its room when it is renamed.
@@ -44,7 +44,7 @@ public final class FileDisk: Disk {
     /// At most `maxDescriptors` files are kept open.
     public init(directory: String, maxDescriptors: Int = 512) throws(DiskError) {
         precondition(maxDescriptors >= 1, "at least one file must be open, not \(maxDescriptors)")
-        if mkdir(directory, 0o755) != 0, errno != EEXIST { throw diskError(directory) }
+        guard PrivateFiles.makeDirectory(directory) else { throw diskError(directory) }
         let descriptor = openDirectory(directory)
         guard descriptor >= 0 else { throw diskError(directory) }
         do throws(DiskError) {
@@ -57,7 +57,7 @@ public final class FileDisk: Disk {
         directoryDescriptor = descriptor
         table = Mutex(DescriptorTable(limit: maxDescriptors))
         // Names that the last process created and had not made durable yet.
-        guard retrying({ systemFsync(descriptor) }) == 0 else { throw Self.io(diskError(directory)) }
+        guard PrivateFiles.sync(descriptor) else { throw Self.io(diskError(directory)) }
     }
 
     deinit {
@@ -89,7 +89,7 @@ extension FileDisk {
     public func append(_ bytes: ByteBuffer, to file: String) throws(DiskError) {
         let open = try openOrCreate(file)
         var extent = try extent(of: file, open)
-        if let room = extent.room(for: bytes.readableBytes) {
+        if let room = extent.room(for: bytes.readableBytes), !table.withLock({ $0.isNearlyFull }) {
             if writeZeros(room, to: open) {
                 extent.size = max(extent.size, room.upperBound)
                 table.withLock { [extent] in $0.extents[file] = extent }
@@ -108,6 +108,16 @@ extension FileDisk {
             $0.appendedBytes += bytes.readableBytes
         }
     }
+
+    public func freeBytes() -> Int? {
+        let free = Int(retrying { coterie_free_bytes(directoryDescriptor) })
+        guard free >= 0 else { return nil }
+        table.withLock { $0.isNearlyFull = free < Self.nearlyFullBytes }
+        return free
+    }
+
+    /// With less free space files are not grown ahead: the zeros would take what is reserved for a checkpoint.
+    private static let nearlyFullBytes = 16 << 20
 
     private static let zeros = ByteBuffer(repeating: 0, count: Int(FileExtent.block))
 
@@ -183,7 +193,7 @@ extension FileDisk {
     public func truncate(_ file: String, to size: UInt64) throws(DiskError) {
         let open = try existing(file)
         guard retrying({ ftruncate(open.number, off_t(size)) }) == 0 else { throw diskError(path(file)) }
-        guard retrying({ systemFsync(open.number) }) == 0 else { throw Self.io(diskError(path(file))) }
+        guard PrivateFiles.sync(open.number) else { throw Self.io(diskError(path(file))) }
         table.withLock { $0.extents[file] = nil }
     }
 
@@ -232,14 +242,14 @@ extension FileDisk {
         let number = openFile(directoryDescriptor, file, O_WRONLY)
         guard number >= 0 else { return }
         _ = retrying { ftruncate(number, off_t(extent.end)) }
-        _ = retrying { systemFsync(number) }
+        _ = PrivateFiles.sync(number)
         close(number)
     }
 
     private func path(_ file: String) -> String { "\(directory)/\(file)" }
 
     private func fsyncDirectory() throws(DiskError) {
-        guard retrying({ systemFsync(directoryDescriptor) }) == 0 else { throw Self.io(diskError(directory)) }
+        guard PrivateFiles.sync(directoryDescriptor) else { throw Self.io(diskError(directory)) }
     }
 
     func existing(_ file: String) throws(DiskError) -> OpenFile {
@@ -281,6 +291,7 @@ struct DescriptorTable {
     /// Of all files.
     var appendedBytes = 0
     var lastFsync = NIODeadline.distantPast
+    var isNearlyFull = false
 
     init(limit: Int) { self.limit = limit }
 

@@ -58,7 +58,7 @@ func readAll(_ descriptor: Int32, _ bytes: UnsafeMutableRawBufferPointer, at off
 
 /// Opens a file relative to a directory.
 func openFile(_ directory: Int32, _ name: String, _ flags: Int32) -> Int32 {
-    retrying { openat(directory, name, flags | O_CLOEXEC, mode_t(0o644)) }
+    retrying { openat(directory, name, flags | O_CLOEXEC, PrivateFiles.fileMode) }
 }
 
 /// Opens a directory itself.
@@ -84,6 +84,3 @@ func fileNames(in path: String) -> [String]? {
     }
     return errno == 0 ? names : nil
 }
-
-/// The C library's `fsync`, under a name that no method hides.
-func systemFsync(_ descriptor: Int32) -> Int32 { fsync(descriptor) }

@@ -14,7 +14,8 @@ import Synchronization
 public final class SimulatedDisk: Disk {
     /// How often calls go wrong, in thousandths, and how much fits.
     public struct Faults: Equatable, Sendable {
-        /// Bytes of all files together; beyond it, appends write what fits and throw `.full`.
+        /// Bytes of all files together; beyond it, appends write what fits and throw `.full`. Like a quota, it does not show
+        /// in `freeBytes`.
         public var capacity: Int?
         /// Of 1000 fsyncs, so many fail. What was not fsynced then stays lost, though later reads still show it.
         public var failingFsyncs = 0
@@ -120,12 +121,23 @@ public final class SimulatedDisk: Disk {
         var faults = Faults()
         var operations = Operations()
         var generator: SeededGenerator
+        var size: Int?
+        var tellsFreeSpace = true
+
+        var capacity: Int? { size.map { min($0, faults.capacity ?? $0) } ?? faults.capacity }
     }
 
     private let state: Mutex<State>
 
-    public init(seed: UInt64) {
-        state = Mutex(State(generator: SeededGenerator(seed: seed)))
+    /// - Parameter tellsFreeSpace: false: `freeBytes` has no answer, so that a store notices only when the disk is full.
+    public init(seed: UInt64, size: Int? = nil, tellsFreeSpace: Bool = true) {
+        state = Mutex(State(generator: SeededGenerator(seed: seed), size: size, tellsFreeSpace: tellsFreeSpace))
+    }
+
+    /// Bytes that all files may have together; nil: any number.
+    public var size: Int? {
+        get { state.withLock { $0.size } }
+        set { state.withLock { $0.size = newValue } }
     }
 
     public var faults: Faults {
@@ -152,13 +164,17 @@ extension SimulatedDisk {
         }
     }
 
+    public func freeBytes() -> Int? {
+        state.withLock { state in state.tellsFreeSpace ? state.size.map { max(0, $0 - Self.used(state)) } : nil }
+    }
+
     public func append(_ bytes: ByteBuffer, to file: String) throws(DiskError) {
         try state.withLock { state throws(DiskError) in
             state.operations.appends += 1
             let length = bytes.readableBytes
             var fits = length
             let place = state.files.created(file)
-            if let capacity = state.faults.capacity {
+            if let capacity = state.capacity {
                 let room = state.files.contents[place].size - state.files.contents[place].content.count
                 fits = min(length, room + max(0, capacity - Self.used(state)))
             }

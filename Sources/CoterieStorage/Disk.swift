@@ -37,6 +37,8 @@ public protocol Disk: AnyObject, Sendable {
     func rename(_ file: String, to target: String) throws(DiskError)
     /// Removes a file, durably. No error where it is not there.
     func remove(_ file: String) throws(DiskError)
+    /// How many more bytes may be written; nil where the disk does not tell.
+    func freeBytes() -> Int?
 }
 
 /// What a disk may say no with.
@@ -52,7 +54,7 @@ public enum DiskError: Error, Equatable, Sendable {
 public struct DiskWork: Equatable, Sendable {
     /// Where it may run: work of one lane runs one after the other, in order; lanes run side by side.
     public enum Lane: Hashable, Sendable, CaseIterable {
-        /// Appends and fsyncs of the log.
+        /// Appends and fsyncs of the log, and what must be ordered with them: the reserve file, measuring free space.
         case write
         /// Fsyncs of the log beside which it is appended to.
         case sync
@@ -70,6 +72,8 @@ public struct DiskWork: Equatable, Sendable {
         case read(file: String, offset: UInt64, count: Int)
         case rename(file: String, target: String)
         case remove(file: String)
+        /// Answered in `DiskCompletion.freeBytes`.
+        case measureSpace
     }
     public let id: UInt64
     public let lane: Lane
@@ -85,6 +89,7 @@ public struct DiskWork: Equatable, Sendable {
     /// Performs the steps on `disk`, blocking.
     public func perform(on disk: any Disk) -> DiskCompletion {
         var read: [ByteBuffer] = []
+        var freeBytes: Int?
         do throws(DiskError) {
             for step in steps {
                 switch step {
@@ -95,9 +100,10 @@ public struct DiskWork: Equatable, Sendable {
                 case .read(let file, let offset, let count): read.append(try disk.read(file, at: offset, count: count))
                 case .rename(let file, let target): try disk.rename(file, to: target)
                 case .remove(let file): try disk.remove(file)
+                case .measureSpace: freeBytes = disk.freeBytes()
                 }
             }
-            return DiskCompletion(id: id, outcome: .done(read))
+            return DiskCompletion(id: id, outcome: .done(read), freeBytes: freeBytes)
         } catch {
             return DiskCompletion(id: id, outcome: .failed(error))
         }
@@ -106,6 +112,8 @@ public struct DiskWork: Equatable, Sendable {
 
 extension Disk {
     public func cache(_ file: String, at offset: UInt64, count: Int) { _ = try? read(file, at: offset, count: count) }
+
+    public func freeBytes() -> Int? { nil }
 
     fileprivate func truncateIfThere(_ file: String, to size: UInt64) throws(DiskError) {
         do throws(DiskError) {
@@ -125,9 +133,12 @@ public struct DiskCompletion: Equatable, Sendable {
     }
     public let id: UInt64
     public let outcome: Outcome
+    /// What a step `measureSpace` found.
+    public let freeBytes: Int?
 
-    public init(id: UInt64, outcome: Outcome) {
+    public init(id: UInt64, outcome: Outcome, freeBytes: Int? = nil) {
         self.id = id
         self.outcome = outcome
+        self.freeBytes = freeBytes
     }
 }

@@ -204,6 +204,13 @@ public protocol StorageEngine: AnyObject {
         _ value: UnsafeRawBufferPointer, note: UnsafeRawBufferPointer, _ group: Group, _ key: UnsafeRawBufferPointer)
         throws(StorageFailure)
 
+    /// Whether the disk has room for a write of about so many bytes. Only the caller knows what a put means, so it asks first;
+    /// `apply` itself refuses only what `RoomNeed.freeing` does not allow. O(1) while there is room.
+    func hasRoom(for bytes: Int, _ need: RoomNeed) -> Bool
+
+    /// Whether a write that has no room is worth waiting with: the engine is freeing space. Ask again after disk work has completed.
+    func willHaveRoom(for bytes: Int, _ need: RoomNeed) -> Bool
+
     /// Asks for all that was applied so far to be made safe. Answered by `StorageEvent.barrierCompleted` or
     /// `.barrierFailed`; barriers of one strength complete in order. One flush is in flight at a time; barriers asked
     /// for meanwhile share the next. Whoever asks for no fsync waits for none.
@@ -253,6 +260,8 @@ extension StorageEngine {
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { get(group, key) }
     public func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) {}
     public func prefetch(_ accesses: [Access], in keys: UnsafeRawBufferPointer) {}
+    public func hasRoom(for bytes: Int, _ need: RoomNeed) -> Bool { true }
+    public func willHaveRoom(for bytes: Int, _ need: RoomNeed) -> Bool { false }
     public func putOffWriting() {}
     public func probeWritable() {}
     public func requestCheckpoint() {}

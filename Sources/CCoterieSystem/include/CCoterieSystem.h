@@ -7,9 +7,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/// Reads without blocking where the kernel can tell (Linux: preadv2 with RWF_NOWAIT).
-/// Returns the bytes read, or -1 with errno EAGAIN where the data is not in memory,
-/// or errno EOPNOTSUPP where the system or file system cannot tell.
+/// Reads what is in memory, without waiting for the disk: by preadv2 with RWF_NOWAIT, or after asking mincore where the system or
+/// the file system (tmpfs, overlayfs) has no such flag. Returns the bytes read, or -1 with errno, EAGAIN where the data is not in memory.
 ssize_t coterie_read_now(int fd, void *buffer, size_t count, int64_t offset);
 
 /// Has the system read a part of a file anew in pieces of 2 MiB, and waits for that (Linux 5.18 and a file system with large folios).
@@ -22,6 +21,12 @@ void coterie_skip_access_times(int fd);
 
 /// Makes written data durable: fdatasync on Linux, F_FULLFSYNC on Darwin.
 int coterie_data_sync(int fd);
+
+/// Makes a file or a directory durable with its metadata: fsync on Linux, F_FULLFSYNC on Darwin, where fsync leaves it in the drive's cache.
+int coterie_full_sync(int fd);
+
+/// How many bytes an unprivileged user may still write to the file system of this descriptor; -1 where it does not tell.
+int64_t coterie_free_bytes(int fd);
 
 /// How often the calling thread has waited for something, as opposed to: for a processor (Linux: ru_nvcsw of getrusage).
 /// Returns -1 where the system cannot tell.

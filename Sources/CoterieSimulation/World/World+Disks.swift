@@ -29,7 +29,7 @@ extension World {
             case .append(let bytes, _):
                 time += Int64(bytes.readableBytes) * 1_000_000_000 / plan.disk.bytesPerSecond
             case .read(_, _, let count): time += Int64(count) * 1_000_000_000 / plan.disk.bytesPerSecond
-            case .rewind: break
+            case .rewind, .measureSpace: break
             case .fsync, .truncate, .rename, .remove: time += plan.disk.fsync.draw(&diskDraws)
             }
         }

@@ -8,6 +8,7 @@ extension LogEngine {
         try checkWritable()
         let bytes = try batch.recordBytes(within: settings.limits)
         guard bytes > 0 else { return }
+        if batch.changes.contains(where: { $0.action != .remove }) { try checkRoom(for: bytes) }
         var left = batch.changes.count + batch.metadata.count
         makeRoom(for: bytes)
         let start = queue.appliedEnd
@@ -40,6 +41,7 @@ extension LogEngine {
         try checkWritable()
         let bytes = try settings.limits.recordBytes(key: key.count, note: note.count, value: value.count)
         try settings.limits.check(changeBytes: bytes)
+        try checkRoom(for: bytes)
         makeRoom(for: bytes)
         write(value, note: note, group, key, flags: RecordHead.first | RecordHead.last)
         if compaction.quietRests > 0 { compaction.wake(settings) }
@@ -56,7 +58,7 @@ extension LogEngine {
 
     /// Seals the active segment where a batch of so many bytes would not fit.
     func makeRoom(for bytes: Int) {
-        guard queue.mustRoll(for: bytes, segmentBytes: settings.segmentBytes) else { return }
+        guard queue.mustRoll(for: bytes, segmentBytes: space.survey.segmentBytes) else { return }
         if queue.reuse != nil { mark() }
         let (sealed, begun) = queue.roll(over: spares.take())
         if let sealed { segments.update(sealed) { $0.state = .sealed } }

@@ -73,13 +73,15 @@ extension LogEngine {
         // Removals go on with a full disk: they make room. So does a checkpoint that cannot be ended; it is begun anew.
         if case .readOnly(.diskFull) = writability {
             giveUpCheckpoint()
+            giveUpDeadSegment()
             return nextRemoval()
         }
-        guard writability == .writable else { return nil }
+        guard writability == .writable, !space.mustRelease else { return nil }
+        giveUpDeadSegment()
         compaction.hasDrained = false
         if let work = nextCheckpointWork() ?? nextCompactionWork() { return work }
         // Compaction may drain without reading anything what a checkpoint is due for.
-        return compaction.hasDrained ? nextCheckpointWork() : nil
+        return compaction.hasDrained || isShortOfSpace ? nextCheckpointWork() : nil
     }
 
     private func giveUpCheckpoint() {
@@ -92,15 +94,21 @@ extension LogEngine {
     }
 
     private func abandonCheckpoint() {
+        checkpoint.drainedSince = segments.all.filter { $0.state == .drained }.reduce(0) { $0 + $1.length }
         checkpoint.phase = .idle
         checkpoint.discarded.append(LogFormat.newCheckpointFile)
         flushes.wantsDurability = false
     }
 
     private var checkpointIsDue: Bool {
-        checkpoint.isRequested
-            || checkpoint.bytesSince >= max(settings.checkpointBytes, checkpoint.cost * settings.checkpointShare)
-            || (compaction.isIdle(settings) && checkpoint.drainedSince > checkpoint.cost) || removalsAreHeldUp
+        if checkpoint.isRequested { return true }
+        if checkpoint.bytesSince >= max(settings.checkpointBytes, checkpoint.cost * settings.checkpointShare) {
+            return true
+        }
+        // After a failure these reasons still hold: they wait for the next tick.
+        guard !space.hasFailed else { return false }
+        return (compaction.isIdle(settings) && checkpoint.drainedSince > checkpoint.cost) || removalsAreHeldUp
+            || needsCheckpointForSpace
     }
 
     /// Whether the segment behind the oldest one holds little but removals, and waits only for the oldest's file to go
@@ -200,7 +208,9 @@ extension LogEngine {
         return background(steps + exchange(&checkpoint.discarded, with: []).map { .remove(file: $0) })
     }
 
-    private var keepsSpares: Bool { spares.secret != nil && writability == .writable && !compaction.isIdle(settings) }
+    private var keepsSpares: Bool {
+        spares.secret != nil && writability == .writable && !compaction.isIdle(settings) && !isTightOnSpace
+    }
 
     /// Not a small file, nor one in which the disk has lost something.
     private func isWorthSparing(_ number: UInt32) -> Bool {
@@ -225,25 +235,34 @@ extension LogEngine {
             checkpoint.removals += snapshot.covered
             counters.writtenBytes += snapshot.bytes
             counters.checkpoints += 1
+            space.hasChanged = true
             counters.fsyncs += 1
         case (.removing(let numbers, let spared), .done):
             checkpoint.phase = .idle
             spares.ready += spared
             for number in numbers { segments.remove(number) }
             compaction.mayHaveCandidate = true
+            space.hasChanged = true
+            if space.isKnown { probeWritable() }
         case (.removing(let numbers, let spared), .failed(let error)):
             // The files stay until the next checkpoint covers them again. Those that may have been renamed go under either name.
             checkpoint.phase = .idle
             for number in spared { segments.update(number) { $0.mayBeSpared = false } }
             checkpoint.discarded += spared.map(LogFormat.spare(of:))
+            if case .full = error { return }
             let file = numbers.first.map(LogFormat.file(of:)) ?? LogFormat.checkpointFile
             report(
                 RecordFault(file: file, offset: 0, reason: "removing failed: \(error)", extent: .nothing), into: &events
             )
         case (.writing(let snapshot), .failed(let error)), (.sealing(let snapshot), .failed(let error)):
-            // The next one is due after as much log again.
             abandonCheckpoint()
             counters.writtenBytes += snapshot.bytes
+            // Lack of room is no fault of the store.
+            if case .full = error {
+                if space.foundFull() { checkpoint.isRequested = true }
+                return
+            }
+            space.hasFailed = true
             let reason = "the checkpoint could not be written: \(error)"
             report(
                 RecordFault(file: LogFormat.newCheckpointFile, offset: 0, reason: reason, extent: .nothing),

@@ -12,6 +12,8 @@
 //
 // A store in which no key has changed for `compactionIdleTicks` is *idle*. Nothing dies by itself there, and no write would ever
 // bring the next checkpoint: so it spares nothing, reads faster, and writes a checkpoint for what it has drained.
+//
+// Where the disk is short of space there is no budget, and any segment with garbage is worth it (LogEngine+Space.swift).
 
 import CoteriePrimitives
 import NIOCore
@@ -100,6 +102,7 @@ extension LogEngine.Settings {
 extension LogEngine {
     public func tidyUp() {
         compaction.rest(settings)
+        space.tick()
         checkpoint.cost = min(checkpoint.cost, index.bytes)
         if compaction.deadWhenPutOff.take() != nil { compaction.mayHaveCandidate = true }
         mayHaveWork = true
@@ -107,6 +110,8 @@ extension LogEngine {
 
     public func putOffTidying() {
         compaction.wake(settings)
+        space.tick()
+        mayHaveWork = true
         guard compaction.deadWhenPutOff == nil else { return }
         compaction.deadWhenPutOff = segments.all.filter { $0.state != .drained }.reduce(0) { $0 + $1.deadBytes }
     }
@@ -116,11 +121,17 @@ extension LogEngine {
         if compaction.run == nil, compaction.mayHaveCandidate {
             compaction.mayHaveCandidate = false
             drainDeadSegments()
-            if let number = compactionCandidate, let segment = segments[number] { beginCompaction(of: segment) }
+            if let segment = compactionCandidate.flatMap({ segments[$0] }) { beginCompaction(of: segment) }
+            if compaction.run == nil, isShortOfSpace { beginCompactionForSpace() }
         }
-        guard let run = compaction.run, compaction.readCredit > 0, queue.writtenEnd >= run.copiesEnd,
+        guard let run = compaction.run, compaction.readCredit > 0 || isShortOfSpace, queue.writtenEnd >= run.copiesEnd,
             let segment = segments[run.segment]
         else { return nil }
+        // Another program has taken the room for the copies.
+        guard segment.liveBytes == 0 || segment.liveBytes <= availableBytes else {
+            compaction.run = nil
+            return nil
+        }
         // The search goes on when this has come back: requests have their turn in between.
         if run.isSearching { return compactionWork([]) }
         guard run.offset < segment.length else {
@@ -130,6 +141,16 @@ extension LogEngine {
         let count = min(run.count, segment.length - run.offset)
         compaction.spend(count)
         return compactionWork([.read(file: segment.file, offset: UInt64(run.offset), count: count)])
+    }
+
+    /// The active segment is sealed first, and has its turn once that is durable.
+    private func beginCompactionForSpace() {
+        guard let segment = mostGainfulSegment else { return }
+        if segment.state == .active {
+            makeRoom(for: space.survey.segmentBytes)
+        } else if segment.isDurable {
+            beginCompaction(of: segment)
+        }
     }
 
     private func beginCompaction(of segment: Segment) {
@@ -151,13 +172,20 @@ extension LogEngine {
     private func drainDeadSegments() {
         // At each tick: nothing is copied to look at them.
         for number in segments.numbers {
-            guard let segment = segments[number], segment.state == .sealed, segment.isDurable,
-                segment.liveRecords == 0
+            guard let segment = segments[number], segment.state == .sealed, segment.isDurable, isDead(segment)
             else { continue }
-            let isOldest = segment.number == segments.oldest
-            guard isOldest || (segment.removalBytes == 0 && !segment.isUnreadable) else { continue }
             drain(segment)
         }
+    }
+
+    func isDead(_ segment: Segment) -> Bool {
+        segment.liveRecords == 0
+            && (segment.number == segments.oldest || (segment.removalBytes == 0 && !segment.isUnreadable))
+    }
+
+    /// What compaction would copy (L6).
+    func neededBytes(of segment: Segment) -> Int {
+        segment.liveBytes + (segment.number == segments.oldest ? 0 : segment.removalBytes)
     }
 
     private func drain(_ segment: Segment) {
@@ -178,18 +206,22 @@ extension LogEngine {
             total += segment.length
             deadBytes += segment.deadBytes
             guard segment.state == .sealed, segment.isDurable, !segment.isUnreadable else { continue }
-            let needed = segment.liveBytes + (segment.number == oldest ? 0 : segment.removalBytes)
+            let needed = neededBytes(of: segment)
+            guard hasRoomToCopy(needed) else { continue }
             let dead = segment.length - LogFormat.segmentHeaderLength - needed
             let share = dead * 100 / max(segment.length, 1)
             if share >= settings.compactionDeadPercent, share > (best?.share ?? -1) { best = (segment.number, share) }
-            if segment.length < settings.segmentBytes / 8 { small = (small.first ?? segment.number, small.count + 1) }
+            if segment.length < space.survey.segmentBytes / 8 {
+                small = (small.first ?? segment.number, small.count + 1)
+            }
         }
         let spare = compaction.deadWhenPutOff.map { $0 + settings.compactionPutOffBytes }
-        let isWorthIt = compaction.isIdle(settings) || deadBytes >= spare ?? settings.compactionSpareBytes
+        let isWorthIt =
+            compaction.isIdle(settings) || isTightOnSpace || deadBytes >= spare ?? settings.compactionSpareBytes
         if let best, isWorthIt { return best.number }
         // Removals can only be dropped from the oldest segment: where they take a quarter of the log, it is its turn.
         if removals * 4 > total, isWorthIt, let oldest, let segment = segments[oldest],
-            segment.state == .sealed, segment.isDurable, !segment.isUnreadable
+            segment.state == .sealed, segment.isDurable, !segment.isUnreadable, hasRoomToCopy(segment.liveBytes)
         {
             return oldest
         }

@@ -55,6 +55,8 @@ struct FlushState {
     var wantsDurability = false
     /// With a full disk: write again what has failed.
     var wantsProbe = false
+    /// The same where the reserve file has made room, and no barrier has failed.
+    var wantsRetry = false
     var refusals = 0
     /// See `StorageEngine.putOffWriting`.
     var isPutOff = false
@@ -93,6 +95,10 @@ extension LogEngine {
     private func nextWrite() -> DiskWork? {
         guard case .none = flushes.inFlight else { return nil }
         switch writability {
+        case .writable where flushes.wantsRetry:
+            guard !flushes.isFsyncing else { return nil }
+            flushes.wantsRetry = false
+            return startFlush(takeWaiting(), durable: true, isRetry: true)
         case .writable:
             if flushes.isPutOff, flushes.waiting.isEmpty, !flushes.wantsDurability,
                 queue.waitingBytes < FlushState.mostPutOff
@@ -214,6 +220,11 @@ extension LogEngine {
             for barrier in flush.barriers { events.append(.barrierCompleted(barrier.ticket)) }
         case (.write, .failed(let error)):
             queue.failed()
+            if case .full = error, space.foundFull(), writability == .writable {
+                flushes.waiting.insert(contentsOf: flush.barriers, at: 0)
+                flushes.wantsRetry = true
+                return
+            }
             failWriting(with: error, flush.barriers, into: &events)
         }
     }

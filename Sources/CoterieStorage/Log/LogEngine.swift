@@ -6,11 +6,13 @@
 //   LogEngine+Load        reads that go through the disk
 //   LogEngine+Compaction  copying what is alive out of segments that are mostly dead
 //   LogEngine+Checkpoint  the index on disk; removal of drained segments
+//   LogEngine+Space       free space, and the reserve for deletes and compaction
 //   Reuse                 new segments in the files of old ones
 //   Opening               replay
 //
 // What a failed write means. What was applied stays applied: it is visible, and in memory until it is on disk.
-//   - The disk is full: every barrier that waits fails, `apply` throws `.diskFull`, reads go on. The bytes are kept
+//   - The disk is full, and there is a reserve file: that is removed and the write repeated. Nobody notices.
+//   - The disk is full otherwise: every barrier that waits fails, `apply` throws `.diskFull`, reads go on. The bytes are kept
 //     with their places; `probeWritable` (and every so many refused batches) writes them again, after cutting the files
 //     back to what was good. When that succeeds the store is writable again, and what had failed is durable after all:
 //     a failed write may still appear, it is *unknown*, never "not applied" (INV 25).
@@ -43,6 +45,7 @@ public final class LogEngine: StorageEngine {
     var compaction = CompactionState()
     var checkpoint: CheckpointState
     var spares: Spares
+    var space: DiskSpace
     var counters = StorageStatistics()
     var nextWorkID: UInt64 = 1
     var lastFile: (segment: UInt32, name: String) = (0, LogFormat.file(of: 0))
@@ -57,6 +60,7 @@ public final class LogEngine: StorageEngine {
     /// Takes what opening found.
     init(_ opening: Opening, secret: UInt64?) {
         spares = Spares(secret: secret)
+        space = DiskSpace(survey: SpaceSurvey(segmentBytes: opening.settings.segmentBytes))
         disk = opening.disk
         settings = opening.settings
         index = opening.index
@@ -68,6 +72,7 @@ public final class LogEngine: StorageEngine {
         checkpoint.removals = opening.removals
         compaction.rest(settings)
         counters.faults = opening.report.faults.count
+        beginWatchingSpace()
         if let unproven = opening.unproven { copyForward(unproven) }
     }
 
@@ -112,9 +117,14 @@ public final class LogEngine: StorageEngine {
         mayHaveWork = false
         if !loads.ahead.isEmpty { loads.ahead = [:] }
         // A checkpoint may find only now that it needs a flush.
-        guard let work = nextLoad() ?? nextFlush() ?? nextBackgroundWork() ?? nextFlush() else { return nil }
+        guard let work = nextLoad() ?? nextLogWork() ?? nextBackgroundWork() ?? nextLogWork() else { return nil }
         mayHaveWork = true
         return work
+    }
+
+    /// The log does not wait behind a measurement, but it does wait for the reserve file's room.
+    private func nextLogWork() -> DiskWork? {
+        (space.mustRelease && writability == .writable ? nil : nextFlush()) ?? nextSpaceWork()
     }
 
     public func complete(_ completion: DiskCompletion, into events: inout [StorageEvent]) {
@@ -129,6 +139,8 @@ public final class LogEngine: StorageEngine {
             completeCheckpointWork(completion, into: &events)
         } else if compaction.workID == completion.id {
             completeCompactionStep(completion, into: &events)
+        } else if space.inFlight?.id == completion.id {
+            completeSpaceWork(completion)
         } else {
             preconditionFailure("work \(completion.id) was never handed out, or completed before")
         }

@@ -6,6 +6,7 @@
 //   0000000001.spare … the file of a segment that has gone, to be written over (L10); removed at opening
 //   index.checkpoint   the index as of a position in the log (see `CheckpointFormat`)
 //   index.new          a checkpoint being written; removed at opening
+//   reserve            zeros that hold room for deletes and compaction (see `DiskSpace`); never read
 //
 // All integers are little-endian.
 //
@@ -39,7 +40,7 @@
 //       record is missing at the torn end never happened.
 //   L5  A segment is removed only after a checkpoint has become durable whose position lies behind everything that made
 //       the segment's records dead, copies and removals included; and a checkpoint becomes durable only after all of
-//       the log before its position has.
+//       the log before its position has. (One exception, on a disk without room for that: `LogEngine.giveUpDeadSegment`.)
 //   L6  A removal's record is dropped by compaction only from the oldest segment there is: as long as an older segment
 //       exists, it may hold a put of that key, which a replay without checkpoint would bring back. Elsewhere it is
 //       copied, unless the key has a newer put.
@@ -69,6 +70,7 @@ enum LogFormat {
     static let spareSuffix = ".spare"
     static let checkpointFile = "index.checkpoint"
     static let newCheckpointFile = "index.new"
+    static let reserveFile = "reserve"
 
     /// The file of a segment: ten digits, so that names sort as numbers do.
     static func file(of segment: UInt32) -> String {

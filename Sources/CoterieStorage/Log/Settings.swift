@@ -35,12 +35,13 @@ extension LogEngine {
     /// How a log store behaves. The defaults suit a node with millions of small values.
     public struct Settings: Hashable, Sendable {
         public var limits = StorageLimits()
-        /// A segment that has reached this size is sealed and a new one begun. Default 64 MiB, at most 1 GiB.
+        /// A segment that has reached this size is sealed and a new one begun; on a small disk at a 64th of what the store can use.
+        /// Default 64 MiB, at most 1 GiB.
         public var segmentBytes = 64 << 20
         /// A segment is compacted when at least this share of it is dead, in percent. Default 50: under uniform
         /// overwriting each byte stored costs about one byte copied, and the log takes about 1.4 times its live data.
         public var compactionDeadPercent = 50
-        /// Nothing is compacted while less than this is dead in all, in bytes. Default 256 MiB: what is overwritten often
+        /// Nothing is compacted while less than this is dead in all, in bytes, and the disk has room. Default 256 MiB: what is overwritten often
         /// dies by itself meanwhile, and its segment goes without being read. While slots move four times as much may be added to what
         /// was dead before (`putOffTidying`).
         public var compactionSpareBytes = 256 << 20
