@@ -145,6 +145,20 @@ import Testing
         #expect(LocalFiles.isDirectory(scratch.path + "/a/b/c"))
     }
 
+    @Test func whatALocalClusterCreatesBelongsToItsOwnerAlone() throws {
+        let scratch = try Scratch()
+        let root = scratch.path + "/cluster"
+        _ = try LocalDirectory(root).lock()
+        try LocalFiles.makeDirectory(root + "/n1/data")
+        try LocalFiles.write("1", to: root + "/n1/pid")
+        _ = try Spawn(executable: "/bin/sh", arguments: ["-c", ":"], log: root + "/n1/log").start()
+        let modes = ["", "/n1", "/n1/data", "/lock", "/n1/pid", "/n1/log"].map { name in
+            var status = stat()
+            return stat(root + name, &status) == 0 ? Int(status.st_mode & 0o777) : nil
+        }
+        #expect(modes == [0o700, 0o700, 0o700, 0o600, 0o600, 0o600])
+    }
+
     @Test func theLastLinesOfALogAreShown() throws {
         let scratch = try Scratch()
         try FileManager.default.createDirectory(atPath: scratch.path + "/n1", withIntermediateDirectories: true)

@@ -15,20 +15,21 @@ struct LabFolder: Sendable {
 
     /// Whether results can be written; those of an earlier run stay until there are new ones.
     func check() throws {
-        try LocalFiles.makeDirectory(path)
+        try LocalFiles.makeDirectory(path, for: .anybody)
         let probe = path + "/.probe"
-        try LocalFiles.write("", to: probe)
+        try LocalFiles.write("", to: probe, for: .anybody)
         try FileManager.default.removeItem(atPath: probe)
     }
 
     func write(_ results: LabResults, _ log: HistogramLog) throws {
-        try LocalFiles.makeDirectory(path)
+        try LocalFiles.makeDirectory(path, for: .anybody)
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes, .prettyPrinted]
-        try LocalFiles.write(String(decoding: try encoder.encode(results), as: UTF8.self) + "\n", to: self.results)
-        try LocalFiles.write(results.csv, to: table)
-        try LocalFiles.write(log.text, to: self.log)
-        try LocalFiles.write(ReportPage(results).html, to: page)
+        try LocalFiles.write(
+            String(decoding: try encoder.encode(results), as: UTF8.self) + "\n", to: self.results, for: .anybody)
+        try LocalFiles.write(results.csv, to: table, for: .anybody)
+        try LocalFiles.write(log.text, to: self.log, for: .anybody)
+        try LocalFiles.write(ReportPage(results).html, to: page, for: .anybody)
     }
 
     /// As `coterie history judge` reads it.

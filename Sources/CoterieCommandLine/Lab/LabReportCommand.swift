@@ -33,7 +33,7 @@ struct LabReportCommand: ParsableCommand {
         let runs = try folders.map { (name: $0, results: try LabFolder(path: $0).read()) }
         let page = compare ? ReportPage(comparing: runs[0], with: runs[1]) : ReportPage(runs[0].results)
         let path = output ?? (compare ? "comparison.html" : LabFolder(path: folders[0]).page)
-        try LocalFiles.write(page.html, to: path)
+        try LocalFiles.write(page.html, to: path, for: .anybody)
         Output.standard.line("look at \(path)")
     }
 }

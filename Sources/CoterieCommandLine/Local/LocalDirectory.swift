@@ -1,5 +1,6 @@
 // Where a local cluster keeps what: `DIR/cluster.yaml`, and for each node `DIR/<name>/` with its data, log and pid file.
 
+import CoterieFileDisk
 import CoterieRing
 import CoterieServer
 import Foundation
@@ -110,7 +111,7 @@ final class DirectoryLock: Sendable {
 
     /// Takes the lock, or fails with the id of the process that has it.
     static func take(_ path: String, directory: String, by command: String) throws(CommandFailure) -> DirectoryLock {
-        let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
+        let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, PrivateFiles.fileMode)
         guard descriptor >= 0 else {
             throw CommandFailure(.cannotCreate, "cannot write \(path): \(String(cString: strerror(errno)))")
         }

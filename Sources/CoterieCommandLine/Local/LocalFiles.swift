@@ -1,5 +1,6 @@
 // Directories and small files, with the system's own words for what went wrong.
 
+import CoterieFileDisk
 import CoterieServer
 import Foundation
 
@@ -13,8 +14,19 @@ import Foundation
 
 /// Makes and writes what a local cluster consists of.
 enum LocalFiles {
-    /// Makes a directory and those above it that are missing.
-    static func makeDirectory(_ path: String) throws(CommandFailure) {
+    /// Who may read what is made.
+    enum Readers {
+        /// A cluster's files: they hold, or log, users' data.
+        case owner
+        /// Reports, as far as the umask allows.
+        case anybody
+
+        var fileMode: mode_t { self == .owner ? PrivateFiles.fileMode : 0o644 }
+        var directoryMode: mode_t { self == .owner ? PrivateFiles.directoryMode : 0o755 }
+    }
+
+    /// Makes a directory and those above it that are missing, durably.
+    static func makeDirectory(_ path: String, for readers: Readers = .owner) throws(CommandFailure) {
         var missing: [String] = []
         var rest = path
         while !rest.isEmpty, !isDirectory(rest) {
@@ -23,20 +35,21 @@ enum LocalFiles {
             rest = String(rest[..<slash])
         }
         for directory in missing.reversed() where !directory.isEmpty {
-            guard mkdir(directory, 0o755) != 0, errno != EEXIST || !isDirectory(directory) else { continue }
-            if errno == EEXIST { errno = ENOTDIR }
-            throw failure("create the directory", path)
+            // Where a file has the name, the way to its parent fails with ENOTDIR.
+            guard PrivateFiles.makeDirectory(directory, mode: readers.directoryMode) else {
+                throw failure("create the directory", path)
+            }
         }
     }
 
     /// Replaces a file as a whole: whoever reads it sees the old text or the new one.
-    static func write(_ text: String, to path: String) throws(CommandFailure) {
+    static func write(_ text: String, to path: String, for readers: Readers = .owner) throws(CommandFailure) {
         let draft = path + ".new"
-        let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, readers.fileMode)
         guard descriptor >= 0 else { throw failure("write", draft) }
         let bytes = Array(text.utf8)
         let written = bytes.withUnsafeBytes { systemWrite(descriptor, $0.baseAddress, $0.count) }
-        let isWhole = written == bytes.count && fsync(descriptor) == 0
+        let isWhole = written == bytes.count && PrivateFiles.sync(descriptor)
         let reason = errno
         close(descriptor)
         errno = reason
@@ -44,6 +57,9 @@ enum LocalFiles {
             let failure = failure("write", path)
             unlink(draft)
             throw failure
+        }
+        guard PrivateFiles.syncName(in: URL(fileURLWithPath: path).deletingLastPathComponent().path) else {
+            throw failure("write", path)
         }
     }
 

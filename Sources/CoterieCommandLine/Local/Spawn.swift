@@ -2,6 +2,7 @@
 // command that started it; standard input from nowhere, output to files; no other descriptor and no signal disposition
 // inherited.
 
+import CoterieFileDisk
 import Foundation
 
 #if canImport(Glibc)
@@ -85,7 +86,7 @@ private final class FileActions {
     }
 
     func open(_ descriptor: Int32, _ path: String, _ flags: Int32) {
-        posix_spawn_file_actions_addopen(raw, descriptor, path, flags, 0o644)
+        posix_spawn_file_actions_addopen(raw, descriptor, path, flags, PrivateFiles.fileMode)
     }
 
     func duplicate(_ from: Int32, _ to: Int32) {

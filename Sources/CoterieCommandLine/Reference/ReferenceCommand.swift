@@ -17,8 +17,8 @@ struct ReferenceCommand: ParsableCommand {
     }
 
     func run() throws {
-        try LocalFiles.makeDirectory(directory)
-        for (name, text) in try Self.pages() { try LocalFiles.write(text, to: "\(directory)/\(name)") }
+        try LocalFiles.makeDirectory(directory, for: .anybody)
+        for (name, text) in try Self.pages() { try LocalFiles.write(text, to: "\(directory)/\(name)", for: .anybody) }
     }
 }
 
