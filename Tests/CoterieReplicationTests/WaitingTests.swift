@@ -81,7 +81,7 @@ import Testing
     @Test func aStartThatTheDiskRefuses() throws {
         let cluster = try TestCluster()
         cluster.kill(2)
-        cluster[2].engine.barrierFailure = .diskFull("told so")
+        cluster[2].engine.barrierFailure = .io("told so")
         cluster.restart(2)
         cluster.pass(.milliseconds(1_200))
         let start = try waits("start", cluster, 2)

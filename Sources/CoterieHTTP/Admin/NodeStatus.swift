@@ -18,7 +18,7 @@ public struct NodeStatus: Codable, Hashable, Sendable {
     public var engine: String
     /// `starting`, `introducing` (the store is empty, the peers are asked why), `refilling` (it was lost) or `serving`.
     public var service = "serving"
-    /// `read-only`, `stalled` or `backlogged`; absent where the disk is well.
+    /// `full`, `read-only`, `stalled` or `backlogged`; absent where the disk is well.
     public var disk: String?
     public var peers: [Peer]
     /// The membership's counters since the start (`probes`, `failed_probes`, `relayed`, `suspicions`, `deaths`, `refutations`,

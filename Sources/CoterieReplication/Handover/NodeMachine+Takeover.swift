@@ -50,7 +50,7 @@ extension NodeMachine {
 
     /// Asks for the next batches, as many at once as the settings allow.
     func askForSlots(_ now: Now, _ effects: inout Effects) {
-        guard !transition.takeovers.isEmpty, transition.changes.isEmpty, service == .serving, diskTakesMore,
+        guard !transition.takeovers.isEmpty, transition.changes.isEmpty, service == .serving, diskTakesTransfers,
             rounds.current > 0
         else { return }
         let busy = Set(transition.asked.values.map { ScanPlace(partition: $0.partition, scan: $0.scan) })

@@ -85,6 +85,7 @@ struct HintDelivery {
     /// The target takes none now: the next try waits, twice as long each time.
     mutating func failed(_ code: ErrorCode, at now: Instant, _ settings: ReplicationSettings) {
         lastRefusal = code
+        if code == .diskFull { window.close() }
         if isWaiting(at: now) { return }  // Of what was on its way together only the first counts.
         let doubled = settings.hintBackoff.nanoseconds << Int64(min(failures, 20))
         until = now + min(TimeSpan(nanoseconds: doubled), settings.hintBackoffMost)

@@ -15,6 +15,9 @@ struct HintWindow: Equatable {
     private var fastest: TimeSpan?
     private var narrowed: Instant?
 
+    /// The target's disk is full: one hint at a time finds out when there is room.
+    mutating func close() { size = 1 }
+
     /// A hint that was sent at that instant has been answered: one more fits, or half as many, once for all that were on
     /// their way together.
     mutating func answered(sentAt: Instant, at now: Instant, atMost most: Int) {

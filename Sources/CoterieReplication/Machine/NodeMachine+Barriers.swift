@@ -126,6 +126,7 @@ extension NodeMachine {
 
     /// Takes one barrier for all that came in this tick, and hands out the disk's work.
     func tickEnded(_ now: Now, _ effects: inout Effects) {
+        tendRoom(now, &effects)
         if !earlyEvents.isEmpty { retryEarlyEvents(now, &effects) }
         if !barriers.safe.isEmpty { acknowledgeSafe(&effects) }
         if rankings.hasWork || keyQueues.hasReleased { continueRankedWrites(now, &effects) }
@@ -313,7 +314,8 @@ extension NodeMachine {
         case .stopped:
             hasStopped = true
             effects.append(.stopped)
-        case .started, .serving: markFailed = true  // Tried again.
+        case .started: startIsUnrecorded(failure, now, &effects)
+        case .serving: markFailed = true  // Tried again.
         case .round: rounds.pending = nil  // Tried again at the next tick of anti-entropy.
         case .adopted(let group, let clock): unrecordedAdoptions.append((group, clock))
         case .fenced(_, let waiting), .writtenOnce(_, let waiting): failed(waiting, failure, now, &effects)

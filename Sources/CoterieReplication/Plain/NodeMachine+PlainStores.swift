@@ -16,7 +16,7 @@ extension NodeMachine {
     @inline(__always)
     var mayStorePlainly: Bool {
         service == .serving && !disk.isBacklogged && corruptKeys.isEmpty && transition.fences.isEmpty
-            && settings.omitted.isEmpty
+            && settings.omitted.isEmpty && hasAmpleRoom
     }
 
     /// Many writes of another coordinator.

@@ -11,7 +11,9 @@ import CoterieWire
 
 /// What is wrong with a node's disk, in the words of its status.
 public enum DiskTrouble: String, Sendable {
-    /// It is full, or has failed.
+    /// New data does not fit; deletes are taken.
+    case full
+    /// It has failed, or has no room even for deletes.
     case readOnly = "read-only"
     /// It has finished no read, or no write, for `diskStalledAfter`.
     case stalled
@@ -38,6 +40,7 @@ struct DiskSilence {
 struct DiskWatch {
     var reads = DiskSilence()
     var writes = DiskSilence()
+    var room = DiskRoom()
     /// `maxDiskBacklogBytes` wait for it: the replica takes no part in requests.
     fileprivate(set) var isBacklogged = false
 }
@@ -46,6 +49,7 @@ extension NodeMachine {
     var diskTrouble: DiskTrouble? {
         if isReadOnly { return .readOnly }
         if disk.isBacklogged { return .backlogged }
+        if disk.room.isFull { return .full }
         return disk.reads.isStalled || disk.writes.isStalled ? .stalled : nil
     }
 

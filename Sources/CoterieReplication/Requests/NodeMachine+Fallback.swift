@@ -64,6 +64,7 @@ extension NodeMachine {
                 throw Failure(
                     .insufficientReplicas,
                     "no owner can be reached, and the update rests on more than this fallback knows (\(observed))")
+            case .lacksRoom: throw noRoom
             case .demands(let why, _): throw Failure(.operationRefused, why)
             }
             let encoded = object.encoded()

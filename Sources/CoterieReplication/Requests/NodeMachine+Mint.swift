@@ -18,6 +18,8 @@ enum MintedWrite {
     case behind(VersionVector)
     /// Other replicas must perform something first: why, and what.
     case demands(String, [TypeDemand])
+    /// The disk has no room for it now.
+    case lacksRoom(RoomDemand)
 }
 
 extension NodeMachine {
@@ -56,6 +58,7 @@ extension NodeMachine {
             try checkAge(of: id)
         }
         try checkSize(of: object, over: local, coordination.rule, coordination.key, &effects)
+        if let demand = roomLacking(for: object, over: local, coordination.key) { return .lacksRoom(demand) }
         counters.discardedSiblings += write.discarded
         let count = write.run.count
         let minted = asFallback ? fallbackMinter.mint(count, in: group) : minter.mint(count, in: group)

@@ -73,6 +73,9 @@ extension NodeMachine {
             return
         }
         if let found = coordination.found {
+            if let demand = roomLacking(toTakeIn: found.object, over: local, coordination.key) {
+                return awaitRoom(demand, coordination, slot, now, &effects)
+            }
             takeIn(found, over: local, coordination, slot, now, &effects)
             return
         }
@@ -96,6 +99,7 @@ extension NodeMachine {
                 counters.repeatedUpdates += 1
                 spread(coordination, local, local.encoded(), nil, keptFor: nil, slot, now, &effects)
             case .behind(let observed): try fetchWhatWasSeen(observed, over: local, coordination, slot, now, &effects)
+            case .lacksRoom(let demand): awaitRoom(demand, coordination, slot, now, &effects)
             case .demands(let why, let demands): try demand(demands, why, coordination, slot, now, &effects)
             }
         } catch {

@@ -42,6 +42,9 @@ final class ToyEngine: StorageEngine {
     var announcements: [StorageEvent] = []
     /// What `apply` throws.
     var refusal: StorageFailure?
+    /// Bytes that a write which adds data may have; nil: any number. Other writes always fit.
+    var room: Int?
+    var isMakingRoom = false
     /// What the next barriers fail with.
     var barrierFailure: StorageFailure?
 
@@ -105,6 +108,9 @@ final class ToyEngine: StorageEngine {
             records[change.name] = change.value.readableBytes == 0 ? nil : change.value
         }
     }
+
+    func hasRoom(for bytes: Int, _ need: RoomNeed) -> Bool { need != .growing || bytes <= room ?? .max }
+    func willHaveRoom(for bytes: Int, _ need: RoomNeed) -> Bool { isMakingRoom }
 
     func barrier(_ strength: BarrierStrength) -> BarrierTicket {
         nextTicket += 1
