@@ -42,6 +42,7 @@ struct SimFlags: ParsableArguments {
     @Flag(help: "Slots are handed over all the time, whatever the seed says.") var layouts = false
     @Flag(help: "With --layouts: members join, leave, are lost and change their weight, too.") var members = false
     @Flag(help: "Two members' disks rot, instead of one at most.") var twoBadDisks = false
+    @Flag(help: "Disks are so small that the run writes them over several times.") var smallDisks = false
     @Flag(help: "Use only Redis keys or maps, and check a value, a counter or a set inside them.")
     var embedded = false
     /// The process that simulates this seed traps: how a crash is told can be tested so.
@@ -62,6 +63,7 @@ struct SimFlags: ParsableArguments {
         options.changesLayouts = layouts
         options.changesMembers = members
         options.hasTwoBadDisks = twoBadDisks
+        options.hasSmallDisks = smallDisks
         options.isEmbedded = embedded
         return options
     }
@@ -74,6 +76,7 @@ struct SimFlags: ParsableArguments {
         if layouts { words.append("--layouts") }
         if members { words.append("--members") }
         if twoBadDisks { words.append("--two-bad-disks") }
+        if smallDisks { words.append("--small-disks") }
         if embedded { words.append("--embedded") }
         if let trapAt { words += ["--trap-at", "\(trapAt)"] }
         return words

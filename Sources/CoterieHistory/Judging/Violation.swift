@@ -20,6 +20,7 @@ public enum Checker: String, Hashable, Sendable, CaseIterable {
     case receipts
     case layouts
     case listings
+    case space
 }
 
 /// A law that was broken.

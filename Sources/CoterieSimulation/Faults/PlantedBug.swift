@@ -78,7 +78,7 @@ public struct PlantedBug: Sendable {
             PlantedBug(.heedlessVoter, .layouts, changesLayouts: true, within: 60),
             PlantedBug(.shortListing, .listings, within: 20),
             PlantedBug(.shortProjection, .counters, isEmbedded: true, within: 60),
-            PlantedBug(.shortDelta, within: 60),
+            PlantedBug(.shortDelta, within: 60), .ignoredFreeSpace,
             PlantedBug(.droppedNote, .resurrection, isEmbedded: true, within: 300),
             PlantedBug("unrecognisedRepeat", .recognising, of: .counter, .counters, within: 60),
             PlantedBug("unseenRemove", .takingIn, of: .set, .sets, within: 60),

@@ -111,6 +111,7 @@ extension World {
         for number in faults.activeNumbers { endFault(number) }
         for node in nodes {
             node.disk.faults = SimulatedDisk.Faults()
+            enlarge(node.disk)
             if node.state == .down {
                 start(node)
             } else if node.needsRestart {

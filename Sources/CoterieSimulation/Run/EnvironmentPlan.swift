@@ -36,6 +36,10 @@ public struct DiskPlan: Hashable, Sendable {
     public var blockingReads = 0
     /// How many reads at once; production has two.
     public var readers = 2
+    /// Bytes, until the faults end; nil: any number.
+    public var size: Int?
+    /// False is a mutant: the store notices only when the disk is full.
+    public var tellsFreeSpace = true
 
     public init() {}
 }

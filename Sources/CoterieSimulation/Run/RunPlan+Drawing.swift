@@ -56,6 +56,8 @@ extension RunPlan {
         awaitsRest = ends.chance(1, in: 8)
         var rots = draws.split()
         if options.hasTwoBadDisks { drawTwoBadDisks(&rots) }
+        var sizes = SeededGenerator(seed: seed ^ 0x5370_6163_6521_0000)
+        if options.hasSmallDisks { drawSmallDisks(&sizes) }
         giveProbesTime()
         giveReclaimingTime()
         workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)

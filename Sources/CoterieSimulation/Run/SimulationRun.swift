@@ -25,6 +25,8 @@ public struct SimulationRun: Sendable {
         public var changesMembers = false
         /// Two members' disks rot, whatever the seed says.
         public var hasTwoBadDisks = false
+        /// Disks have a size that the run writes several times over.
+        public var hasSmallDisks = false
         /// All keys are those of Redis or maps, and are judged by what they keep inside (``Embedding``).
         public var isEmbedded = false
         /// Whether somebody lists buckets meanwhile, where the seed says so. Seeds that were kept before anybody did go without.

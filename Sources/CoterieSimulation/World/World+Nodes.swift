@@ -24,10 +24,11 @@ extension World {
     }
 
     func newDisk() -> SimulatedDisk {
-        let disk = SimulatedDisk(seed: diskDraws.next())
+        let disk = SimulatedDisk(seed: diskDraws.next(), size: plan.disk.size, tellsFreeSpace: plan.disk.tellsFreeSpace)
         // In the end the world itself reads what the replicas hold.
         let isHealed = stage == .healing || stage == .converging
         disk.faults.blockingReads = isHealed ? 0 : plan.disk.blockingReads
+        if isHealed { enlarge(disk) }
         return disk
     }
 
@@ -286,6 +287,7 @@ extension World {
         case .partitionEmptied(let partition): hasEmptied(partition, node)
         case .dismissed: askToStop(node.member.number, nil)
         case .writesRefused(let failure):
+            checkRefusal(failure, of: node)
             if case .io = failure, !node.needsRestart {
                 node.needsRestart = true
                 let after = Int64(processDraws.below(500_000_000))
