@@ -1,5 +1,5 @@
 // A key as Redis' clients know it: a string, a hash, a set, a sorted set or a HyperLogLog, whatever it was first made as
-// (<doc:Redis>).
+// (docs/clients/redis.md).
 //
 // What is assigned is a register; members are those of an observed-remove set; sketches restate. Additions are *tallies*: all
 // that one replica has added to a cell is one number under one dot, restated with each addition, so that a counter stays as

@@ -126,7 +126,7 @@ public protocol ReplicatedType: Labelling {
     static func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool
 
     /// A change that makes the object smaller, or is a step towards that, and changes no value; nil where there is nothing
-    /// to gain now. Only types whose state grows with their operations have one (<doc:Types>, "Folding").
+    /// to gain now. Only types whose state grows with their operations have one (docs/internals/types.md, "Folding").
     static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange?
 
     /// Whether a client's context has seen all that was folded, or is about to be. An operation that takes away what its
