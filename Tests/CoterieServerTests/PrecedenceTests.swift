@@ -73,7 +73,7 @@ import Testing
     @Test func theStoreTakesKeysAndObjectsThatRequestsMayMake() throws {
         let settings = try load("limits: {maxKeyBytes: 8KiB, maxFrameBytes: 128MiB}\n").settings
         #expect(settings.storage.limits.maxKeyBytes >= 8 << 10 + 1 << 10 + 128)
-        #expect(settings.storage.limits.maxValueBytes == 128 << 20)
+        #expect(settings.storage.limits.maxValueBytes == 768 << 20, "merges may outgrow a frame")
         #expect(settings.storage.problem == nil)
     }
 }

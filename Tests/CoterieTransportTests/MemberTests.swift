@@ -268,9 +268,10 @@ struct MemberTests {
         let message = Message.fetchReply(FetchReply(exchange: 1, epoch: Epoch(1), status: .object(object)))
         #expect(try await nodes[0].run { $0.network.send(message, to: MemberNumber(2)) })
         try await nodes[1].waitFor(.received(message, .member(m1)))
-        let tooLong = Message.fetchReply(
+        let overAFrame = Message.fetchReply(
             FetchReply(exchange: 1, epoch: Epoch(1), status: .object(ByteBuffer(repeating: 7, count: 64 << 20))))
-        #expect(try await nodes[0].run { !$0.network.send(tooLong, to: MemberNumber(2)) })
+        #expect(try await nodes[0].run { $0.network.send(overAFrame, to: MemberNumber(2)) })
+        try await nodes[1].waitFor(.received(overAFrame, .member(m1)))
         #expect(try await nodes[0].statistics().peers[0].isConnected)
         for node in nodes { try await node.stop() }
     }

@@ -194,8 +194,8 @@ extension NodeSettings {
     fileprivate mutating func deriveStorageLimits() {
         storage.limits.maxKeyBytes = min(
             limits.maxTypeBytes + limits.maxBucketBytes + limits.maxKeyBytes + Self.keyOverhead, Self.longestStoredKey)
-        storage.limits.maxValueBytes = limits.maxFrameBytes
-        storage.limits.maxBatchBytes = max(limits.maxFrameBytes * 2, 64 << 20)
+        storage.limits.maxValueBytes = Limits.maxMergedObjectBytes
+        storage.limits.maxBatchBytes = Limits.maxMessageBytes
     }
 
     /// Checks values and relations of settings for nodes that are started later.
