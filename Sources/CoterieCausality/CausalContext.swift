@@ -82,14 +82,14 @@ public struct CausalContext: Hashable, Sendable {
         }
     }
 
-    /// Takes the printable form.
+    /// Takes the printable form, or standard base64 with padding, which Riak's HTTP API uses.
     public init(text: String, limits: Limits = .standard) throws(ContextError) {
         let size = text.utf8.count
         let estimate = size / 4 * 3
         guard estimate <= limits.maximumBytes else { throw .tooLarge(bytes: estimate, limit: limits.maximumBytes) }
         let bytes: ByteBuffer
         do {
-            bytes = try Base64URL.decode(text)
+            bytes = try Base64URL.decode(Self.urlSafe(text))
         } catch {
             switch error {
             case .badCharacter(let byte, let offset): throw .badAlphabet(byte: byte, offset: offset)
@@ -97,6 +97,14 @@ public struct CausalContext: Hashable, Sendable {
             }
         }
         try self.init(decoding: bytes, limits: limits)
+    }
+
+    private static func urlSafe(_ text: String) -> String {
+        var bytes = text.utf8.map {
+            $0 == UInt8(ascii: "+") ? UInt8(ascii: "-") : $0 == UInt8(ascii: "/") ? UInt8(ascii: "_") : $0
+        }
+        while bytes.last == UInt8(ascii: "=") { bytes.removeLast() }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     /// Whether bytes with a wrong checksum are the front of a longer context: a better answer than "wrong checksum".
@@ -124,7 +132,7 @@ extension CausalContext: CustomStringConvertible {
 
 /// Why a context from outside was refused.
 public enum ContextError: Error, Hashable, Sendable {
-    /// A byte of the text outside of `A-Z a-z 0-9 - _`.
+    /// A byte of the text outside of both base64 alphabets.
     case badAlphabet(byte: UInt8, offset: Int)
     case badChecksum
     case unknownVersion(UInt8, newest: UInt8)
@@ -151,8 +159,8 @@ extension ContextError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .badAlphabet(let byte, let offset):
-            "causal context: byte 0x\(String(byte, radix: 16)) at offset \(offset) is not base64url "
-                + "(A-Z a-z 0-9 - _, no padding)"
+            "causal context: byte 0x\(String(byte, radix: 16)) at offset \(offset) is not base64 "
+                + "(A-Z a-z 0-9 - _ + /)"
         case .badChecksum: "causal context: the checksum does not match; send the context unchanged as it was given"
         case .unknownVersion(let version, let newest):
             "causal context: format version \(version), this node reads 1 to \(newest)"

@@ -13,7 +13,7 @@ public struct ProtobufReader {
     @usableFromInline var end: Int
     /// Of the field that `next` came to: its number times eight, and its wire type.
     @usableFromInline var tag = 0
-    /// What stands right behind the tag: a varint's value, or the length of what is delimited by one.
+    /// What stands right behind the tag: a varint's value, or the length of what is delimited by one, or of a group.
     @usableFromInline var number: UInt64 = 0
 
     @inlinable public init(_ bytes: consuming ByteBuffer) {
@@ -53,15 +53,47 @@ public struct ProtobufReader {
         if readWord() { return }
         var place = position
         guard let next = varint(at: &place) else { throw .truncated(field: field) }
-        guard let type = ProtobufWireType(rawValue: UInt8(next & 7)), next >> 3 > 0, next >> 3 < 1 << 29 else {
-            throw .badTag(next)
+        guard next >> 3 > 0, next >> 3 < 1 << 29 else { throw .badTag(next) }
+        if next & 7 == Self.startGroup {
+            number = UInt64(try endOfGroup(next >> 3, from: place) - place)
+            (tag, position) = (Int(next), place)
+            return
         }
+        guard let type = ProtobufWireType(rawValue: UInt8(next & 7)) else { throw .badTag(next) }
         if type == .varint || type == .lengthDelimited {
             guard let value = varint(at: &place) else { throw .truncated(field: Int(next >> 3)) }
             number = value
         }
         tag = Int(next)
         position = place
+    }
+
+    /// The wire types around a group. No schema here has groups, but an unknown field may be one.
+    private static let startGroup: UInt64 = 3, endGroup: UInt64 = 4
+    /// The limit of Google's decoders.
+    private static let maxGroupDepth = 100
+
+    /// Where the group ends whose fields begin at `start`: behind its end tag.
+    private func endOfGroup(_ field: UInt64, from start: Int) throws(ProtobufError) -> Int {
+        var inner = self
+        inner.position = start
+        var open = [field]
+        while let innermost = open.last {
+            var place = inner.position
+            guard let next = varint(at: &place) else { throw .truncated(field: Int(field)) }
+            if next == innermost << 3 | Self.endGroup {
+                open.removeLast()
+                inner.position = place
+            } else if next & 7 == Self.startGroup {
+                guard open.count < Self.maxGroupDepth else { throw .badTag(next) }
+                open.append(next >> 3)
+                inner.position = place
+            } else {
+                try inner.readLong()
+                try inner.skip()
+            }
+        }
+        return inner.position
     }
 
     /// A tag of one byte, with its varint if that has up to eight: at once, not byte by byte. False, and nothing read, of all others.
@@ -208,9 +240,9 @@ public struct ProtobufReader {
     public mutating func skip() throws(ProtobufError) {
         let length: UInt64 =
             switch ProtobufWireType(rawValue: UInt8(tag & 7)) {
-            case .varint, nil: 0
+            case .varint: 0
             case .fixed64: 8
-            case .lengthDelimited: number
+            case .lengthDelimited, nil: number  // nil: a group
             case .fixed32: 4
             }
         _ = try pass(length)

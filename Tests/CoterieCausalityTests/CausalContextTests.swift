@@ -69,8 +69,8 @@ import Testing
     @Test func theErrorsSayWhatIsWrong() throws {
         #expect(error(of: "") == .truncated(bytes: 0))
         #expect(error(of: "AQBY wiO-") == .badAlphabet(byte: 0x20, offset: 4))
-        #expect(error(of: one.text + "=") == .badAlphabet(byte: 0x3d, offset: one.text.utf8.count))
-        #expect(error(of: "AQBY+iO-") == .badAlphabet(byte: 0x2b, offset: 4))
+        #expect(error(of: "AQBY=iO-") == .badAlphabet(byte: 0x3d, offset: 4))
+        #expect(error(of: "AQBY.iO-") == .badAlphabet(byte: 0x2e, offset: 4))
         #expect(error(of: "AQBYwiO_") == .badChecksum)
         #expect(error(of: "AgBYwiO-") == .unknownVersion(2, newest: 1))
         #expect(error(of: "AABYwiO-") == .unknownVersion(0, newest: 1))
