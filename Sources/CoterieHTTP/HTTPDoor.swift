@@ -37,6 +37,11 @@ public struct HTTPDoor: Sendable {
         public var lingerTimeout = TimeSpan.seconds(2)
         /// How long requests in progress may take once the door stops.
         public var stopTimeout = TimeSpan.seconds(10)
+        /// Host names under which the node answers, beside IP addresses, `localhost` and the members' own: a proxy's, for
+        /// example. `*` allows every name.
+        public var allowedHosts: [String] = []
+        /// Origins such as `https://app.example.com` whose pages may use the node from a browser.
+        public var allowedOrigins: [String] = []
 
         public init() {}
     }
@@ -127,7 +132,9 @@ public struct HTTPDoor: Sendable {
         if quiet.logLevel < .notice { quiet.logLevel = .notice }
         return Application(
             responder: DoorResponder(
-                routes: Routes(gateway: gateway, drawName: drawName), settings: settings, registry: registry,
+                routes: Routes(
+                    gateway: gateway, drawName: drawName, sites: TrustedSites(settings, listenHost: bind.host)),
+                settings: settings, registry: registry,
                 budget: ByteBudget(limit: settings.maxBodyBytes), tracer: tracer),
             server: .http1(
                 configuration: HTTP1Channel.Configuration(

@@ -27,17 +27,13 @@ package enum RiakConventions {
         var seen: Set<NamedValue> = []
         for entry in entries {
             let entry = try index(entry)
-            if seen.insert(entry).inserted { found.append(entry) }
+            if seen.insert(NamedValue(entry.name.lowercased(), entry.value)).inserted { found.append(entry) }
         }
         return found
     }
 
     private static func index(_ entry: NamedValue) throws(Refusal) -> NamedValue {
-        let isInteger = entry.name.hasSuffix("_int")
-        guard isInteger || entry.name.hasSuffix("_bin"), entry.name.utf8.count > 4 else {
-            throw Refusal(
-                text: "Unknown field type for field: '\(printable(entry.name))'; an index's name ends in _bin or _int")
-        }
+        let isInteger = try isInteger(index: entry.name)
         if !isInteger { return entry }
         guard let number = Int64(entry.value) else {
             throw Refusal(
@@ -45,6 +41,42 @@ package enum RiakConventions {
                     + "an index ending in _int takes a decimal integer of 64 bits")
         }
         return NamedValue(entry.name, String(number))
+    }
+
+    /// Whether an index's terms are numbers, by the end of its name, in any case.
+    private static func isInteger(index name: String) throws(Refusal) -> Bool {
+        let suffix = name.suffix(4).lowercased()
+        guard suffix == "_int" || suffix == "_bin", name.utf8.count > 4 else {
+            throw Refusal(
+                text: "Unknown field type for field: '\(printable(name))'; an index's name ends in _bin or _int")
+        }
+        return suffix == "_int"
+    }
+
+    /// The range that an index query asks for.
+    package static func range(index: ByteBuffer, least: ByteBuffer, greatest: ByteBuffer) throws(Refusal) -> IndexRange
+    {
+        let name = String(buffer: index)
+        let builtIn = ByteBuffer(string: name.lowercased())
+        if builtIn == IndexRange.keys || builtIn == IndexRange.bucket {
+            return IndexRange(index: builtIn, least: least, greatest: greatest)
+        }
+        if try isInteger(index: name) {
+            for term in [least, greatest].map({ String(buffer: $0) }) where Int64(term) == nil {
+                throw Refusal(
+                    text: "\"\(printable(term))\" is no term of \(printable(name)): its terms are whole numbers")
+            }
+        }
+        return IndexRange(index: index, least: least, greatest: greatest)
+    }
+
+    /// Riak takes a quorum of 0, and its Go client sends w=0 and dw=0 where the program chose nothing. Riak then still waits
+    /// for a durable copy. So 0 means the bucket's quorum here, and dw=0 beside w=0 does not turn durability off.
+    package static func replaceZeroQuorums(in options: inout RequestOptions) {
+        if options.r == .count(0) { options.r = nil }
+        guard options.w == .count(0) else { return }
+        options.w = nil
+        if options.dw == .count(0) { options.dw = nil }
     }
 
     /// A text that properties cannot be set to, an entry that no index has, or a value that cannot be shown.

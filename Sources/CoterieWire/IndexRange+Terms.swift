@@ -14,15 +14,21 @@ extension IndexRange {
     /// Whether terms are told where they are asked for: those of the indexes that are there by themselves say nothing new.
     public var tellsTerms: Bool { index != Self.keys && index != Self.bucket }
 
-    private var isNumeric: Bool { index.readableBytesView.suffix(4).elementsEqual("_int".utf8) }
+    private var isNumeric: Bool {
+        index.readableBytesView.suffix(4).elementsEqual("_int".utf8) {
+            $0 == $1 || ($1 != UInt8(ascii: "_") && $0 | 0x20 == $1)
+        }
+    }
 
     /// The terms within the range that a stored value has; none where the payload is no value with metadata.
     public func terms(of payload: ByteBuffer, key: ByteBuffer) -> [ByteBuffer] {
         if index == Self.keys { return contains(key) ? [key] : [] }
         if index == Self.bucket { return [least] }
         guard let content = try? Content(decoding: payload), !content.indexes.isEmpty else { return [] }
+        // Names have no case, as in Riak, whatever case a value was stored with.
+        guard let name = String(validating: index.readableBytesView, as: UTF8.self)?.lowercased() else { return [] }
         return content.indexes.compactMap { entry in
-            guard index.readableBytesView.elementsEqual(entry.name.utf8) else { return nil }
+            guard name.utf8.elementsEqual(entry.name.lowercased().utf8) else { return nil }
             let term = ByteBuffer(string: entry.value)
             return contains(term) ? term : nil
         }

@@ -45,7 +45,7 @@ private struct Target {
         let size = value.readableBytes
         var http = ByteBuffer(
             string:
-                "PUT /buckets/b/keys/\(key) HTTP/1.1\r\nHost: t\r\nContent-Type: text/plain\r\nContent-Length: \(size)\r\n\r\n"
+                "PUT /buckets/b/keys/\(key) HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: \(size)\r\n\r\n"
         )
         http.writeImmutableBuffer(value)
         var resp = ByteBuffer(string: "*3\r\n$3\r\nSET\r\n$\(key.utf8.count)\r\n\(key)\r\n$\(size)\r\n")
@@ -148,7 +148,7 @@ struct HostileClientTests {
             for _ in 0 ..< 20 { open.append(try await connect(target.resp, sending: gets)) }
             // Thousands of pages over HTTP.
             let page = ByteBuffer(
-                string: String(repeating: "GET /stats HTTP/1.1\r\nHost: t\r\n\r\n", count: 5_000))
+                string: String(repeating: "GET /stats HTTP/1.1\r\nHost: localhost\r\n\r\n", count: 5_000))
             for _ in 0 ..< 20 { open.append(try await connect(target.http, sending: page)) }
             // 8 MiB each of requests that have no end.
             let half = String(repeating: "h", count: 8 << 20)

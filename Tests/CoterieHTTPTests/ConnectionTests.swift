@@ -40,7 +40,8 @@ import Testing
         try await withDoor(node) { port in
             try await RawConnection.with(port: port) { connection in
                 try await connection.send(
-                    "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: t\r\nContent-Type: a/b\r\nContent-Length: 1001\r\n\r\nx")
+                    "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: localhost\r\nContent-Type: a/b\r\nContent-Length: 1001\r\n\r\nx"
+                )
                 let answer = try await connection.answer()
                 #expect(answer.status == 413)
                 #expect(answer["Connection"] == "close")
@@ -56,7 +57,7 @@ import Testing
         try await withDoor(node) { port in
             try await RawConnection.with(port: port) { connection in
                 try await connection.send(
-                    "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: t\r\nContent-Type: a/b\r\n"
+                    "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: localhost\r\nContent-Type: a/b\r\n"
                         + "Transfer-Encoding: chunked\r\n\r\n"
                 )
                 let chunk = String(repeating: "x", count: 400)
@@ -65,7 +66,7 @@ import Testing
             }
             try await RawConnection.with(port: port) { connection in
                 try await connection.send(
-                    "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: t\r\nContent-Type: a/b\r\n"
+                    "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: localhost\r\nContent-Type: a/b\r\n"
                         + "Transfer-Encoding: chunked\r\n\r\n"
                         + "3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n")
                 #expect(try await connection.answer().status == 204)
@@ -123,7 +124,8 @@ import Testing
         let node = FakeNode(limits: small)
         try await withDoor(node) { port in
             try await RawConnection.with(port: port) { connection in
-                let head = "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: t\r\nContent-Type: a/b\r\nExpect: 100-continue\r\n"
+                let head =
+                    "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: localhost\r\nContent-Type: a/b\r\nExpect: 100-continue\r\n"
                 try await connection.send(head + "Content-Length: 3\r\n\r\n")
                 #expect(try await connection.answer().statusLine == "HTTP/1.1 100 Continue")
                 try await connection.send("abc")
@@ -141,7 +143,7 @@ import Testing
             for framing in ["Content-Length: 10\r\n\r\nabc", "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n"] {
                 try await RawConnection.with(port: port) { connection in
                     try await connection.send(
-                        "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: t\r\nContent-Type: a/b\r\n\(framing)")
+                        "PUT /buckets/b/keys/k HTTP/1.1\r\nHost: localhost\r\nContent-Type: a/b\r\n\(framing)")
                 }
             }
             try await RawConnection.with(port: port) { connection in
@@ -160,7 +162,7 @@ import Testing
         try await withDoor(node, settings: settings) { port in
             try await RawConnection.with(port: port) { connection in
                 try await connection.send(
-                    "\(line) HTTP/1.1\r\nHost: t\r\nContent-Type: a/b\r\nContent-Length: 10\r\n\r\nabc")
+                    "\(line) HTTP/1.1\r\nHost: localhost\r\nContent-Type: a/b\r\nContent-Length: 10\r\n\r\nabc")
                 #expect(try await connection.isAtEnd())
             }
         }
@@ -189,7 +191,7 @@ import Testing
         try await withDoor(FakeNode(), settings: settings) { port in
             try await RawConnection.with(port: port) { connection in
                 // Its time may be over before it has begun.
-                try? await connection.send("GET /ping HTTP/1.1\r\nHost: t\r\nX-Slow: ")
+                try? await connection.send("GET /ping HTTP/1.1\r\nHost: localhost\r\nX-Slow: ")
                 let ended = try await connection.isAtEnd()
                 #expect(ended)
             }

@@ -79,7 +79,7 @@ private struct Mutator {
     mutating func bytes() -> ByteBuffer {
         var out = ByteBuffer()
         for _ in 0 ..< 1 + generator.below(3) {
-            out.writeString("\(method().rawValue) \(target()) HTTP/1.\(generator.below(3))\r\n")
+            out.writeString("\(method().rawValue) \(target()) HTTP/1.\(generator.below(3))\r\nHost: localhost\r\n")
             for field in headers() { out.writeString("\(field.name): \(text())\r\n") }
             out.writeString("\r\n")
             out.writeString(generator.pick(Self.bodies) ?? "")

@@ -60,7 +60,8 @@ struct RawConnection {
 
     /// Sends a request, with a Host and, where there is a body, its Content-Length.
     func request(_ line: String, _ headers: [String] = [], body: ByteBuffer? = nil) async throws {
-        var out = ByteBuffer(string: "\(line) HTTP/1.1\r\nHost: t\r\n")
+        var out = ByteBuffer(string: "\(line) HTTP/1.1\r\n")
+        if !headers.contains(where: { $0.hasPrefix("Host:") }) { out.writeString("Host: localhost\r\n") }
         for header in headers { out.writeString("\(header)\r\n") }
         if let body { out.writeString("Content-Length: \(body.readableBytes)\r\n") }
         out.writeString("\r\n")
@@ -93,6 +94,9 @@ struct RawConnection {
                 received.moveReaderIndex(forwardBy: 2)
                 if length == 0 { break }
             }
+        } else if hasBody, answer.statusLine.hasPrefix("HTTP/1.0"), answer["Content-Length"] == nil {
+            while let next = try await inbound.next() { received.writeImmutableBuffer(next) }
+            answer.body = received.readSlice(length: received.readableBytes) ?? ByteBuffer()
         } else if hasBody {
             guard let length = answer["Content-Length"].flatMap({ Int($0) }) else {
                 throw WireError(what: "no length: \(answer)")

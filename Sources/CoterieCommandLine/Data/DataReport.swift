@@ -1,4 +1,4 @@
-// Answers as JSON: the same fields as the HTTP door's `Accept: application/json` (CoterieHTTP, ObjectJSON).
+// Answers as JSON: the same fields as HTTP's `application/vnd.coterie.object+json` (CoterieHTTP, ObjectJSON).
 
 import CoterieClient
 import CoteriePrimitives

@@ -144,7 +144,8 @@ extension CartPage {
               return { context: found.context || null,
                 siblings: [items.map(([name, count]) => ({ item: name.slice(0, -8), count }))] };
             }
-            const answer = await call(this.member, "GET", path("keys") + "?r=1", undefined, { Accept: "application/json" });
+            const answer = await call(this.member, "GET", path("keys") + "?r=1", undefined,
+              { Accept: "application/vnd.coterie.object+json" });
             if (answer.status === 404) return { context: null, siblings: [] };
             const found = JSON.parse(answer.text);
             return { context: found.context,

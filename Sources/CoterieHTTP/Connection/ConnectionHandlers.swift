@@ -19,6 +19,11 @@ final class RegisteringHandler: ChannelInboundHandler, RemovableChannelHandler {
     func handlerAdded(context: ChannelHandlerContext) {
         // Before all others, where bytes leave the pipeline as they are.
         try? context.pipeline.syncOperations.addHandler(InterimAnswerHandler(), position: .first)
+        do {
+            try WireDetailsHandler.add(to: context.pipeline.syncOperations)
+        } catch {
+            context.close(promise: nil)
+        }
         registry.add(context.channel)
     }
 

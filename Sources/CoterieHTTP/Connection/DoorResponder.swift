@@ -38,19 +38,25 @@ struct DoorResponder: HTTPResponder {
     }
 
     private func answer(_ request: Request, _ context: DoorContext) async throws -> Response {
-        let reader = RequestBodyReader(request, channel: context.channel, timeout: settings.bodyTimeout, budget: budget)
+        let head = RequestHead(request.head)
+        let reader = RequestBodyReader(
+            request, expectsContinue: head.expectsContinue, channel: context.channel, timeout: settings.bodyTimeout,
+            budget: budget)
         var call = Call(method: request.method, target: request.head.path ?? "")
         call.headers = request.headers
+        call.host = request.head.authority
+        call.hasInvalidUTF8 = head.details.contains(.invalidUTF8)
+        call.problem = head.problem
         call.body = { try await reader.collect($0) }
         var answer = try await routes.answer(call)
-        // The server itself knows this word in lower case only, and alone.
-        if let wish = request.headers[.connection], wish != "close",
-            wish.lowercased().split(separator: ",").contains(where: { $0.trimmed() == "close" })
-        {
-            answer.closesConnection = true
-        }
+        // Without chunks only the end of the connection can end a body of unknown length.
+        if !head.keepsAlive || (head.isHTTP10 && answer.more != nil) { answer.closesConnection = true }
         if !answer.closesConnection, await !reader.discardUnread() { answer.closesConnection = true }
-        if answer.closesConnection || registry.isStopping { answer.headers[.connection] = "close" }
+        if answer.closesConnection || registry.isStopping {
+            answer.headers[.connection] = "close"
+        } else if head.isHTTP10 {
+            answer.headers[.connection] = "keep-alive"
+        }
         if let more = answer.more, request.method != .head {
             let closes = answer.closesConnection
             let body = ResponseBody { writer in
@@ -62,7 +68,7 @@ struct DoorResponder: HTTPResponder {
             return Response(status: answer.status, headers: answer.headers, body: body)
         }
         var body = ResponseBody(byteBuffer: answer.body)
-        answer.headers[.contentLength] = String(answer.body.readableBytes)
+        answer.headers[.contentLength] = String(try await answer.length())
         if request.method == .head { body = ResponseBody() }
         if answer.closesConnection {
             body = ending(context.channel, behind: request.method == .head ? nil : answer.body)

@@ -14,6 +14,7 @@ import Synchronization
 final class RequestBodyReader: Sendable {
     private let body: RequestBody
     private let headers: HTTPFields
+    private let expectsContinue: Bool
     private let channel: any Channel
     private let timeout: TimeSpan
     private let budget: ByteBudget
@@ -23,9 +24,10 @@ final class RequestBodyReader: Sendable {
     /// Memory taken ahead of the bytes by what a header claims.
     private static let trustedBytes = 1 << 20
 
-    init(_ request: Request, channel: any Channel, timeout: TimeSpan, budget: ByteBudget) {
+    init(_ request: Request, expectsContinue: Bool, channel: any Channel, timeout: TimeSpan, budget: ByteBudget) {
         body = request.body
         headers = request.headers
+        self.expectsContinue = expectsContinue
         self.channel = channel
         self.timeout = timeout
         self.budget = budget
@@ -43,7 +45,7 @@ final class RequestBodyReader: Sendable {
         if headers[.transferEncoding] != nil { return false }
         if headers[.contentLength] ?? "0" == "0" { return true }
         // Who waits for leave to send it does not get that.
-        if headers[.expect] != nil { return false }
+        if expectsContinue { return false }
         return (try? await collect(Self.mostDiscarded)) != nil
     }
 
@@ -51,7 +53,7 @@ final class RequestBodyReader: Sendable {
         isAsked.withLock { $0 = true }
         let declared = headers[.contentLength].flatMap { Int($0) }
         if let declared, declared > limit.bytes { throw limit.exceeded }
-        if headers[.expect]?.lowercased() == "100-continue" { InterimAnswerHandler.writeContinue(on: channel) }
+        if expectsContinue { InterimAnswerHandler.writeContinue(on: channel) }
         // A client that sends byte by byte keeps the connection alive for ever: the whole body has one deadline.
         let channel = channel
         let deadline = channel.eventLoop.scheduleTask(in: .nanoseconds(timeout.nanoseconds)) {

@@ -217,6 +217,13 @@ extension TypeJSON {
 
     /// A name, an underscore, a type.
     static func field(_ text: String, _ place: JSONPlace) throws(TypeJSONError) -> Field {
+        guard text.hasSuffix(base64Mark) else { return try plainField(text, place) }
+        let encoded = try plainField(String(text.dropLast(base64Mark.count)), place)
+        let name = try bytes(.object(["base64": .string(String(buffer: encoded.name))]), at: place)
+        return Field(name, type: encoded.type)
+    }
+
+    private static func plainField(_ text: String, _ place: JSONPlace) throws(TypeJSONError) -> Field {
         guard let mark = text.lastIndex(of: "_"), fieldTypes.contains(String(text[text.index(after: mark)...])) else {
             throw TypeJSONError(
                 place,

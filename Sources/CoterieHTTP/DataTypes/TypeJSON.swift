@@ -120,6 +120,13 @@ extension TypeJSON {
         return json(base64: bytes)
     }
 
+    /// Ends the name of a map's field that is written in base64: `/w==_counter;base64`. No type ends so.
+    static let base64Mark = ";base64"
+
+    static func base64Name(of field: Field) -> String {
+        "\(Data(field.name.readableBytesView).base64EncodedString())_\(field.type)\(base64Mark)"
+    }
+
     static func json(base64 bytes: ByteBuffer) -> JSONValue {
         .object(["base64": .string(Data(bytes.readableBytesView).base64EncodedString())])
     }

@@ -34,8 +34,10 @@ extension TypeJSON {
     private static func map(_ value: MapValue) throws(TypeFault) -> JSONValue {
         var members: [String: JSONValue] = [:]
         for entry in value.entries {
-            // A name that is not UTF-8 can be shown so, and not be sent.
-            let name = "\(String(buffer: entry.field.name))_\(entry.field.type)"
+            let text = String(validating: entry.field.name.readableBytesView, as: UTF8.self)
+            var name = "\(text ?? "")_\(entry.field.type)"
+            // Swift's strings, and so the members, are equal where Unicode calls them equivalent.
+            if text == nil || members[name] != nil { name = base64Name(of: entry.field) }
             members[name] = try self.value(entry.value, of: entry.field.type)
         }
         return .object(members)

@@ -36,6 +36,11 @@ enum EntityTags: Hashable, Sendable {
         text.count >= 2 && text.hasPrefix("\"") && text.hasSuffix("\"") ? String(text.dropFirst().dropLast()) : text
     }
 
+    /// The vtag behind an entity tag: a write's condition may name the value by the tag of its envelope.
+    static func vtag(_ tag: String) -> String {
+        tag.hasSuffix(ObjectJSON.tagSuffix) ? String(tag.dropLast(ObjectJSON.tagSuffix.count)) : tag
+    }
+
     func matches(_ tag: String) -> Bool {
         switch self {
         case .any: true
@@ -55,18 +60,14 @@ struct Conditions: Sendable {
     init(_ headers: HTTPFields, limits: Limits) throws(Problem) {
         ifMatch = headers[.ifMatch].map { EntityTags($0, isStrong: true) }
         ifNoneMatch = headers[.ifNoneMatch].map { EntityTags($0, isStrong: false) }
-        ifModifiedSince = try Self.date(headers, .ifModifiedSince)
-        ifUnmodifiedSince = try Self.date(headers, .ifUnmodifiedSince)
+        ifModifiedSince = Self.date(headers, .ifModifiedSince)
+        ifUnmodifiedSince = Self.date(headers, .ifUnmodifiedSince)
         ifNotModified = try headers.context(.ifNotModified, limits: limits)
     }
 
-    private static func date(_ headers: HTTPFields, _ name: HTTPField.Name) throws(Problem) -> WallTime? {
-        guard let text = headers[name] else { return nil }
-        guard let time = HTTPDate.parse(text.trimmed()) else {
-            throw .bad(
-                "\(name.rawName) must be a date such as Sun, 06 Nov 1994 08:49:37 GMT, not \"\(printable(text))\"")
-        }
-        return time
+    /// A header that is not a date is ignored (RFC 9110, sections 13.1.3 and 13.1.4).
+    private static func date(_ headers: HTTPFields, _ name: HTTPField.Name) -> WallTime? {
+        headers[name].flatMap { HTTPDate.parse($0.trimmed()) }
     }
 
     /// What a read with these headers answers.
@@ -78,14 +79,13 @@ struct Conditions: Sendable {
         case failed(String)
     }
 
-    /// Evaluates a read's answer, in the order of RFC 9110, section 13.2.2; `tag` is nil where there is nothing.
-    func verdict(tag: String?, modified: WallTime?) -> Verdict {
+    /// Evaluates a read's answer, in the order of RFC 9110, section 13.2.2.
+    func verdict(tag: String, modified: WallTime?) -> Verdict {
         if let ifMatch {
-            guard let tag, ifMatch.matches(tag) else { return .failed("If-Match") }
-        } else if let since = ifUnmodifiedSince, tag != nil, let modified, Self.isAfter(modified, since) {
+            guard ifMatch.matches(tag) else { return .failed("If-Match") }
+        } else if let since = ifUnmodifiedSince, let modified, Self.isAfter(modified, since) {
             return .failed("If-Unmodified-Since")
         }
-        guard let tag else { return .proceed }
         if let ifNoneMatch { return ifNoneMatch.matches(tag) ? .notModified : .proceed }
         if let since = ifModifiedSince, let modified, !Self.isAfter(modified, since) { return .notModified }
         return .proceed
@@ -100,7 +100,7 @@ struct Conditions: Sendable {
         if let ifNotModified { found.append(("X-Riak-If-Not-Modified", .unmodified(ifNotModified))) }
         switch ifMatch {
         case .any: found.append(("If-Match", .present))
-        case .tags(let tags): found.append(("If-Match", .anyVtag(tags)))
+        case .tags(let tags): found.append(("If-Match", .anyVtag(tags.map(EntityTags.vtag))))
         case nil:
             if let since = ifUnmodifiedSince {
                 found.append(("If-Unmodified-Since", .unmodifiedSince(since.endOfSecond)))
@@ -108,7 +108,7 @@ struct Conditions: Sendable {
         }
         switch ifNoneMatch {
         case .any: found.append(("If-None-Match", .absent))
-        case .tags(let tags): found.append(("If-None-Match", .noVtag(tags)))
+        case .tags(let tags): found.append(("If-None-Match", .noVtag(tags.map(EntityTags.vtag))))
         case nil:
             if let since = ifModifiedSince { found.append(("If-Modified-Since", .modifiedSince(since.endOfSecond))) }
         }
@@ -140,7 +140,7 @@ extension VersionVector {
         let entries = Swift.max(limits.maxContextEntries, 1)
         do {
             let allowed = CausalContext.Limits(maximumEntries: entries, maximumBytes: entries * 32 + 64)
-            self = try CausalContext(text: CausalContext.unpadded(text), limits: allowed).vector
+            self = try CausalContext(text: text, limits: allowed).vector
         } catch {
             let code: ErrorCode =
                 switch error {

@@ -31,6 +31,12 @@ struct MediaType: Hashable, Sendable {
         return text.lowercased()
     }
 
+    /// A parameter's value as a header has it: a token, or else a quoted string (RFC 9110, section 5.6.6).
+    static func quotedIfNeeded(_ value: String) -> String {
+        if value.utf8.allSatisfy(isToken) { return value }
+        return "\"" + value.unicodeScalars.map { $0 == "\"" || $0 == "\\" ? "\\\($0)" : "\($0)" }.joined() + "\""
+    }
+
     private static func isToken(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "0") ... UInt8(ascii: "9"), UInt8(ascii: "a") ... UInt8(ascii: "z"),
@@ -61,8 +67,8 @@ struct Accept: Hashable, Sendable {
 
     /// Ranges that cannot be read are passed over; where none can be, or there is no header, everything is accepted.
     init(_ header: String?) {
-        ranges = (header ?? "").split(separator: ",").compactMap { item in
-            let parts = item.split(separator: ";").map { $0.trimmed() }
+        ranges = (header ?? "").parts(between: ",").compactMap { item in
+            let parts = item.parts(between: ";")
             guard let name = parts.first, let essence = MediaType.essence(name) else { return nil }
             let halves = essence.split(separator: "/")
             let quality = parts.dropFirst().compactMap { $0.parameter("q") }.first.map(Self.quality) ?? 1000
@@ -93,14 +99,22 @@ struct Accept: Hashable, Sendable {
         return best?.essence
     }
 
-    /// Whether JSON is named and nothing else is wanted as much. Weaker mentions do not count: Riak's Ruby client sends
-    /// `multipart/mixed, application/json;q=0.7, */*;q=0.5` and means the value as it is stored.
+    /// Whether errors are JSON: it is named and nothing else is wanted as much. Weaker mentions do not count: Riak's Ruby client sends
+    /// `multipart/mixed, application/json;q=0.7, */*;q=0.5` and expects plain text.
     var prefersJSON: Bool {
         let isJSON = { (range: Range) in
-            range.type == "application" && (range.subtype == "json" || range.subtype == "problem+json")
+            range.type == "application"
+                && ["json", "problem+json", ObjectJSON.subtype].contains(String(range.subtype))
         }
         guard let json = ranges.filter(isJSON).map(\.quality).max(), json > 0 else { return false }
         return ranges.allSatisfy { isJSON($0) || $0.quality < json }
+    }
+
+    /// Whether the envelope (`ObjectJSON`) is named, and nothing else is wanted more. A wildcard never selects it.
+    var prefersEnvelope: Bool {
+        let named = ranges.first { $0.type == "application" && $0.subtype == ObjectJSON.subtype }
+        guard let quality = named?.quality, quality > 0 else { return false }
+        return ranges.allSatisfy { $0.quality <= quality }
     }
 
     /// Whether HTML is named.
@@ -156,7 +170,12 @@ extension StringProtocol {
     func parameter(_ name: String) -> String? {
         guard let equals = firstIndex(of: "="), self[..<equals].trimmed().lowercased() == name else { return nil }
         let value = self[index(after: equals)...].trimmed()
-        return value.count >= 2 && value.hasPrefix("\"") && value.hasSuffix("\"")
-            ? String(value.dropFirst().dropLast()) : value
+        guard value.count >= 2, value.hasPrefix("\""), value.hasSuffix("\"") else { return value }
+        var rest = value.unicodeScalars.dropFirst().dropLast()
+        var unquoted = ""
+        while let scalar = rest.popFirst() {
+            unquoted.unicodeScalars.append(scalar == "\\" ? rest.popFirst() ?? scalar : scalar)
+        }
+        return unquoted
     }
 }

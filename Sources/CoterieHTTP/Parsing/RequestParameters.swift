@@ -29,6 +29,7 @@ struct RequestParameters: Sendable {
             options.r = options.r ?? rw
             options.w = options.w ?? rw
         }
+        RiakConventions.replaceZeroQuorums(in: &options)
         options.nodeConfirms = try Self.quorum(query, "node_confirms")?.resolved(n: n)
         options.basicQuorum = try Self.boolean(query, "basic_quorum")
         options.notfoundOK = try Self.boolean(query, "notfound_ok")
@@ -39,7 +40,7 @@ struct RequestParameters: Sendable {
         options.n = try Self.copies(query)
         options.timeout = try Self.timeout(query, limits: limits)
         // As an ETag has it, or bare.
-        vtag = query["vtag"].map { EntityTags.unquoted($0) }
+        vtag = query["vtag"].map { EntityTags.vtag(EntityTags.unquoted($0)) }
     }
 
     private static func quorum(_ query: Query, _ name: String) throws(Problem) -> Quorum? {

@@ -16,7 +16,8 @@ struct StoredHeaders: Sendable {
     static let metadataPrefix = "X-Riak-Meta-"
     static let indexPrefix = "X-Riak-Index-"
 
-    init(_ headers: HTTPFields, bucket: ByteBuffer) throws(Problem) {
+    /// `hasInvalidUTF8`: see `Call`.
+    init(_ headers: HTTPFields, bucket: ByteBuffer, hasInvalidUTF8: Bool = false) throws(Problem) {
         guard let contentType = headers[.contentType] else {
             throw .bad(
                 "Missing Content-Type request header: a store names its value's media type, for example "
@@ -28,8 +29,9 @@ struct StoredHeaders: Sendable {
                 "\"\(printable(contentType))\" is not a valid media type for the Content-Type header; "
                     + "it has the form type/subtype, for example application/octet-stream")
         }
-        // What was no UTF-8 has come as this character.
-        if let field = headers.first(where: { Self.isKept($0.name) && $0.value.unicodeScalars.contains("\u{fffd}") }) {
+        if hasInvalidUTF8,
+            let field = headers.first(where: { Self.isKept($0.name) && $0.value.replacementCharacters > 0 })
+        {
             throw .bad("the header \(field.name.rawName) must be UTF-8: it is kept with the value")
         }
         self.type = type

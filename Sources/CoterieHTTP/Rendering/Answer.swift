@@ -2,6 +2,7 @@
 
 import HTTPTypes
 import NIOCore
+import Synchronization
 
 #if canImport(FoundationEssentials)
     import FoundationEssentials
@@ -50,6 +51,14 @@ struct Answer: Sendable {
         body.writeInteger(UInt8(ascii: "\n"))
         self.init(status, body: body, contentType: contentType)
     }
+
+    /// Bytes of the whole body. A streamed body is produced for that, and thrown away.
+    func length() async throws -> Int {
+        guard let more else { return body.readableBytes }
+        let length = Mutex(body.readableBytes)
+        try await more { piece in length.withLock { $0 += piece.readableBytes } }
+        return length.withLock { $0 }
+    }
 }
 
 extension HTTPField.Name {
@@ -68,4 +77,6 @@ extension HTTPField.Name {
     static let operationID = known("X-Coterie-Operation-Id")
     static let errorCode = known("X-Coterie-Error")
     static let outcome = known("X-Coterie-Outcome")
+    static let wireDetails = known("X-Coterie-Wire-Details")
+    static let secondHost = known("Host")
 }

@@ -21,6 +21,12 @@ import NIOCore
 
 /// The JSON form of a key.
 struct ObjectJSON: Encodable {
+    static let subtype = "vnd.coterie.object+json"
+    static let mediaType = "application/" + subtype
+
+    /// Ends the envelope's entity tag: it is another representation than the value (RFC 9110, section 8.8.1).
+    static let tagSuffix = ".object"
+
     let type: String
     let bucket: String?
     let bucketBase64: String?

@@ -18,12 +18,8 @@ struct ObjectRendering: Sendable {
 
     /// The answer in the form that `accept` asks for; 406 where there is none.
     func answer(_ values: StoredValues, accept: Accept) throws(Problem) -> Answer {
-        var answer =
-            if values.values.count == 1 {
-                try single(values.values[0], accept: accept)
-            } else {
-                try siblings(values.values, accept: accept)
-            }
+        try Self.check(values, accept: accept)
+        var answer = values.values.count == 1 ? single(values.values[0]) : siblings(values.values, accept: accept)
         answer.headers[.vclock] = CausalContext(values.context).vclock
         answer.headers[.vary] = "Accept"
         if let tag = values.tag { answer.headers[.eTag] = "\"\(tag)\"" }
@@ -31,30 +27,34 @@ struct ObjectRendering: Sendable {
         return answer
     }
 
-    private func single(_ value: StoredValue, accept: Accept) throws(Problem) -> Answer {
-        if let type = MediaType(parsing: value.content.contentType), accept.quality(of: type.essence) == 0 {
-            throw Self.notAcceptable("a value of the type \(type.essence)", "\(type.essence) or application/json")
+    /// Throws 406 where `accept` takes no form of the values.
+    static func check(_ values: StoredValues, accept: Accept) throws(Problem) {
+        if values.values.count == 1 {
+            guard let type = MediaType(parsing: values.values[0].content.contentType),
+                accept.quality(of: type.essence) == 0
+            else { return }
+            throw notAcceptable("a value of the type \(type.essence)", "\(type.essence) or \(ObjectJSON.mediaType)")
         }
+        guard accept.choose(siblingTypes) == nil else { return }
+        throw notAcceptable(
+            "\(values.values.count) siblings",
+            "text/plain, multipart/mixed or \(ObjectJSON.mediaType), or with ?vtag= one of them")
+    }
+
+    private func single(_ value: StoredValue) -> Answer {
         var answer = Answer(.ok, body: value.content.value)
         answer.headers = Self.headers(value.content, in: path)
         return answer
     }
 
-    private func siblings(_ values: [StoredValue], accept: Accept) throws(Problem) -> Answer {
-        switch accept.choose(Self.siblingTypes) {
-        case "text/plain":
-            let text = "Siblings:\n" + values.map { $0.vtag + "\n" }.joined()
-            return Answer(.multipleChoices, text: text)
-        case "multipart/mixed":
-            let boundary = boundary()
-            return Answer(
-                .multipleChoices, body: multipart(values, boundary: boundary),
-                contentType: "multipart/mixed; boundary=\(boundary)")
-        default:
-            throw Self.notAcceptable(
-                "\(values.count) siblings",
-                "text/plain, multipart/mixed or application/json, or with ?vtag= one of them")
+    private func siblings(_ values: [StoredValue], accept: Accept) -> Answer {
+        guard accept.choose(Self.siblingTypes) == "multipart/mixed" else {
+            return Answer(.multipleChoices, text: "Siblings:\n" + values.map { $0.vtag + "\n" }.joined())
         }
+        let boundary = boundary()
+        return Answer(
+            .multipleChoices, body: multipart(values, boundary: boundary),
+            contentType: "multipart/mixed; boundary=\(boundary)")
     }
 
     private static func notAcceptable(_ what: String, _ allowed: String) -> Problem {
@@ -85,7 +85,8 @@ struct ObjectRendering: Sendable {
     static func headers(_ content: Content, in path: BucketPath) -> HTTPFields {
         var headers = HTTPFields()
         let type = content.contentType.isEmpty ? Content.defaultContentType : content.contentType
-        headers[.contentType] = content.charset.isEmpty ? type : "\(type); charset=\(content.charset)"
+        headers[.contentType] =
+            content.charset.isEmpty ? type : "\(type); charset=\(MediaType.quotedIfNeeded(content.charset))"
         if !content.contentEncoding.isEmpty { headers[.contentEncoding] = content.contentEncoding }
         for line in LinkHeader.lines(content.links, in: path) {
             headers.append(HTTPField(name: .link, value: line))

@@ -41,7 +41,7 @@ struct PropertiesJSON: Sendable {
         members["sloppy_quorum"] = all.sloppy.map { .bool($0) }
         members["returnbody"] = all.returnBody.map { .bool($0) }
         members["timeout"] = all.timeout.map { .integer(Int($0.milliseconds)) }
-        if let bucket { members["name"] = .string(String(buffer: bucket)) }
+        if let bucket { members["name"] = TypeJSON.json(bucket) }
         return members
     }
 
@@ -123,15 +123,17 @@ struct PropertiesJSON: Sendable {
                 throw fixed(name, value, "has no data type: it keeps \(type.kind.rawValue) values")
             }
             try mustBe(name, value, [.string(type.kind.rawValue)])
-        case "name": try mustBe(name, value, [.string(bucket.map { String(buffer: $0) } ?? type.name)])
+        case "name": try mustBe(name, value, [bucket.map { TypeJSON.json($0) } ?? .string(type.name)])
         case "hll_precision": try mustBe(name, value, [.integer(DistinctCount.precision)])
         case "rw": _ = try quorum(name, value)
         case "precommit", "postcommit": try mustSay(nothing: .array([]), name, value)
         case "chash_keyfun", "linkfun":
             guard value != RiakConventions.functions[name] else { break }
             throw .bad("bucket property \(name) cannot be set: there is one function, which all buckets have")
-        case "search", "write_once", "consistent": try mustSay(nothing: .bool(false), name, value)
+        case "search", "repl", "write_once", "consistent": try mustSay(nothing: .bool(false), name, value)
         case "dvv_enabled", "active": try mustSay(nothing: .bool(true), name, value)
+        case "backend", "search_index", "ttl":
+            throw .bad("bucket property \(name) is not supported; those that can be set are \(Self.settable)")
         // When Riak prunes its clocks; nothing is pruned here.
         case "old_vclock", "young_vclock", "small_vclock", "big_vclock": break
         default:

@@ -1,5 +1,5 @@
-// X-Riak-Vclock: a causal context in the base64 that Riak's clients decode (RFC 4648, section 4, with padding). Elsewhere
-// contexts stand in the alphabet for URLs and without padding; both forms are taken wherever a context is.
+// X-Riak-Vclock and the context of a data type: a causal context in the base64 that Riak's clients decode (RFC 4648, section 4, with
+// padding). Elsewhere contexts stand in the alphabet for URLs and without padding; both forms are taken wherever a context is.
 
 import CoterieCausality
 
@@ -8,12 +8,5 @@ extension CausalContext {
     var vclock: String {
         let text = text.map { $0 == "-" ? "+" : $0 == "_" ? "/" : $0 }
         return String(text) + String(repeating: "=", count: (4 - text.count % 4) % 4)
-    }
-
-    /// The form that contexts are read in.
-    static func unpadded(_ text: String) -> String {
-        var text = text[...]
-        while text.last == "=" { text.removeLast() }
-        return String(text.map { $0 == "+" ? "-" : $0 == "/" ? "_" : $0 })
     }
 }

@@ -13,6 +13,12 @@ struct Call: Sendable {
     /// As in the request line: `/path?query`.
     var target: String
     var headers = HTTPFields()
+    /// The Host header.
+    var host: String?
+    /// Whether a U+FFFD in the target or a header may stand for bytes that were not UTF-8.
+    var hasInvalidUTF8 = false
+    /// What the server found wrong with the request's head.
+    var problem: Problem?
     /// Reads the body, of so many bytes at most. Throws a `Problem` where it is larger, and what the server threw where
     /// the connection ends before the body does.
     var body: @Sendable (BodyLimit) async throws -> ByteBuffer = { _ in ByteBuffer() }
@@ -33,6 +39,7 @@ struct Routes: Sendable {
     let gateway: any NodeGateway
     /// Draws a name of 22 base62 characters: a generated key, a boundary.
     let drawName: @Sendable () -> String
+    var sites = TrustedSites()
 
     /// Answers a call. Throws only what the reading of its body threw.
     func answer(_ call: Call) async throws -> Answer {
@@ -42,8 +49,13 @@ struct Routes: Sendable {
         } catch let problem as Problem {
             answer = problem.answer(asJSON: Accept(call.headers[.accept]).prefersJSON, instance: call.target)
         }
-        if let origin = call.headers[.origin], CrossOrigin.isMember(origin, of: gateway.layout) {
+        if let origin = call.headers[.origin], sites.trusts(origin: origin, host: call.host, in: gateway.layout) {
             CrossOrigin.allow(origin, &answer)
+        }
+        // A body may hold what a client stored. A browser must not run that as a page of this origin, which may write.
+        if answer.headers.contains(.contentType) {
+            answer.headers[.contentSecurityPolicy] = answer.headers[.contentSecurityPolicy] ?? "sandbox"
+            answer.headers[.xContentTypeOptions] = "nosniff"
         }
         if !answer.headers.contains(.receipt) {
             answer.headers[.receipt] = ReceiptText(layout: gateway.layout).local(gateway.member)
@@ -52,6 +64,11 @@ struct Routes: Sendable {
     }
 
     private func dispatch(_ call: Call) async throws -> Answer {
+        if let problem = call.problem { throw problem }
+        try sites.check(host: call.host, in: gateway.layout)
+        if call.hasInvalidUTF8, call.target.replacementCharacters > 0 {
+            throw Problem.bad("bytes in a path or a query that are not UTF-8 must be percent-encoded, as in %FF")
+        }
         let target = try Target(parsing: call.target)
         let resource = try Resource(target.segments)
         if resource == .adminFaults, gateway.faults == nil { throw Resource.unknown }
@@ -64,14 +81,7 @@ struct Routes: Sendable {
                 allowed: resource.methods.map(\.rawValue).joined(separator: ", "))
         }
         let reads = call.method == .get || call.method == .head
-        // Browsers send simple requests of any page, and only keep the answers from it.
-        if !reads, target.segments.first?.elementsEqual("admin".utf8) == true, let origin = call.headers[.origin],
-            !CrossOrigin.isMember(origin, of: gateway.layout)
-        {
-            throw Problem(
-                .forbidden, "foreign_origin",
-                "a page of \(printable(origin)) may not change the cluster: use one of a member")
-        }
+        if !reads { try checkWrite(call) }
         switch resource {
         case .root: return ResourceList.answer(Accept(call.headers[.accept]))
         case .ping: return Answer(.ok, text: "OK", contentType: "text/html")
@@ -116,6 +126,16 @@ struct Routes: Sendable {
         case .bucketProperties(let path), .oldestBucket(let path):
             return try await properties(call, type: path.type, bucket: path.bucket)
         case .typeProperties(let type): return try await properties(call, type: type, bucket: nil)
+        }
+    }
+
+    private func checkWrite(_ call: Call) throws(Problem) {
+        if let origin = call.headers[.origin], !sites.trusts(origin: origin, host: call.host, in: gateway.layout) {
+            throw TrustedSites.refusal(ofOrigin: origin)
+        }
+        // RFC 9110, section 14.5: the part would be taken for the whole.
+        if call.method != .delete, call.headers.contains(.contentRange) {
+            throw .bad("Content-Range is not allowed: a write sends its whole body")
         }
     }
 

@@ -80,7 +80,7 @@ extension Routes {
     ) throws(Problem) -> Answer {
         var members: [String: JSONValue] = ["type": .string(type.name), "value": try value(of: object, type)]
         if includesContext, !typesWithoutContext.contains(type.name), !object.isEmpty {
-            members["context"] = .string(CausalContext(object.context).text)
+            members["context"] = .string(CausalContext(object.context).vclock)
         }
         var answer = Answer(.ok, json: members)
         answer.headers[.vclock] = CausalContext(object.context).vclock
@@ -150,6 +150,24 @@ extension Routes {
         Call.BodyLimit(bytes: gateway.limits.maxValueBytes, what: "the update", name: "limits.maxValueBytes")
     }
 
+    /// Reads the key for a removal whose client has not.
+    private func context(
+        for removal: BlindRemoval, of key: ObjectKey, _ options: RequestOptions
+    ) async throws(Problem) -> VersionVector {
+        let reply = await gateway.perform(BlindRemoval.read(of: key, before: options))
+        var problem: Problem
+        switch reply.result {
+        case .object(let object):
+            guard let refusal = removal.refusal(by: object) else { return object.context }
+            problem = Problem(refusal, receipt: nil, kind: .write)
+        case .failed(let failure): problem = Problem(failure, receipt: reply.receipt, kind: .read)
+        case .stored: problem = Self.wrongReply("a read")
+        }
+        problem.outcome = .notApplied
+        problem.headers[.receipt] = ReceiptText(layout: gateway.layout).text(reply.receipt, kind: .read)
+        throw problem
+    }
+
     /// Performs an operation, and shows the object where the client wants it.
     private func update(
         _ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query, _ bucketType: BucketType,
@@ -160,10 +178,15 @@ extension Routes {
             throw Problem.bad("an update of a data type takes no condition: it acts on what its context has seen")
         }
         let id = try call.headers.operationID()
+        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
+        var context = context
+        // An update with an id may be a retry, whose first attempt has removed the element.
+        if context == nil, id == nil, let removal = BlindRemoval(operation, type: bucketType.kind.rawValue) {
+            context = try await self.context(for: removal, of: objectKey, parameters.options)
+        }
         let reply = await gateway.perform(
             ClientRequest(
-                key: ObjectKey(type: path.type, bucket: path.bucket, key: key),
-                operation: .update(operation, context: context, id: id), options: parameters.options))
+                key: objectKey, operation: .update(operation, context: context, id: id), options: parameters.options))
         let names = ReceiptText(layout: gateway.layout)
         return try receipted(names.text(reply.receipt, kind: .write), call) { () throws(Problem) in
             switch reply.result {

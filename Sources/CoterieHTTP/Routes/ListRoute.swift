@@ -1,5 +1,5 @@
 // Lists of buckets and keys, and questions to secondary indexes. All of them ask every partition: their cost grows with what
-// the cluster holds of the bucket, not with what they answer.
+// the cluster holds of the bucket, not with what they answer. A name that is not UTF-8 is listed as `{"base64":"…"}`.
 
 import CoteriePrimitives
 import CoterieRing
@@ -57,17 +57,12 @@ extension Routes {
 
     func askIndex(_ path: IndexPath, _ query: Query) async throws -> Answer {
         let type = try bucketType(path.path.type)
-        let name = String(buffer: path.index)
-        guard name.hasSuffix("_bin") || name.hasSuffix("_int") || name == "$key" || name == "$bucket" else {
-            throw Problem.bad(
-                "Unknown field type for field: '\(printable(name))'; an index's name ends in _bin or _int")
-        }
-        let range = IndexRange(index: path.index, least: path.least, greatest: path.greatest ?? path.least)
-        if name.hasSuffix("_int") {
-            for term in [range.least, range.greatest] where Int64(String(buffer: term)) == nil {
-                throw Problem.bad(
-                    "\"\(printable(String(buffer: term)))\" is no term of \(name): its terms are whole numbers")
-            }
+        let range: IndexRange
+        do throws(RiakConventions.Refusal) {
+            range = try RiakConventions.range(
+                index: path.index, least: path.least, greatest: path.greatest ?? path.least)
+        } catch {
+            throw Problem.bad(error.text)
         }
         var maxResults: Int?
         if let text = query["max_results"] {
@@ -100,9 +95,9 @@ extension Routes {
     }
 
     private static func entries(_ items: [ListedPage.Item], withTerms: Bool) -> [String: JSONValue] {
-        guard withTerms else { return ["keys": .array(items.map { .string(String(buffer: $0.name)) })] }
+        guard withTerms else { return ["keys": .array(items.map { TypeJSON.json($0.name) })] }
         let results: [JSONValue] = items.map {
-            .object([String(buffer: $0.term ?? ByteBuffer()): .string(String(buffer: $0.name))])
+            .object([String(buffer: $0.term ?? ByteBuffer()): TypeJSON.json($0.name)])
         }
         return ["results": .array(results)]
     }
@@ -119,7 +114,7 @@ extension Routes {
         return Answer(.ok, body: body, contentType: "multipart/mixed;boundary=\(boundary)")
     }
 
-    private func names(_ items: [ListedPage.Item]) -> [JSONValue] { items.map { .string(String(buffer: $0.name)) } }
+    private func names(_ items: [ListedPage.Item]) -> [JSONValue] { items.map { TypeJSON.json($0.name) } }
 
     /// 0 and `infinity` are as long as a request may take at all.
     private func deadline(_ query: Query) throws(Problem) -> NIODeadline {

@@ -34,23 +34,19 @@ extension Routes {
             if !object.siblings.isEmpty { _ = try contentType(path.type) }
             var values = try StoredValues(object, kind: type.kind)
             if let vtag = parameters.vtag, !values.values.isEmpty { values = try values.only(vtag) }
-            let shown: () throws(Problem) -> Answer = { () throws(Problem) in
-                if values.values.isEmpty { throw Self.notFound(object) }
-                let accept = Accept(call.headers[.accept])
-                guard accept.prefersJSON else {
-                    return try ObjectRendering(path: path, boundary: drawName).answer(values, accept: accept)
-                }
-                return Self.json(values, objectKey, reply.receipt, .read, names)
-            }
-            switch conditions.verdict(tag: values.tag, modified: values.modified) {
-            case .proceed: return try shown()
-            case .notModified: return Self.notModified(values)
+            // Conditions count only where the request would succeed without them (RFC 9110, section 13.2.1).
+            guard let valueTag = values.tag else { throw Self.notFound(object) }
+            let accept = Accept(call.headers[.accept])
+            if !accept.prefersEnvelope { try ObjectRendering.check(values, accept: accept) }
+            let tag = accept.prefersEnvelope ? valueTag + ObjectJSON.tagSuffix : valueTag
+            switch conditions.verdict(tag: tag, modified: values.modified) {
+            case .proceed where accept.prefersEnvelope: return Self.json(values, objectKey, reply.receipt, .read, names)
+            case .proceed: return try ObjectRendering(path: path, boundary: drawName).answer(values, accept: accept)
+            case .notModified: return Self.notModified(values, tag: tag)
             case .failed(let header):
                 throw Problem(
                     .preconditionFailed, ErrorCode.preconditionFailed.description,
-                    values.tag == nil
-                        ? "\(header) is not met: there is no value"
-                        : "\(header) is not met: the entity tag is \"\(values.tag ?? "")\"")
+                    "\(header) is not met: the entity tag is \"\(tag)\"")
             }
         }
     }
@@ -60,19 +56,20 @@ extension Routes {
         _ values: StoredValues, _ key: ObjectKey, _ receipt: Receipt, _ kind: RequestKind, _ names: ReceiptText,
         status: HTTPResponse.Status = .ok
     ) -> Answer {
-        var answer = Answer(status, json: ObjectJSON(values, key: key, receipt: receipt, kind: kind, names: names))
+        let envelope = ObjectJSON(values, key: key, receipt: receipt, kind: kind, names: names)
+        var answer = Answer(status, json: envelope, contentType: ObjectJSON.mediaType)
         answer.headers[.vclock] = CausalContext(values.context).vclock
         answer.headers[.vary] = "Accept"
-        if let tag = values.tag { answer.headers[.eTag] = "\"\(tag)\"" }
+        if let tag = values.tag { answer.headers[.eTag] = "\"\(tag)\(ObjectJSON.tagSuffix)\"" }
         if let modified = values.modified { answer.headers[.lastModified] = HTTPDate.format(modified) }
         return answer
     }
 
-    private static func notModified(_ values: StoredValues) -> Answer {
+    private static func notModified(_ values: StoredValues, tag: String) -> Answer {
         var answer = Answer(.notModified)
         answer.headers[.vclock] = CausalContext(values.context).vclock
         answer.headers[.vary] = "Accept"
-        if let tag = values.tag { answer.headers[.eTag] = "\"\(tag)\"" }
+        answer.headers[.eTag] = "\"\(tag)\""
         if let modified = values.modified { answer.headers[.lastModified] = HTTPDate.format(modified) }
         return answer
     }

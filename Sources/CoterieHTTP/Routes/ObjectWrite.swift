@@ -17,7 +17,7 @@ extension Routes {
     func store(_ call: Call, _ path: BucketPath, _ key: ByteBuffer?, _ query: Query) async throws -> Answer {
         let type = try contentType(path.type)
         let limits = gateway.limits
-        let stored = try StoredHeaders(call.headers, bucket: path.bucket)
+        let stored = try StoredHeaders(call.headers, bucket: path.bucket, hasInvalidUTF8: call.hasInvalidUTF8)
         let parameters = try RequestParameters(query, n: type.n, limits: limits, isDelete: false)
         let context = try call.headers.context(.vclock, limits: limits)
         let condition = try Conditions(call.headers, limits: limits).ofWrite()
@@ -58,7 +58,7 @@ extension Routes {
     ) throws(Problem) -> Answer {
         if values.values.isEmpty { return Answer(.noContent) }
         let accept = Accept(call.headers[.accept])
-        if accept.prefersJSON {
+        if accept.prefersEnvelope {
             return Self.json(values, key, receipt, .write, ReceiptText(layout: gateway.layout))
         }
         let rendering = ObjectRendering(path: path, boundary: drawName)
@@ -78,10 +78,14 @@ extension Routes {
         let condition = try Conditions(call.headers, limits: limits).ofWrite()
         var options = parameters.options
         options.returnBody = false
-        let reply = await gateway.perform(
-            ClientRequest(
-                key: ObjectKey(type: path.type, bucket: path.bucket, key: key),
-                operation: .delete(context: context, condition: condition), options: options))
+        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
+        var reply = await gateway.perform(
+            ClientRequest(key: objectKey, operation: .delete(context: context, condition: condition), options: options))
+        if context == nil, call.headers.contains(.ifMatch), reply.result.failure?.code == .preconditionFailed {
+            // The delete of an absent key is 404 with a condition as without (RFC 9110, section 13.2.1).
+            let read = await gateway.perform(ClientRequest(key: objectKey, operation: .get, options: options))
+            if case .object(let object) = read.result, object.siblings.isEmpty { reply.result = read.result }
+        }
         let receipt = await receiptText(reply.receipt, .write, path, parameters)
         return try receipted(receipt, call) { () throws(Problem) in
             switch reply.result {

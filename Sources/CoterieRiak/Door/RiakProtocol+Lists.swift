@@ -1,5 +1,6 @@
 // Lists of buckets and keys, and questions to secondary indexes: group after group, in as many frames as it takes.
 
+import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
@@ -148,20 +149,14 @@ extension RiakProtocol {
     }
 
     private func range(_ request: ListRequest) throws(RiakError) -> IndexRange {
-        let name = String(buffer: request.index)
-        guard name.hasSuffix("_bin") || name.hasSuffix("_int") || name == "$key" || name == "$bucket" else {
-            throw .bad("Unknown field type for field: '\(name.prefix(64))'; an index's name ends in _bin or _int")
+        let (equal, least, greatest) = request.terms
+        do throws(RiakConventions.Refusal) {
+            return try RiakConventions.range(
+                index: request.index, least: (request.isRange ? least : equal) ?? ByteBuffer(),
+                greatest: (request.isRange ? greatest : equal) ?? ByteBuffer())
+        } catch {
+            throw .bad(error.text)
         }
-        let equal = request.terms.equal ?? ByteBuffer()
-        let range = IndexRange(
-            index: request.index, least: request.isRange ? request.terms.least ?? ByteBuffer() : equal,
-            greatest: request.isRange ? request.terms.greatest ?? ByteBuffer() : equal)
-        if name.hasSuffix("_int") {
-            for term in [range.least, range.greatest] where Int64(String(buffer: term)) == nil {
-                throw .bad("\"\(String(buffer: term).prefix(64))\" is no term of \(name): its terms are whole numbers")
-            }
-        }
-        return range
     }
 
     private static func asking(_ query: IndexQuery, _ walk: Walk, _ request: ListRequest) -> Step {

@@ -13,12 +13,12 @@ extension RiakProtocol {
         let type = try type(request.bucket.type)
         let known = try context(request.known)
         let question = ClientRequest(
-            key: try request.bucket.key(request.key), operation: .get, options: request.options)
+            key: try request.bucket.key(request.key), operation: .get, options: request.options.resolved(for: type))
         return .ask(question) { (reply) throws(RiakError) in
             let object = try Self.object(of: reply, type)
             // Of a replicated type only what is not there can be said.
             if !object.siblings.isEmpty { try Self.check(type) }
-            return try Self.answer(.get, object, type, withValues: !request.options.head) { out in
+            return try Self.answer(.get, object, type, withValues: !request.options.given.head) { out in
                 // Of a key that is not there only a delete that is still known is told, and only to who asks.
                 if object.siblings.isEmpty { return request.wantsDeleted && object.isMarker }
                 guard let known, known == object.context else { return true }
@@ -38,15 +38,16 @@ extension RiakProtocol {
         }
         let context = try context(request.vclock)
         let generated = request.key == nil ? ByteBuffer(string: drawName()) : nil
-        let operation = Operation.put(content, context: context, condition: try request.condition(context))
+        let operation = Operation.put(content, context: context, condition: request.condition(context))
         let question = ClientRequest(
-            key: try request.bucket.key(request.key ?? generated), operation: operation, options: request.options)
+            key: try request.bucket.key(request.key ?? generated), operation: operation,
+            options: request.options.resolved(for: type))
         return .ask(question) { (reply) throws(RiakError) in
             switch reply.result {
             case .failed(let failure): throw Self.error(failure, reply.receipt, isWrite: true, n: type.n)
             case .object: throw RiakError(.internalError, "a store was answered as a read")
             case .stored(_, let object):
-                let shown = request.options.returnBody ? object ?? CausalObject() : CausalObject()
+                let shown = request.options.given.returnBody ? object ?? CausalObject() : CausalObject()
                 return try Self.answer(.put, shown, type, withValues: !request.returnsHead) { out in
                     if let generated { out.writeField(3, bytes: generated) }
                     return !shown.isEmpty
@@ -60,7 +61,7 @@ extension RiakProtocol {
         let context = try context(request.vclock)
         let question = ClientRequest(
             key: try request.bucket.key(request.key), operation: .delete(context: context, condition: nil),
-            options: request.options)
+            options: request.options.resolved(for: type))
         return .ask(question) { (reply) throws(RiakError) in
             // A key that was not there is as good as deleted.
             if let failure = reply.result.failure {

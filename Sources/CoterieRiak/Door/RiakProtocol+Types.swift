@@ -12,7 +12,8 @@ extension RiakProtocol {
     func fetch(_ request: FetchRequest) throws(RiakError) -> Step {
         let (bucketType, type) = try typedBucketType(request.bucket.type)
         let question = ClientRequest(
-            key: try request.bucket.key(request.key), operation: .get, options: request.options)
+            key: try request.bucket.key(request.key), operation: .get,
+            options: request.options.resolved(for: bucketType))
         return .ask(question) { (reply) throws(RiakError) in
             let object = try Self.object(of: reply, bucketType)
             var value = ByteBuffer(capacity: Step.usualBytes)
@@ -42,34 +43,16 @@ extension RiakProtocol {
         let then: @Sendable (ClientReply) throws(RiakError) -> Step = { (reply) throws(RiakError) in
             try Self.updated(reply, request, bucketType, type, generated)
         }
-        if context == nil, operation.takesAway {
-            return removeUnseen(operation, key, request, bucketType, then)
+        let (encoded, options) = (operation.encoded, request.options.resolved(for: bucketType))
+        let update: @Sendable (VersionVector?) -> Step = { context in
+            let update = Operation.update(encoded, context: context, id: nil)
+            return .ask(ClientRequest(key: key, operation: update, options: options), then: then)
         }
-        return .ask(
-            ClientRequest(
-                key: key, operation: .update(operation.encoded, context: context, id: nil), options: request.options),
-            then: then)
-    }
-
-    /// A removal by a client that has not read: it takes what a read finds now, and is refused where that is not there.
-    private func removeUnseen(
-        _ operation: RiakOperation, _ key: ObjectKey, _ request: UpdateRequest, _ bucketType: BucketType,
-        _ then: @escaping @Sendable (ClientReply) throws(RiakError) -> Step
-    ) -> Step {
-        var options = RequestOptions()
-        options.timeout = request.options.timeout
-        options.sloppy = request.options.sloppy
-        return .ask(ClientRequest(key: key, operation: .get, options: options)) { (reply) throws(RiakError) in
+        guard context == nil, let removal = BlindRemoval(encoded, type: type.name) else { return update(context) }
+        return .ask(BlindRemoval.read(of: key, before: options)) { (reply) throws(RiakError) in
             let object = try Self.object(of: reply, bucketType)
-            let missing: String?
-            do throws(TypeFault) {
-                missing = try operation.missing(in: object)
-            } catch {
-                throw RiakError(.corrupt, "\(error)")
-            }
-            if let missing { throw RiakError(.operationRefused, "{precondition,{not_present,\(missing)}}") }
-            let update = Operation.update(operation.encoded, context: object.context, id: nil)
-            return .ask(ClientRequest(key: key, operation: update, options: request.options), then: then)
+            if let refusal = removal.refusal(by: object) { throw RiakError(refusal.code, refusal.message) }
+            return update(object.context)
         }
     }
 
@@ -84,7 +67,7 @@ extension RiakProtocol {
         case .stored(_, let object):
             var body = ByteBuffer()
             if let generated { body.writeField(1, bytes: generated) }
-            if request.options.returnBody, let object {
+            if request.options.given.returnBody, let object {
                 if request.includesContext { body.writeField(2, bytes: CausalContext(object.context).encoded()) }
                 try write(object, type, field: 3, into: &body)
             }
@@ -127,7 +110,8 @@ extension RiakProtocol {
                 try FetchRequest(counter: body, type: name)
             }
             let question = ClientRequest(
-                key: try request.bucket.key(request.key), operation: .get, options: request.options)
+                key: try request.bucket.key(request.key), operation: .get,
+                options: request.options.resolved(for: bucketType))
             return .ask(question) { (reply) throws(RiakError) in
                 try Self.count(code, Self.object(of: reply, bucketType))
             }
@@ -137,12 +121,13 @@ extension RiakProtocol {
         guard let operation = request.operation else { throw .bad("the field amount is missing") }
         let question = ClientRequest(
             key: try request.bucket.key(request.key),
-            operation: .update(operation.encoded, context: nil, id: nil), options: request.options)
+            operation: .update(operation.encoded, context: nil, id: nil),
+            options: request.options.resolved(for: bucketType))
         return .ask(question) { (reply) throws(RiakError) in
             guard case .stored(_, let object) = reply.result else {
                 throw Self.failure(of: reply, bucketType)
             }
-            return try Self.count(code, request.options.returnBody ? object ?? CausalObject() : CausalObject())
+            return try Self.count(code, request.options.given.returnBody ? object ?? CausalObject() : CausalObject())
         }
     }
 

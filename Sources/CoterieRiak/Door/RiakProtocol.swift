@@ -139,6 +139,8 @@ struct RiakProtocol {
         let text = RiakConventions.text(of: failure, receipt, isWrite: isWrite)
         switch failure.code {
         case .nMismatch, .badQuorum: return RiakError(failure.code, "{n_val_violation,\(n)}: \(text)")
+        // Clients compare the whole message with `modified`, `match_found` or `notfound`, which the node's text begins with.
+        case .preconditionFailed: return RiakError(failure.code, String(failure.message.prefix { $0 != ":" }))
         default:
             let outcome = failure.outcome == .unknown ? " (outcome unknown)" : ""
             return RiakError(failure.code, text + outcome)

@@ -1,6 +1,7 @@
 // What most requests have: a bucket with its type, quorums and the like, in the encodings that Riak chose.
 
 import CoterieCausality
+import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
@@ -61,6 +62,13 @@ extension ProtobufReader {
         try timeout() ?? TimeSpan(nanoseconds: .max)
     }
 
+    /// Adds an embedded message to the earlier occurrences of its field. Protocol buffers merge them, which is the same as
+    /// reading one behind the other.
+    mutating func merge(into message: inout ByteBuffer?) throws(ProtobufError) {
+        let part = try slice()
+        if message == nil { message = part } else { message?.writeImmutableBuffer(part) }
+    }
+
     /// Walks over all fields; what `take` does not take is skipped.
     static func fields(
         of body: ByteBuffer, _ take: (inout ProtobufReader) throws(ProtobufError) -> Bool
@@ -69,6 +77,19 @@ extension ProtobufReader {
         while try reader.next() {
             if try !take(&reader) { try reader.skip() }
         }
+    }
+}
+
+/// A request's options as they are read. Some can be resolved only with the bucket type.
+struct RiakOptions: Sendable {
+    var given = RequestOptions()
+    var nodeConfirms: Quorum?
+
+    func resolved(for type: BucketType) -> RequestOptions {
+        var options = given
+        options.nodeConfirms = nodeConfirms?.resolved(n: type.n)
+        RiakConventions.replaceZeroQuorums(in: &options)
+        return options
     }
 }
 
@@ -92,12 +113,18 @@ struct RiakBucket: Hashable, Sendable {
 }
 
 extension VersionVector {
-    /// The context that a client sends back as a vclock.
+    /// The context that a client sends back as a vclock: the bytes, or the base64 text that HTTP gave it. Riak's Python
+    /// client keeps a data type's context as it came, whichever protocol sends it next.
     init(vclock bytes: ByteBuffer, limits: Limits) throws(RiakError) {
         let entries = Swift.max(limits.maxContextEntries, 1)
         do throws(ContextError) {
             let allowed = CausalContext.Limits(maximumEntries: entries, maximumBytes: entries * 32 + 64)
-            self = try CausalContext(decoding: bytes, limits: allowed).vector
+            // The format version, 1, is "A" in base64.
+            if bytes.readableBytesView.first == UInt8(ascii: "A") {
+                self = try CausalContext(text: String(buffer: bytes), limits: allowed).vector
+            } else {
+                self = try CausalContext(decoding: bytes, limits: allowed).vector
+            }
         } catch {
             throw .bad("vclock: \(error)")
         }

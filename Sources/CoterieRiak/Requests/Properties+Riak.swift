@@ -18,8 +18,10 @@ enum RiakProperties {
         (1, "n_val", .number), (2, "allow_mult", .flag), (3, "last_write_wins", .flag), (10, "old_vclock", .number),
         (11, "young_vclock", .number), (12, "big_vclock", .number), (13, "small_vclock", .number),
         (14, "pr", .quorum), (15, "r", .quorum), (16, "w", .quorum), (17, "pw", .quorum), (18, "dw", .quorum),
-        (19, "rw", .quorum), (20, "basic_quorum", .flag), (21, "notfound_ok", .flag), (23, "search", .flag),
+        (19, "rw", .quorum), (20, "basic_quorum", .flag), (21, "notfound_ok", .flag), (22, "backend", .text),
+        (23, "search", .flag), (24, "repl", .flag), (25, "search_index", .text),
         (26, "datatype", .text), (27, "consistent", .flag), (28, "write_once", .flag), (29, "hll_precision", .number),
+        (30, "ttl", .number),
     ]
 
     /// Hooks: there are none here, and none can be set. That there are none is said by the field behind each.
@@ -54,13 +56,14 @@ enum RiakProperties {
 
     static func read(_ body: ByteBuffer) throws(ProtobufError) -> [String: JSONValue] {
         var members: [String: JSONValue] = [:]
+        var functionMessages: [String: ByteBuffer] = [:]
         try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
             if let name = hooks[reader.field] {
                 members[name] = .array([.string(String(buffer: try reader.slice()))])
                 return true
             }
             if let name = functions[reader.field] {
-                members[name] = try function(try reader.slice())
+                try reader.merge(into: &functionMessages[name])
                 return true
             }
             guard let field = fields.first(where: { $0.number == reader.field }) else { return false }
@@ -75,6 +78,9 @@ enum RiakProperties {
                 }
             }
             return true
+        }
+        for (name, message) in functionMessages.sorted(by: { $0.key < $1.key }) {
+            members[name] = try function(message)
         }
         return members
     }
@@ -100,14 +106,16 @@ struct BucketRequest: Sendable {
     var properties: [String: JSONValue]?
 
     init(_ body: ByteBuffer, type field: Int, hasBucket: Bool = true) throws(ProtobufError) {
+        var message: ByteBuffer?
         try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
             switch reader.field {
             case field: bucket.type = try reader.slice()
             case 1 where hasBucket: bucket.bucket = try reader.slice()
-            case 2: properties = try RiakProperties.read(try reader.slice())
+            case 2: try reader.merge(into: &message)
             default: return false
             }
             return true
         }
+        if let message { properties = try RiakProperties.read(message) }
     }
 }

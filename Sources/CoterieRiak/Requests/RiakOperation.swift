@@ -8,26 +8,38 @@ import NIOCore
 enum RiakOperation: Sendable {
     case counter(Int64)
     case set(SetOperation)
-    case map(RiakMapOperation)
+    case map(MapOperation)
     case hll(ElementList)
     case gset(ElementList)
 
-    /// Nil where the message has none of the operations that there are.
+    /// Nil where the message has none of the operations that there are. Of several, the lowest field number counts.
     init?(_ body: ByteBuffer) throws(ProtobufError) {
-        var found: RiakOperation?
+        var (counter, set, map, hll, gset): (ByteBuffer?, ByteBuffer?, ByteBuffer?, ByteBuffer?, ByteBuffer?) =
+            (nil, nil, nil, nil, nil)
         try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
             switch reader.field {
-            case 1: found = .counter(try Self.increment(try reader.slice()))
-            case 2: found = .set(try Self.set(try reader.slice()))
-            case 3: found = .map(try RiakMapOperation(try reader.slice()))
-            case 4: found = .hll(ElementList(try Self.elements(try reader.slice())))
-            case 5: found = .gset(ElementList(try Self.elements(try reader.slice())))
+            case 1: try reader.merge(into: &counter)
+            case 2: try reader.merge(into: &set)
+            case 3: try reader.merge(into: &map)
+            case 4: try reader.merge(into: &hll)
+            case 5: try reader.merge(into: &gset)
             default: return false
             }
             return true
         }
-        guard let found else { return nil }
-        self = found
+        if let counter {
+            self = .counter(try Self.increment(counter))
+        } else if let set {
+            self = .set(try Self.set(set))
+        } else if let map {
+            self = .map(try MapOperation(riak: map))
+        } else if let hll {
+            self = .hll(ElementList(try Self.elements(hll)))
+        } else if let gset {
+            self = .gset(ElementList(try Self.elements(gset)))
+        } else {
+            return nil
+        }
     }
 
     /// The name of the type that has it.
@@ -46,7 +58,7 @@ enum RiakOperation: Sendable {
         switch self {
         case .counter(let amount): CounterOperation.add(amount).canonicalBytes()
         case .set(let operation): operation.canonicalBytes()
-        case .map(let operation): operation.operation.canonicalBytes()
+        case .map(let operation): operation.canonicalBytes()
         case .hll(let elements), .gset(let elements): elements.canonicalBytes()
         }
     }
@@ -88,70 +100,54 @@ enum RiakOperation: Sendable {
     }
 }
 
-/// MapOp: removals, then updates of fields, maps within maps among them.
-struct RiakMapOperation: Sendable {
-    let operation: MapOperation
-    /// Whether anything in it takes away: that acts on what was seen.
-    let removes: Bool
-
-    init(_ body: ByteBuffer, depth: Int = 1) throws(ProtobufError) {
+extension MapOperation {
+    /// MapOp: removals, then updates of fields, maps within maps among them.
+    init(riak body: ByteBuffer, depth: Int = 1) throws(ProtobufError) {
         // Deeper ones are refused by the type as well; this keeps the reader's own recursion bounded.
         guard depth <= ReplicatedMap.maximumDepth else { throw .valueOutOfRange(field: 6) }
         var removed: [Field] = []
-        var updates: [MapOperation.Update] = []
-        var removes = false
+        var updates: [Update] = []
         try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
             switch reader.field {
             case 1: removed.append(try Field(riak: try reader.slice()))
-            case 2:
-                let (update, takesAway) = try Self.update(try reader.slice(), depth)
-                if let update { updates.append(update) }
-                removes = removes || takesAway
+            case 2: if let update = try Self.update(riak: try reader.slice(), depth) { updates.append(update) }
             default: return false
             }
             return true
         }
-        operation = MapOperation(removes: removed, updates: updates)
-        self.removes = removes || !removed.isEmpty
+        self.init(removes: removed, updates: updates)
     }
 
-    /// MapUpdate.
-    private static func update(
-        _ body: ByteBuffer, _ depth: Int
-    ) throws(ProtobufError) -> (MapOperation.Update?, removes: Bool) {
-        var field: Field?
-        var operation: ByteBuffer?
-        /// The number of the operation's field, less one, is that of the type that has it.
-        var kind = 0
-        var removes = false
+    /// MapUpdate; nil where it has no operation.
+    private static func update(riak body: ByteBuffer, _ depth: Int) throws(ProtobufError) -> Update? {
+        var name: ByteBuffer?
+        // By field number, which is one more than the number of the type that has the operation.
+        var operations: [Int: ByteBuffer] = [:]
         try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
-            switch reader.field {
-            case 1: field = try Field(riak: try reader.slice())
-            case 2:
-                operation = CounterOperation.add(try RiakOperation.increment(try reader.slice())).canonicalBytes()
-            case 3:
-                let set = try RiakOperation.set(try reader.slice())
-                removes = !set.removes.isEmpty
-                operation = set.canonicalBytes()
-            case 4: operation = try reader.slice().canonicalBytes()
-            case 5:
-                let isOn = try flag(&reader)
-                removes = !isOn
-                operation = isOn.canonicalBytes()
-            case 6:
-                let map = try RiakMapOperation(try reader.slice(), depth: depth + 1)
-                removes = map.removes
-                operation = map.operation.canonicalBytes()
+            let number = reader.field
+            switch number {
+            case 1: try reader.merge(into: &name)
+            case 2, 3, 6: try reader.merge(into: &operations[number])
+            case 4: operations[number] = try reader.slice()
+            case 5: operations[number] = try flag(&reader).canonicalBytes()
             default: return false
             }
-            if reader.field > 1 { kind = reader.field - 1 }
             return true
         }
-        guard let field else { throw .missingField(1) }
-        if operation != nil, RiakFieldType(rawValue: UInt64(kind))?.name != field.type {
-            throw .valueOutOfRange(field: kind + 1)
+        guard let name else { throw .missingField(1) }
+        let field = try Field(riak: name)
+        guard let type = RiakFieldType(named: field.type), let operation = operations[Int(type.rawValue) + 1] else {
+            if let foreign = operations.keys.min() { throw .valueOutOfRange(field: foreign) }
+            return nil
         }
-        return (operation.map { MapOperation.Update(field, $0) }, removes)
+        switch type {
+        case .counter:
+            return Update(field, CounterOperation.add(try RiakOperation.increment(operation)).canonicalBytes())
+        case .set: return Update(field, try RiakOperation.set(operation).canonicalBytes())
+        case .register: return Update(field, operation.canonicalBytes())
+        case .flag: return Update(field, operation)
+        case .map: return Update(field, try MapOperation(riak: operation, depth: depth + 1).canonicalBytes())
+        }
     }
 
     private static func flag(_ reader: inout ProtobufReader) throws(ProtobufError) -> Bool {

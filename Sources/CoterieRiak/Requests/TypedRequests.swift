@@ -11,7 +11,7 @@ import NIOCore
 struct FetchRequest: Sendable {
     var bucket = RiakBucket()
     var key: ByteBuffer?
-    var options = RequestOptions()
+    var options = RiakOptions()
     var includesContext = true
 
     init(_ body: ByteBuffer) throws(ProtobufError) {
@@ -20,15 +20,15 @@ struct FetchRequest: Sendable {
             case 1: bucket.bucket = try reader.slice()
             case 2: key = try reader.slice()
             case 3: bucket.type = try reader.slice()
-            case 4: options.r = try reader.quorum()
-            case 5: options.pr = try reader.quorum()
-            case 6: options.basicQuorum = try reader.bool()
-            case 7: options.notfoundOK = try reader.bool()
-            case 8: options.timeout = try reader.timeout()
-            case 9: options.sloppy = try reader.bool()
-            case 10: options.n = try reader.integer()
+            case 4: options.given.r = try reader.quorum()
+            case 5: options.given.pr = try reader.quorum()
+            case 6: options.given.basicQuorum = try reader.bool()
+            case 7: options.given.notfoundOK = try reader.bool()
+            case 8: options.given.timeout = try reader.timeout()
+            case 9: options.given.sloppy = try reader.bool()
+            case 10: options.given.n = try reader.integer()
             case 11: includesContext = try reader.bool()
-            case 12: options.nodeConfirms = try reader.integer()
+            case 12: options.nodeConfirms = try reader.quorum()
             default: return false
             }
             return true
@@ -42,11 +42,11 @@ struct FetchRequest: Sendable {
             switch reader.field {
             case 1: bucket.bucket = try reader.slice()
             case 2: key = try reader.slice()
-            case 3: options.r = try reader.quorum()
-            case 4: options.pr = try reader.quorum()
-            case 5: options.basicQuorum = try reader.bool()
-            case 6: options.notfoundOK = try reader.bool()
-            case 7: options.nodeConfirms = try reader.integer()
+            case 3: options.given.r = try reader.quorum()
+            case 4: options.given.pr = try reader.quorum()
+            case 5: options.given.basicQuorum = try reader.bool()
+            case 6: options.given.notfoundOK = try reader.bool()
+            case 7: options.nodeConfirms = try reader.quorum()
             default: return false
             }
             return true
@@ -60,30 +60,32 @@ struct UpdateRequest: Sendable {
     var key: ByteBuffer?
     var context: ByteBuffer?
     var operation: RiakOperation?
-    var options = RequestOptions()
+    var options = RiakOptions()
     var includesContext = true
 
     init(_ body: ByteBuffer) throws(ProtobufError) {
+        var message: ByteBuffer?
         try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
             switch reader.field {
             case 1: bucket.bucket = try reader.slice()
             case 2: key = try reader.slice()
             case 3: bucket.type = try reader.slice()
             case 4: context = try reader.slice()
-            case 5: operation = try RiakOperation(try reader.slice())
-            case 6: options.w = try reader.quorum()
-            case 7: options.dw = try reader.quorum()
-            case 8: options.pw = try reader.quorum()
-            case 9: options.returnBody = try reader.bool()
-            case 10: options.timeout = try reader.timeout()
-            case 11: options.sloppy = try reader.bool()
-            case 12: options.n = try reader.integer()
+            case 5: try reader.merge(into: &message)
+            case 6: options.given.w = try reader.quorum()
+            case 7: options.given.dw = try reader.quorum()
+            case 8: options.given.pw = try reader.quorum()
+            case 9: options.given.returnBody = try reader.bool()
+            case 10: options.given.timeout = try reader.timeout()
+            case 11: options.given.sloppy = try reader.bool()
+            case 12: options.given.n = try reader.integer()
             case 13: includesContext = try reader.bool()
-            case 14: options.nodeConfirms = try reader.integer()
+            case 14: options.nodeConfirms = try reader.quorum()
             default: return false
             }
             return true
         }
+        if let message { operation = try RiakOperation(message) }
     }
 
     /// RpbCounterUpdateReq.
@@ -94,11 +96,11 @@ struct UpdateRequest: Sendable {
             case 1: bucket.bucket = try reader.slice()
             case 2: key = try reader.slice()
             case 3: operation = .counter(try reader.zigzag())
-            case 4: options.w = try reader.quorum()
-            case 5: options.dw = try reader.quorum()
-            case 6: options.pw = try reader.quorum()
-            case 7: options.returnBody = try reader.bool()
-            case 8: options.nodeConfirms = try reader.integer()
+            case 4: options.given.w = try reader.quorum()
+            case 5: options.given.dw = try reader.quorum()
+            case 6: options.given.pw = try reader.quorum()
+            case 7: options.given.returnBody = try reader.bool()
+            case 8: options.nodeConfirms = try reader.quorum()
             default: return false
             }
             return true

@@ -74,6 +74,16 @@ extension SettingsTable {
         .span(
             "http.stopTimeout", \.http.stopTimeout, .zero ... .seconds(3_600),
             "How long requests in progress may take once the node stops."),
+        .list(
+            "http.allowedHosts", \.http.allowedHosts, of: "a host such as db.example.com or db.example.com:8443, or *",
+            where: { $0 == "*" || Authority(parsing: $0) != nil },
+            "Host names that are served beside addresses, localhost and the members' own, such as a proxy's; * for all."
+        ),
+        .list(
+            "http.allowedOrigins", \.http.allowedOrigins,
+            of: "an origin such as https://app.example.com, without a path",
+            where: { Origin(parsing: $0) != nil },
+            "Origins whose web pages may read, write and administer, beside the members' own."),
     ]
 
     static let riak: [Setting] = [
