@@ -162,11 +162,13 @@ import Testing
         c.merge(a)
     }
 
-    @Test mutating func aSumBeyondTheRangeReadsAsItsEndAndIsNotLost() throws {
-        for _ in 0 ..< 4 { try a.perform(.add(.max)) }
-        #expect(try a.value == .max)
+    @Test mutating func aSumThatNoEntryCanHoldIsNotFolded() throws {
+        for _ in 0 ..< 4 { try b.perform(.add(-.max / 4)) }
+        a.merge(b)
+        for _ in 0 ..< 8 { try a.perform(.add(.max / 4)) }
+        #expect(try a.value == .max / 4 * 4)
         #expect(try !a.fold(), "a sum that no entry can hold is not folded")
-        for _ in 0 ..< 4 { try a.perform(.add(-.max)) }
+        for _ in 0 ..< 4 { try a.perform(.add(-.max / 4)) }
         #expect(try a.value == 0)
         #expect(try a.fold())
         #expect(try a.value == 0)

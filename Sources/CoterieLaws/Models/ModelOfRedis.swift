@@ -132,7 +132,8 @@ private struct RedisModel {
     private func text(_ parts: [RedisPart]) -> ByteBuffer {
         let sum = sum(parts)
         guard let latest = latest(parts) else { return ByteBuffer(string: "\(sum)") }
-        guard sum != RedisNumber(0), let total = RedisNumber(latest)?.adding(sum) else { return latest }
+        let isAddedTo = parts.contains { if case .added = $0.kind { true } else { false } }
+        guard isAddedTo, let total = RedisNumber(latest)?.adding(sum) else { return latest }
         return ByteBuffer(string: "\(total)")
     }
 

@@ -9,7 +9,7 @@ extension ReplicatedCounter: Lawful {
         using random: inout SeededGenerator, among replicas: [ReplicaID]
     ) -> CounterOperation {
         if random.chance(1, in: 8) { return .reset }
-        return .add(random.chance(1, in: 40) ? .max : Int64(random.below(9)) - 3)
+        return .add(random.chance(1, in: 40) ? 1 << 52 : Int64(random.below(9)) - 3)
     }
 
     /// The sum of all additions that count.
@@ -26,9 +26,8 @@ extension ReplicatedCounter: Lawful {
         return choices.compactMap { counted(after: past, without: $0).map(sum) }
     }
 
-    private static func sum(_ amounts: [Int64]) -> Int64 {
-        Int64(clamping: amounts.reduce(0 as Int128) { $0 + Int128($1) })
-    }
+    /// The amounts that are drawn cannot overflow: a sum beyond 64 bits has no value.
+    private static func sum(_ amounts: [Int64]) -> Int64 { amounts.reduce(0, +) }
 
     /// Each operation once, of which no reset has observed an application, however often it was applied since. Nil where a
     /// delete has observed a reset: it may have taken away what that remembered, and then applications count that the reset

@@ -14,14 +14,14 @@ extension BoundedCounter {
     public static var folds: Bool { true }
 
     public static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
-        guard let value = try? value(of: object) else { return false }
+        guard let value = try? usable(rights(in: object)) else { return false }
         return value.rights.contains { $0.replica.member == minter.member && $0.replica != minter && $0.amount > 0 }
     }
 
     /// A claim, or what it leads to.
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
         let minter = occasion.minter
-        let rights = try value(of: object).rights
+        let rights = usable(try Self.rights(in: object)).rights
         var (totals, totalsDot, claimed): (Totals, Dot?, [ReplicaID]) = (Totals(), nil, [])
         var (own, left): ([Dot], [Dot]) = ([], [])
         for sibling in object.siblings where occasion.mayFold(sibling.dot.replica) {

@@ -96,11 +96,14 @@ public enum BoundedCounter: ReplicatedType {
             totals = own
             change.drops.append(sibling.dot)
         }
-        let rights = try value(of: object).rights.first { $0.replica == occasion.minter }?.amount ?? 0
+        let all = try Self.rights(in: object)
+        let rights = Int64(clamping: all[occasion.minter] ?? 0)
         switch operation {
-        case .add(let amount): try Totals.add(amount, to: &totals.added)
+        case .add(let amount):
+            try CounterRange.check(adding: amount, to: all.values.reduce(0, +))
+            try Totals.add(amount, to: &totals.added)
         case .take(let amount):
-            if amount > rights { throw lack(of: amount, at: occasion.minter, in: try value(of: object)) }
+            if amount > rights { throw lack(of: amount, at: occasion.minter, in: usable(all)) }
             try check(amount, within: rights, of: occasion.minter)
             try Totals.add(amount, to: &totals.taken)
         case .give(let amount, let replica):
@@ -112,23 +115,35 @@ public enum BoundedCounter: ReplicatedType {
         return change
     }
 
+    /// Throws where concurrent additions have taken the sum beyond 64 bits. Units can still be taken then.
     public static func value(of object: CausalObject) throws(TypeFault) -> BoundedCounterValue {
-        var rights: [ReplicaID: Int64] = [:]
+        let rights = try rights(in: object)
+        _ = try CounterRange.value(of: rights.values.reduce(0, +))
+        return usable(rights)
+    }
+
+    /// The rights as far as one operation can use them.
+    static func usable(_ rights: [ReplicaID: Int128]) -> BoundedCounterValue {
+        BoundedCounterValue(
+            rights.filter { $0.value != 0 }.sorted { $0.key < $1.key }.map { .init($0.key, Int64(clamping: $0.value)) })
+    }
+
+    static func rights(in object: CausalObject) throws(TypeFault) -> [ReplicaID: Int128] {
+        var rights: [ReplicaID: Int128] = [:]
         for sibling in object.siblings {
             guard case .totals(let totals) = try BoundedEntry(sibling) else { continue }
-            var own = totals.added &- totals.taken
+            var own = Int128(totals.added) - Int128(totals.taken)
             for (replica, amount) in totals.given {
-                rights[replica, default: 0] &+= amount
-                own &-= amount
+                rights[replica, default: 0] += Int128(amount)
+                own -= Int128(amount)
             }
             for (replica, amount) in totals.inherited {
-                rights[replica, default: 0] &-= amount
-                own &+= amount
+                rights[replica, default: 0] -= Int128(amount)
+                own += Int128(amount)
             }
-            rights[sibling.dot.replica, default: 0] &+= own
+            rights[sibling.dot.replica, default: 0] += own
         }
-        return BoundedCounterValue(
-            rights.filter { $0.value != 0 }.sorted { $0.key < $1.key }.map { .init($0.key, $0.value) })
+        return rights
     }
 
     /// What is missing is asked of those who have most: half of what they have, so that not every unit is asked for.
@@ -224,8 +239,11 @@ struct Totals: Hashable {
     static func add(_ amount: Int64, to total: inout Int64) throws(TypeFault) {
         guard amount > 0 else { throw .refused("an amount is positive, not \(amount)") }
         let (sum, overflows) = total.addingReportingOverflow(amount)
-        // A quarter of the range: no sum of a few totals overflows.
-        guard !overflows, sum <= .max / 4 else { throw .refused("a total would be \(Int128(total) + Int128(amount))") }
+        // A quarter of the range: a few owners that add at once cannot overflow the sum.
+        guard !overflows, sum <= .max / 4 else {
+            throw .refused(
+                "a total would be \(Int128(total) + Int128(amount)); one replica's may be at most \(Int64.max / 4)")
+        }
         total = sum
     }
 }

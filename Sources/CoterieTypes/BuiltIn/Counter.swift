@@ -31,7 +31,10 @@ public enum CounterOperation: Canonical, Hashable, Sendable {
     }
 }
 
-/// The sum of all additions of which no reset has seen an application. Sums beyond 64 bits read as the end of the range.
+/// The sum of all additions of which no reset has seen an application.
+///
+/// An addition that would take its owner's sum beyond 64 bits is refused. Where concurrent additions do so, reading fails and names the
+/// exact sum, until an addition or a reset brings it back.
 public enum ReplicatedCounter: ReplicatedType {
     public static let name = "counter"
 
@@ -57,18 +60,36 @@ public enum ReplicatedCounter: ReplicatedType {
                 }
                 if isRepeat { return .repeated }
             }
+            if mayOverflow(object, adding: amount) { try CounterRange.check(adding: amount, to: try sum(of: object)) }
             return TypeChange(payloads: [CounterEntry.addition(amount, occasion.id).encoded(by: occasion.minter)])
         }
     }
 
-    /// The one kind of its labels. An addition is found by its name.
+    /// False where the sum surely fits. Small additions are only counted: a busy counter has very many.
+    private static func mayOverflow(_ object: CausalObject, adding amount: Int64) -> Bool {
+        var bound = UInt128(amount.magnitude) + UInt128(object.siblings.count) * UInt128(smallAmount)
+        object.siblings.candidates(kinds: noAddition | largeAddition, by: Self.self).visit {
+            bound += UInt128($0.payload.withUnsafeReadableBytes(CounterEntry.magnitude))
+        }
+        return bound > UInt128(Int64.max)
+    }
+
+    /// The kinds of its labels. An addition is found by its name.
     static let noAddition: UInt8 = 1
+    private static let largeAddition: UInt8 = 2
+    private static let smallAmount: UInt64 = 1 << 40
 
     public static func label(of payload: UnsafeRawBufferPointer) -> Label {
-        CounterEntry.name(in: payload).map { Label(kinds: 0, name: Label.Name($0)) } ?? Label(kinds: noAddition)
+        guard let name = CounterEntry.name(in: payload) else { return Label(kinds: noAddition) }
+        let isLarge = CounterEntry.magnitude(in: payload) > smallAmount
+        return Label(kinds: isLarge ? largeAddition : 0, name: Label.Name(name))
     }
 
     public static func value(of object: CausalObject) throws(TypeFault) -> Int64 {
+        try CounterRange.value(of: try sum(of: object))
+    }
+
+    private static func sum(of object: CausalObject) throws(TypeFault) -> Int128 {
         var (counted, sum, left) = (try taken(in: object), 0 as Int128, object.siblings.count)
         // They ascend by dot: of equal ids the least dot counts. The last one need not be remembered.
         try object.siblings.visit { (sibling) throws(TypeFault) in
@@ -80,7 +101,7 @@ public enum ReplicatedCounter: ReplicatedType {
             }
             sum += Int128(amount ?? 0)
         }
-        return Int64(clamping: sum)
+        return sum
     }
 
     /// A reset leaves the names that it took, and nothing else.
@@ -175,6 +196,14 @@ extension CounterEntry {
     @inline(__always)
     fileprivate static func refersToOthers(_ sibling: Sibling) -> Bool {
         sibling.kind.map { $0 == 3 || $0 == 5 || $0 == 6 } ?? false
+    }
+
+    /// Of the amount of an addition or a fold; 0 of other payloads. Nothing else is decoded.
+    @inline(__always)
+    fileprivate static func magnitude(in payload: UnsafeRawBufferPointer) -> UInt64 {
+        var place = 2
+        guard let amount = payload.varint(at: &place), 1 ... 5 ~= payload[1] else { return 0 }
+        return Int64(zigzag: amount).magnitude
     }
 
     fileprivate static func isClosing(_ sibling: Sibling) -> Bool { sibling.kind == 6 }

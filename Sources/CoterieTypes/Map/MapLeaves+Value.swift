@@ -1,5 +1,6 @@
 // What a map holds. Names and values of its fields share one buffer: one for each would take longer than all else.
 
+import CoterieCausality
 import CoteriePrimitives
 import NIOCore
 
@@ -24,7 +25,7 @@ extension MapLeaves {
             if let map {
                 if map == maps.count { maps.append(([], end)) }
                 maps[map].numbers.append(number)
-            } else if try type.appendValue(ifThere: part(number), to: &entries.bytes) {
+            } else if try entries.appendValue(of: part(number), type) {
                 entries.end(type: type.name)
             }
         }
@@ -55,6 +56,17 @@ private struct Entries: Names {
     mutating func begin(_ name: UnsafeRawBufferPointer) {
         begun = bytes.writerIndex ..< bytes.writerIndex + name.count
         bytes.write(atMost: name.count) { $0.raw(name) }
+    }
+
+    /// Tells whether there is one. A refusal names the field, since it makes the whole map unreadable.
+    mutating func appendValue(of part: CausalObject, _ type: AnyReplicatedType) throws(TypeFault) -> Bool {
+        do {
+            return try type.appendValue(ifThere: part, to: &bytes)
+        } catch {
+            guard case .refused(let why) = error else { throw error }
+            let name = bytes.getString(at: begun.lowerBound, length: begun.count) ?? ""
+            throw .refused("in the field \"\(name)\" \(why)")
+        }
     }
 
     mutating func end(type: String) { places.append((begun, begun.upperBound ..< bytes.writerIndex, type)) }

@@ -10,6 +10,9 @@
 //     kind 9: a sketch
 //     kind 10: what was taken of one replica's tallies; rest: count varint, each: origin, last counter varint, number
 //     kind 11: a lifetime; rest: end varint (0: for ever), the value that it is of (none: of the key)
+//     kind 12: the same with its start; rest: since varint, then as kind 11
+//     kind 13: a mark (RedisTTL.swift); rest: end varint, following dots varint
+//     kind 14: a continuation; rest: since varint, end varint (0: for ever), the dot of the original assignment
 
 import CoterieCausality
 import CoteriePrimitives
@@ -43,6 +46,9 @@ extension RedisEntry {
     static let endingKind: UInt8 = 2
     static let takenKind: UInt8 = 10
     static let lifetimeKind: UInt8 = 11
+    static let datedLifetimeKind: UInt8 = 12
+    static let markKind: UInt8 = 13
+    static let continuationKind: UInt8 = 14
 
     fileprivate static func tallyKind(_ cell: RedisCell) -> UInt8 {
         switch cell.family {
@@ -139,8 +145,13 @@ enum RedisEntry: Hashable {
     case sketch(DistinctSketch)
     /// Of one replica, ascending.
     case taken([RedisTaken])
-    /// Until when the key is there, nil for ever; with `of`, for as long as that assignment is live.
-    case lifetime(until: WallTime?, of: Dot?)
+    /// Until when the key is there, nil for ever; with `of`, for as long as that string is shown. `since`: see `RedisTTL.since`. The first
+    /// TTL of an assigned string has none, and is dropped with the assignment.
+    case lifetime(until: WallTime?, of: Dot?, since: WallTime?)
+    /// This replica's earlier entries, and the next `following` ones, were written under this TTL.
+    case mark(until: WallTime, following: UInt64)
+    /// The assignment under the next dot changes the string `origin`, and carries its TTL on.
+    case continuation(origin: Dot, until: WallTime?, since: WallTime)
 
     /// Nil of what is only remembered.
     var family: RedisFamily? {
@@ -148,7 +159,7 @@ enum RedisEntry: Hashable {
         case .assigned(let cell, _, _, _, _), .tally(let cell, _, _): cell.family
         case .member: .set
         case .sketch: .sketch
-        case .taken, .lifetime: nil
+        case .taken, .lifetime, .mark, .continuation: nil
         }
     }
 }
@@ -211,10 +222,20 @@ extension RedisEntry {
                 out.writeVarint(part.last)
                 part.number.append(to: &out)
             }
-        case .lifetime(let until, let dot):
-            begin(Self.lifetimeKind)
+        case .lifetime(let until, let dot, let since):
+            begin(since == nil ? Self.lifetimeKind : Self.datedLifetimeKind)
+            if let since { out.writeStart(since) }
             out.writeEnd(until)
             if let dot { out.writeDot(dot) }
+        case .mark(let until, let following):
+            begin(Self.markKind)
+            out.writeEnd(until)
+            out.writeVarint(following)
+        case .continuation(let origin, let until, let since):
+            begin(Self.continuationKind)
+            out.writeStart(since)
+            out.writeEnd(until)
+            out.writeDot(origin)
         }
         return out
     }
@@ -246,9 +267,16 @@ extension RedisEntry {
             self = .member(reader.rest(), isNew: isNew)
         case 9: self = .sketch(try DistinctSketch(from: &reader))
         case Self.takenKind: self = .taken(try reader.takenParts())
-        case Self.lifetimeKind:
+        case let kind where kind == Self.lifetimeKind || kind == Self.datedLifetimeKind:
+            let since = kind == Self.lifetimeKind ? nil : try reader.start()
             let until = try reader.end()
-            self = .lifetime(until: until, of: reader.remaining == 0 ? nil : try reader.dot())
+            self = .lifetime(until: until, of: reader.remaining == 0 ? nil : try reader.dot(), since: since)
+        case Self.markKind:
+            guard let until = try reader.end() else { throw reader.fault("a mark has no deadline") }
+            self = .mark(until: until, following: try reader.varint("following dots"))
+        case Self.continuationKind:
+            let (since, until) = (try reader.start(), try reader.end())
+            self = .continuation(origin: try reader.dot(), until: until, since: since)
         case let other: throw reader.fault("there is no entry \(other)")
         }
         try reader.expectEnd()
@@ -279,6 +307,8 @@ extension RedisEntry {
 extension ByteBuffer {
     /// Appends until when something is there; nil is for ever.
     mutating func writeEnd(_ until: WallTime?) { writeVarint(until?.asEnd ?? 0) }
+
+    fileprivate mutating func writeStart(_ since: WallTime) { writeVarint(UInt64(clamping: since.milliseconds)) }
 }
 
 extension WallTime {
@@ -294,6 +324,8 @@ extension TypeReader {
         guard let end = Int64(exactly: try varint("end")) else { throw fault("an end beyond all time") }
         return end == 0 ? nil : WallTime(milliseconds: end)
     }
+
+    fileprivate mutating func start() throws(TypeFault) -> WallTime { try end() ?? WallTime(milliseconds: 0) }
 
     fileprivate mutating func dot() throws(TypeFault) -> Dot {
         guard let dot = take({ $0.readDot() }) else { throw fault("cut off in a dot") }

@@ -21,9 +21,8 @@ public struct RedisNumber: Canonical, Hashable, Sendable {
         self.units = units
     }
 
-    init(clamping units: Int128) {
-        self = Self(units: units) ?? (units < 0 ? Self(.min) : Self(.max))
-    }
+    /// For display only: concurrent additions may take a sum beyond 64 bits, and it is shown exactly. It cannot be encoded.
+    init(sum units: Int128) { self.units = units }
 
     /// As clients write it: digits, perhaps with a sign, a point, an exponent. Places beyond the seventeenth are cut off. Nil
     /// where it is no such number, does not fit, or is longer than 1,024 bytes: a read of the key looks at it each time.
@@ -53,7 +52,7 @@ public struct RedisNumber: Canonical, Hashable, Sendable {
     public func adding(_ other: Self) -> Self? { Self(units: units + other.units) }
 
     /// Nil where there is something behind the point.
-    public var whole: Int64? { units % Self.one == 0 ? Int64(units / Self.one) : nil }
+    public var whole: Int64? { units % Self.one == 0 ? Int64(exactly: units / Self.one) : nil }
 
     /// The nearest binary number.
     public var double: Double {
@@ -92,6 +91,7 @@ extension RedisNumber: CustomStringConvertible {
     /// Without zeros at the end, and without a point where nothing follows it.
     public var description: String {
         if let whole { return "\(whole)" }
+        if units % Self.one == 0 { return "\(units / Self.one)" }
         let (whole, behind) = units.magnitude.quotientAndRemainder(dividingBy: Self.one.magnitude)
         let digits = "\(behind)"
         var places = String(repeating: "0", count: Self.places - digits.utf8.count) + digits

@@ -84,7 +84,7 @@ extension RedisUnion: Projecting {
     }
 
     /// The entries that have one of the names or none, of notes only those about these, and of the others the first of each family: those tell
-    /// that the key is there, and as what.
+    /// that the key is there, and as what. The whole where a mark is stranded, since that first entry may have expired by itself.
     package static func projection(of object: CausalObject, onto names: [ByteBuffer]) -> CausalObject {
         projection(of: object, named: NameTable(names))
     }
@@ -106,6 +106,7 @@ extension RedisUnion: Projecting {
             }
         }
         let part = object.keeping(kept)
+        if !strandedMarks(in: part).isEmpty { return object }
         let notes = hasNotes ? notes(in: object, about: part.siblings, named: names) : []
         return notes.isEmpty ? part : object.keeping((kept + notes).sorted { $0.dot < $1.dot })
     }
@@ -120,6 +121,7 @@ extension RedisUnion: Projecting {
         }
         var both = part.merged(with: other)
         settle(&both)
+        if !strandedMarks(in: both).isEmpty { return nil }
         let live = origins(among: both.siblings, named: names)
         for side in [part, other] {
             let shown = Set(origins(among: side.siblings, named: names))

@@ -68,30 +68,13 @@ public struct RedisState: Sendable {
     }
 
     /// Until when the key is there; nil: for ever. Of concurrent lifetimes the longest counts.
-    public var until: WallTime? {
-        let string = family == .string ? reading(of: .string).assignment : nil
-        var longest: WallTime??
-        for each in live {
-            guard case .lifetime(let until, let of) = each.entry, of == string?.dot else { continue }
-            if let known = longest {
-                longest = .some(Self.later(known, until))
-            } else {
-                longest = .some(until)
-            }
-        }
-        return longest ?? string?.until
-    }
+    public var until: WallTime? { RedisTTL(self).until }
 
     /// Whether the key's lifetime is over.
     public func hasEnded(at time: WallTime) -> Bool { until.map { $0 <= time } ?? false }
 
     /// Whether a client finds anything.
     public func isThere(at time: WallTime) -> Bool { family != nil && !hasEnded(at: time) }
-
-    private static func later(_ a: WallTime?, _ b: WallTime?) -> WallTime? {
-        guard let a, let b else { return nil }
-        return max(a, b)
-    }
 
     /// What a cell holds. O(live dots).
     func reading(of cell: RedisCell) -> RedisReading {
@@ -125,7 +108,7 @@ public struct RedisState: Sendable {
         case .tally(_, let number, let origin):
             let dot = Dot(each.dot.replica, origin ?? each.dot.counter)
             reading.add(number, without: taken[dot]?.number ?? .zero)
-        case .member, .sketch, .taken, .lifetime: break
+        case .member, .sketch, .taken, .lifetime, .mark, .continuation: break
         }
     }
 
@@ -157,8 +140,8 @@ struct RedisReading {
     }
 
     private(set) var assignment: Assignment?
-    /// Wraps around where hostile tallies are beyond all numbers, so that their order never matters.
-    private var added: Int128 = 0
+    /// Nil without a tally. Wraps around where hostile tallies are beyond all numbers, so that their order never matters.
+    private var added: Int128?
     private(set) var isThere = false
 
     /// Assignments come in the order of their dots.
@@ -170,27 +153,28 @@ struct RedisReading {
 
     fileprivate mutating func add(_ number: RedisNumber, without taken: RedisNumber) {
         isThere = true
-        added = added &+ (number.units - taken.units)
+        added = (added ?? 0) &+ (number.units - taken.units)
     }
 
     /// What a string or a field is to its readers; nil where it is not there. Additions to what is no number do not show.
     var text: ByteBuffer? { isThere ? Self.text(assignment?.value, plus: added) : nil }
 
-    static func text(_ assigned: ByteBuffer?, plus added: Int128) -> ByteBuffer {
-        guard let assigned else { return ByteBuffer(string: RedisNumber(clamping: added).description) }
-        guard added != 0, let base = RedisNumber(assigned) else { return assigned }
-        return ByteBuffer(string: RedisNumber(clamping: base.units &+ added).description)
+    /// Any addition, also of zero, leaves the number in its usual form.
+    static func text(_ assigned: ByteBuffer?, plus added: Int128?) -> ByteBuffer {
+        guard let assigned else { return ByteBuffer(string: RedisNumber(sum: added ?? 0).description) }
+        guard let added, let base = RedisNumber(assigned) else { return assigned }
+        return ByteBuffer(string: RedisNumber(sum: base.units &+ added).description)
     }
 
     /// The same of a score.
     var score: Double? {
         guard isThere else { return nil }
         let bits: UInt64 = assignment?.value.getInteger(at: assignment?.value.readerIndex ?? 0) ?? 0
-        return Self.score(Double(bitPattern: bits), plus: added)
+        return Self.score(Double(bitPattern: bits), plus: added ?? 0)
     }
 
     static func score(_ assigned: Double, plus added: Int128) -> Double {
-        added == 0 ? assigned : assigned + RedisNumber(clamping: added).double
+        added == 0 ? assigned : assigned + RedisNumber(sum: added).double
     }
 }
 
@@ -198,7 +182,7 @@ extension RedisEntry {
     var cell: RedisCell? {
         switch self {
         case .assigned(let cell, _, _, _, _), .tally(let cell, _, _): cell
-        case .member, .sketch, .taken, .lifetime: nil
+        case .member, .sketch, .taken, .lifetime, .mark, .continuation: nil
         }
     }
 }

@@ -16,7 +16,7 @@ package struct RedisTable: Sendable {
 
     /// What is known of a field or a score while entries are read.
     private struct Cell {
-        var added: Int128 = 0
+        var added: Int128?
         var assigned: HybridTime?
     }
 
@@ -48,7 +48,8 @@ package struct RedisTable: Sendable {
                     cells[number].assigned = time
                     scores.put(score, at: number)
                 case .tally(let sum, let origin):
-                    cells[number].added &+= sum.units - (taken[origin]?.number.units ?? 0)
+                    let added = sum.units - (taken[origin]?.number.units ?? 0)
+                    cells[number].added = (cells[number].added ?? 0) &+ added
                     if family == .hash, number == texts.count { texts.append(ByteBuffer()) }
                     if family == .sortedSet, number == scores.count { scores.append(0) }
                 }
@@ -58,12 +59,12 @@ package struct RedisTable: Sendable {
     }
 
     private mutating func addTallies(of cells: [Cell]) {
-        for number in texts.indices where cells[number].added != 0 || cells[number].assigned == nil {
+        for number in texts.indices where cells[number].added != nil {
             let assigned = cells[number].assigned == nil ? nil : texts[number]
             texts[number] = RedisReading.text(assigned, plus: cells[number].added)
         }
         for number in scores.indices {
-            scores[number] = RedisScore.normal(RedisReading.score(scores[number], plus: cells[number].added))
+            scores[number] = RedisScore.normal(RedisReading.score(scores[number], plus: cells[number].added ?? 0))
         }
     }
 

@@ -18,7 +18,7 @@ extension RedisUnion {
     @inline(__always)
     public static func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool {
         let mayBe = object.siblings.anySatisfy(kinds: RedisNotes.kind | unnamed, by: Self.self) {
-            $0.kind.map { $0 == RedisEntry.takenKind || $0 == RedisEntry.lifetimeKind } ?? false
+            $0.isNote || $0.isAboutTTL
         }
         return mayBe && hasLeavings(object, for: isMeant)
     }
@@ -27,7 +27,7 @@ extension RedisUnion {
     @inline(never)
     private static func hasLeavings(_ object: CausalObject, for isMeant: (MemberNumber) -> Bool) -> Bool {
         let all = object.siblings
-        guard all.anySatisfy({ $0.kind != RedisEntry.lifetimeKind }) else { return isMeant(all[0].dot.replica.member) }
+        guard all.anySatisfy({ !$0.isAboutTTL }) else { return isMeant(all[0].dot.replica.member) }
         return all.anySatisfy(kinds: RedisNotes.kind, by: Self.self) {
             $0.notedReplica.map { isMeant($0.member) } ?? false
         }

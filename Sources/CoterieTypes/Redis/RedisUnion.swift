@@ -8,7 +8,7 @@
 // continues a tally; so the note may go as soon as that replica has it and the tally is gone (`fold`).
 //
 // A key ends by itself at a time that its object says. Readers look at the time; who writes to a key that has ended
-// takes all that is left of it first.
+// takes all that is left of it first (RedisTTL.swift).
 
 import CoterieCausality
 import CoteriePrimitives
@@ -58,14 +58,15 @@ public enum RedisUnion: ReplicatedType {
 
     public static func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
         if let sole = SoleString(object) { return sole.isThere(at: time) }
-        guard !object.siblings.isEmpty, let state = try? RedisState(object, .outline) else {
+        guard !object.siblings.isEmpty, let state = try? RedisState(withoutExpiredAdditions(object, at: time), .outline)
+        else {
             return !object.siblings.isEmpty
         }
         return state.isThere(at: time)
     }
 
     public static func end(of object: CausalObject) -> WallTime? {
-        let mayEnd = hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.kind == RedisEntry.lifetimeKind }
+        let mayEnd = hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.isAboutTTL }
         return mayEnd ? findEnd(of: object) : nil
     }
 
@@ -73,8 +74,9 @@ public enum RedisUnion: ReplicatedType {
     @inline(never)
     private static func findEnd(of object: CausalObject) -> WallTime? {
         if let sole = SoleString(object) { return sole.until }
-        guard let state = try? RedisState(object, .outline), state.family != nil else { return nil }
-        return state.until
+        guard let state = try? RedisState(object, .outline) else { return nil }
+        let ttl = RedisTTL(state)
+        return state.family == nil || !ttl.stranded.isEmpty ? .immediately : ttl.until
     }
 
     public static var ending: RedisOperation? { .end }
@@ -119,7 +121,7 @@ public enum RedisUnion: ReplicatedType {
     private static func dropOrphans(_ object: inout CausalObject) {
         var orphans: [Dot] = []
         for sibling in candidates(in: object, named: NameTable()) where sibling.kind == RedisEntry.lifetimeKind {
-            guard case .lifetime(_, let dot?) = try? RedisEntry(sibling) else { continue }
+            guard case .lifetime(_, let dot?, _) = try? RedisEntry(sibling) else { continue }
             if object.context.covers(dot), !object.holds(dot) { orphans.append(sibling.dot) }
         }
         object.drop(orphans)

@@ -15,16 +15,23 @@ struct RedisWriter {
     private var taken: [RedisTaken] = []
     private var entries: [RedisEntry] = []
     private var isRepeat = false
+    /// How many of `drops` are due to expiry rather than to the operation.
+    private var expiredDrops = 0
 
     init(_ object: CausalObject, _ selection: RedisSelection, _ occasion: Occasion) throws(TypeFault) {
         context = object.context
         self.occasion = occasion
         state = try RedisState(object, selection)
         // What is hidden behind another family, or has ended, is all taken away.
-        if let abridged = state.abridged, abridged != state.family || hasEnded { state = try RedisState(object) }
+        if let abridged = state.abridged, abridged != state.family || hasExpiredEntries {
+            state = try RedisState(object)
+        }
     }
 
-    private var hasEnded: Bool { state.hasEnded(at: occasion.now) }
+    private var hasExpiredEntries: Bool {
+        let ttl = RedisTTL(state)
+        return ttl.until.map { $0 <= occasion.now } ?? false || !ttl.expiredMarks(at: occasion.now).isEmpty
+    }
 
     /// The notes come first, so that the last dots are those of what was added.
     var change: TypeChange {
@@ -39,7 +46,14 @@ struct RedisWriter {
     }
 
     mutating func perform(_ operation: RedisOperation) throws(TypeFault) {
-        if !operation.replacesAll { try endIfDue() }
+        if operation.replacesAll { return try carryOut(operation) }
+        let until = try removeExpired()
+        expiredDrops = drops.count
+        try carryOut(operation)
+        if let until, operation.isAddition, !entries.isEmpty, occasion.expiry.marksAdditions { mark(until) }
+    }
+
+    private mutating func carryOut(_ operation: RedisOperation) throws(TypeFault) {
         switch operation {
         case .assign(let value, let lifetime, let condition): try assign(value, lifetime, condition)
         case .append(let value):
@@ -71,7 +85,7 @@ struct RedisWriter {
             switch operation {
             case .setFields(let pairs): try set(try allowed(pairs, rule, in: .hash), in: .hash)
             case .setScores(let pairs): try set(try allowed(pairs, rule, in: .sortedSet), in: .sortedSet)
-            default: try perform(operation)
+            default: try carryOut(operation)
             }
         }
     }
@@ -90,15 +104,40 @@ struct RedisWriter {
         let known = state.readings(of: family) { names.has($0) }
         let scores = Dictionary(uniqueKeysWithValues: known.map { ($0.name, $0.reading.score ?? 0) })
         let allowed = pairs.filter { rule.allows($0.score, over: scores[$0.name]) }
-        if allowed.isEmpty { isRepeat = drops.isEmpty }
+        if allowed.isEmpty { isRepeat = drops.count == expiredDrops }
         return allowed
     }
 
-    /// A key whose time is over holds nothing any more. But it may have been made to last longer where this owner was away.
-    private mutating func endIfDue() throws(TypeFault) {
-        guard hasEnded else { return }
-        guard occasion.hasReadMajority else { throw .behind(context) }
-        takeAll()
+    // MARK: Expiry
+
+    /// Drops what has expired, stranded marks, and a TTL without content.
+    /// - Returns: the deadline of what is left.
+    private mutating func removeExpired() throws(TypeFault) -> WallTime? {
+        guard state.family != nil else {
+            if occasion.expiry.dropsOrphanedTTL { takeAll() }
+            return nil
+        }
+        let ttl = RedisTTL(state)
+        if ttl.until == nil, ttl.stranded.isEmpty { return nil }
+        guard occasion.expiry.isClockAgreed else { throw .behind(context) }
+        let isOver = ttl.until.map { $0 <= occasion.now } ?? false
+        if !isOver, ttl.stranded.isEmpty { return ttl.until }
+        let expired = ttl.expiredMarks(at: occasion.now)
+        // The TTL may have been extended while this owner was away.
+        guard occasion.hasReadMajority || !isOver && expired.isEmpty else { throw .behind(context) }
+        take { each in
+            if isOver || ttl.stranded.contains(where: { $0.dot == each.dot }) { return true }
+            return each.entry.family != nil && expired.contains { $0.covers(each.dot) }
+        }
+        if state.family == nil { takeAll() }
+        return state.until
+    }
+
+    /// Restates this replica's mark, so that it covers what the operation has added.
+    private mutating func mark(_ until: WallTime) {
+        let minter = occasion.minter
+        take { if case .mark = $0.entry { $0.dot.replica == minter } else { false } }
+        entries.insert(.mark(until: until, following: UInt64(entries.count)), at: 0)
     }
 
     // MARK: Taking away
@@ -126,7 +165,7 @@ struct RedisWriter {
             return each.entry.cell.map { $0.family == family && named.has($0.name) } ?? false
         }
         if state.family == nil { takeAll() }
-        isRepeat = drops.isEmpty
+        isRepeat = drops.count == expiredDrops
     }
 
     /// Refuses another family than the key has; drops what is hidden behind it.
@@ -146,12 +185,17 @@ struct RedisWriter {
         case .present where state.family == nil: throw .refused(RedisUnion.Refusal.absent)
         default: break
         }
-        let until: WallTime? =
-            switch lifetime {
-            case .forEver: nil
-            case .kept: state.until
-            case .until(let end): end
+        var until: WallTime?
+        switch lifetime {
+        case .forEver: break
+        case .until(let end): until = end
+        case .kept:
+            let ttl = RedisTTL(state)
+            until = ttl.until
+            if ttl.wasSet, let origin = ttl.string, let since = ttl.since {
+                entries.append(.continuation(origin: origin, until: until, since: since))
             }
+        }
         let time = nextTime(of: .string)
         takeAll()
         entries.append(.assigned(.string, value, at: time, until: until))
@@ -250,10 +294,28 @@ struct RedisWriter {
     }
 
     private mutating func setLifetime(_ until: WallTime?) throws(TypeFault) {
-        guard let family = state.family else { throw .refused(RedisUnion.Refusal.absent) }
-        take { if case .lifetime = $0.entry { true } else { false } }
-        let string = family == .string ? state.reading(of: .string).assignment?.dot : nil
-        entries.append(.lifetime(until: until, of: string))
+        guard state.family != nil else { throw .refused(RedisUnion.Refusal.absent) }
+        let ttl = RedisTTL(state)
+        take {
+            switch $0.entry {
+            case .lifetime, .mark: true
+            default: false
+            }
+        }
+        // A TTL that replaces another must outlast its assignment: a concurrent continuation may be on its way.
+        let since: WallTime? = ttl.string != nil && !ttl.wasSet ? nil : ttl.since ?? occasion.now
+        entries.append(.lifetime(until: until, of: ttl.string, since: since))
+    }
+}
+
+extension RedisOperation {
+    /// Whether what it writes joins the key's other entries. A string that is assigned carries its own deadline.
+    fileprivate var isAddition: Bool {
+        switch self {
+        case .add, .setFields, .setScores, .addMembers, .count: true
+        case .guarded(_, let operation): operation.isAddition
+        case .assign, .append, .overwrite, .take, .remove, .end, .setLifetime: false
+        }
     }
 }
 

@@ -45,7 +45,9 @@ public struct PayloadSummary: Hashable, Sendable {
         case .member(let member, _): return ("\"\(String(buffer: member))\"", nil)
         case .sketch(let sketch): return ("about \(sketch.estimate) elements", nil)
         case .taken(let parts): return ("\(parts.count) sums of one owner were removed", nil)
-        case .lifetime(let until, _): return (until.map { "until \($0.milliseconds)" } ?? "for ever", nil)
+        case .lifetime(let until, _, _): return (until.map { "until \($0.milliseconds)" } ?? "for ever", nil)
+        case .mark(let until, _): return ("this owner's additions expire at \(until.milliseconds)", nil)
+        case .continuation(let origin, _, _): return ("keeps the TTL of \(origin)", nil)
         }
     }
 

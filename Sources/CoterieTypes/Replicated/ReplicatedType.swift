@@ -92,6 +92,7 @@ public protocol ReplicatedType: Labelling {
     static func isThere(_ object: CausalObject, at time: WallTime) -> Bool
 
     /// Until when there is a value, of types whose values end by themselves; nil: for ever, unless said otherwise.
+    /// `WallTime.immediately` where a merge has left something that `ending` must remove before the next write.
     static func end(of object: CausalObject) -> WallTime?
 
     /// The operation that removes a value that has ended, and no other; types whose values end have one.
