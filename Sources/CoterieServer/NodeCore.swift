@@ -212,6 +212,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var instant: Instant { now.monotonic }
     /// The time of day as the machine takes it.
     var wallTime: WallTime { machine.clocks.time(at: now) }
+    var isClockAgreed: Bool { machine.isClockAgreed }
 
     var status: MachineStatus { machine.status(at: now.monotonic) }
     var latencies: Latencies { machine.latencies }
@@ -330,10 +331,12 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var now: Now {
         let monotonic = Instant(.now())
         // It has milliseconds: more often than that it need not be asked for.
-        if monotonic - wallRead >= .milliseconds(1) {
+        if monotonic - wallRead >= .milliseconds(1) || clock.isAgreed != machine.isClockAgreed {
             wall = WallTime(milliseconds: coterie_wall_clock())
             wallRead = monotonic
-            clock.set(to: machine.clocks.time(at: Now(monotonic: monotonic, wall: wall)), at: monotonic)
+            clock.set(
+                to: machine.clocks.time(at: Now(monotonic: monotonic, wall: wall)), at: monotonic,
+                isAgreed: machine.isClockAgreed)
         }
         return Now(monotonic: monotonic, wall: wall)
     }

@@ -11,10 +11,15 @@ import Synchronization
 final class SharedClock: Sendable {
     /// Milliseconds by which the machine's time is ahead of the monotonic clock: a jump of the system's does not show in that.
     private let lead = Atomic(coterie_wall_clock() - monotonic)
+    private let agreed = Atomic(false)
+
+    /// See `NodeMachine.isClockAgreed`. Who sees it true also sees the time that was set with it.
+    var isAgreed: Bool { agreed.load(ordering: .acquiring) }
 
     /// The machine took it to be so late at that instant.
-    func set(to time: WallTime, at instant: Instant) {
+    func set(to time: WallTime, at instant: Instant, isAgreed: Bool) {
         lead.store(time.milliseconds - instant.nanoseconds / 1_000_000, ordering: .relaxed)
+        agreed.store(isAgreed, ordering: .releasing)
     }
 
     var now: WallTime {

@@ -23,6 +23,7 @@ final class NodeBehindDoor: RESPNode {
 
     struct State {
         var isHeld = false
+        var isClockAgreed = true
         /// Milliseconds that have passed since the beginning.
         var time: Int64 = 1_767_322_800_000
         /// Whether writes are made by the node itself.
@@ -40,6 +41,7 @@ final class NodeBehindDoor: RESPNode {
     var version: String { "0.0.0" }
     var layout: Layout { fake.layout }
     var limits: Limits { fake.limits }
+    var isClockAgreed: Bool { state.withLock { $0.isClockAgreed } }
     var now: WallTime { state.withLock { WallTime(milliseconds: $0.time) } }
 
     func perform(_ request: ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void)

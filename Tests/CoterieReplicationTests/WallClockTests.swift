@@ -47,7 +47,7 @@ import Testing
         cluster.skews[one] = hour
         let now = cluster.now(of: one)
         let off = cluster[1].machine.clocks.time(at: now).milliseconds - cluster.now.wall.milliseconds
-        #expect((900 ... 1_000).contains(off), "off by \(off) ms")
+        #expect((-100 ... 0).contains(off), "off by \(off) ms")
     }
 
     @Test func onlyTheNodeWhoseClockIsWrongSaysSoAndOnce() throws {

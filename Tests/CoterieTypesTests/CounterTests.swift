@@ -168,10 +168,10 @@ import Testing
         for _ in 0 ..< 8 { try a.perform(.add(.max / 4)) }
         #expect(try a.value == .max / 4 * 4)
         #expect(try !a.fold(), "a sum that no entry can hold is not folded")
-        for _ in 0 ..< 4 { try a.perform(.add(-.max / 4)) }
-        #expect(try a.value == 0)
+        for _ in 0 ..< 8 { try a.perform(.add(-.max / 4)) }
+        #expect(try a.value == -.max / 4 * 4)
         #expect(try a.fold())
-        #expect(try a.value == 0)
+        #expect(try a.value == -.max / 4 * 4)
     }
 
     @Test func aBoundedCounterSellsWhatItHasOnce() throws {

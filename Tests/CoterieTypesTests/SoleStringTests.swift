@@ -28,7 +28,9 @@ import Testing
             #expect(RedisUnion.end(of: object) == value.until)
             #expect(RedisUnion.isThere(object, at: now) == (content != .nothing))
             let plain = RedisUnion.plainString(of: object, at: now).map(RedisValue.Content.string)
-            #expect(plain ?? (Self.assignments.contains(last) ? .nothing : content) == content)
+            // A string that keeps a TTL has a continuation beside it.
+            let isSole = Self.assignments.contains(last) && (last != .assign("3", .kept) || object.siblings.count == 1)
+            #expect(plain ?? (isSole ? .nothing : content) == content)
             let occasion = Occasion(minter: keeper.identity, now: now)
             for operation in Self.assignments {
                 var writer = try RedisWriter(object, .all, occasion)

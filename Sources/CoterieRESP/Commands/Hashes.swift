@@ -81,7 +81,7 @@ extension RESPClient {
 
     func hincrby(_ arguments: Arguments) throws(RESPError) -> Step {
         let amount = RedisNumber(try arguments.whole(3))
-        return add(amount, isWhole: true, arguments) { .integer($0.wholeNumber ?? 0) }
+        return add(amount, isWhole: true, arguments) { (text) throws(RESPError) in try Self.sum(text) }
     }
 
     func hincrbyfloat(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -91,11 +91,11 @@ extension RESPClient {
 
     private func add(
         _ amount: RedisNumber, isWhole: Bool, _ arguments: Arguments,
-        _ answer: @escaping @Sendable (ByteBuffer) -> RESPValue
+        _ answer: @escaping @Sendable (ByteBuffer) throws(RESPError) -> RESPValue
     ) -> Step {
         let operation = RedisOperation.add(amount, to: .field(arguments[2]), isWhole: isWhole)
         return write(arguments[1], operation, returnsObject: true) { (written) throws(RESPError) in
-            answer(try written.state(.named([arguments[2]])).text(of: .field(arguments[2])) ?? ByteBuffer())
+            try answer(try written.state(.named([arguments[2]])).text(of: .field(arguments[2])) ?? ByteBuffer())
         }
     }
 }

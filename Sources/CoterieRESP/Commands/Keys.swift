@@ -45,14 +45,19 @@ extension RESPClient {
 
     // MARK: Lifetimes
 
-    func expire(_ arguments: Arguments) throws(RESPError) -> Step { try expire(arguments, 1_000, from: node.now) }
-    func pexpire(_ arguments: Arguments) throws(RESPError) -> Step { try expire(arguments, 1, from: node.now) }
-    func expireat(_ arguments: Arguments) throws(RESPError) -> Step { try expire(arguments, 1_000, from: nil) }
-    func pexpireat(_ arguments: Arguments) throws(RESPError) -> Step { try expire(arguments, 1, from: nil) }
+    func expire(_ arguments: Arguments) throws(RESPError) -> Step { try expire(arguments, 1_000, isRelative: true) }
+    func pexpire(_ arguments: Arguments) throws(RESPError) -> Step { try expire(arguments, 1, isRelative: true) }
+    func expireat(_ arguments: Arguments) throws(RESPError) -> Step { try expire(arguments, 1_000, isRelative: false) }
+    func pexpireat(_ arguments: Arguments) throws(RESPError) -> Step { try expire(arguments, 1, isRelative: false) }
 
-    private func expire(_ arguments: Arguments, _ unit: Int64, from now: WallTime?) throws(RESPError) -> Step {
+    private func expire(_ arguments: Arguments, _ unit: Int64, isRelative: Bool) throws(RESPError) -> Step {
+        guard node.isClockAgreed else {
+            return awaitClock(arguments) { () throws(RESPError) in
+                try self.expire(arguments, unit, isRelative: isRelative)
+            }
+        }
         let (span, isTooLong) = try arguments.whole(2).multipliedReportingOverflow(by: unit)
-        let (milliseconds, isBeyond) = span.addingReportingOverflow(now?.milliseconds ?? 0)
+        let (milliseconds, isBeyond) = span.addingReportingOverflow(isRelative ? node.now.milliseconds : 0)
         guard !isTooLong, !isBeyond else {
             throw .bad("invalid expire time in '\(arguments.text(0).lowercased())' command")
         }

@@ -94,7 +94,7 @@ extension RESPClient {
     func explain(_ arguments: Arguments) throws(RESPError) -> Step {
         .ask(reading(arguments[1])) { (reply) throws(RESPError) in
             let object = try Self.object(reply)
-            let found = try Found(reply, at: self.node.now)
+            let found = try Found(reply, on: self.node)
             let layout = self.node.layout
             let n = layout.bucketType(named: Self.place)?.n ?? 0
             let group = layout.group(for: Self.key(arguments[1]), n: n)

@@ -14,7 +14,7 @@ extension RESPClient {
 
     static func string(in reply: ClientReply, of node: any RESPNode) throws(RESPError) -> RESPValue {
         if let usual = usualString(in: reply, of: node) { return usual }
-        return .bulkOrNull(try string(try Found(reply, at: node.now).content))
+        return .bulkOrNull(try string(try Found(reply, on: node).content))
     }
 
     /// Of a key that one SET has left, or none; nil where it takes more to tell.
@@ -22,6 +22,7 @@ extension RESPClient {
     private static func usualString(in reply: ClientReply, of node: any RESPNode) -> RESPValue? {
         switch reply.result {
         case .object(let object):
+            guard node.isClockAgreed else { return nil }
             if let value = RedisUnion.plainString(of: object, at: node.now) { return .bulk(value) }
             return object.siblings.isEmpty ? .null : nil
         case .stored, .failed: return nil
@@ -47,7 +48,11 @@ extension RESPClient {
     func set(_ arguments: Arguments) throws(RESPError) -> Step {
         let value = arguments[2]
         guard arguments.count > 3 else { return set(arguments.key ?? Self.key(arguments[1]), value) }
+        let isClockAgreed = node.isClockAgreed
         let options = try SetOptions(arguments, from: 3, now: node.now)
+        if !isClockAgreed, case .until = options.lifetime {
+            return awaitClock(arguments) { () throws(RESPError) in try self.set(arguments) }
+        }
         if options.condition == .none, !options.returnsOld {
             return write(arguments[1], .assign(value, options.lifetime)) { _ in .ok }
         }
@@ -95,6 +100,9 @@ extension RESPClient {
     func psetex(_ arguments: Arguments) throws(RESPError) -> Step { try set(arguments, for: arguments.whole(2), 1) }
 
     private func set(_ arguments: Arguments, for time: Int64, _ unit: Int64) throws(RESPError) -> Step {
+        guard node.isClockAgreed else {
+            return awaitClock(arguments) { () throws(RESPError) in try self.set(arguments, for: time, unit) }
+        }
         let end = try Self.end(time, unit, from: node.now, arguments.text(0))
         return write(arguments[1], .assign(arguments[3], .until(end))) { _ in .ok }
     }
@@ -114,6 +122,9 @@ extension RESPClient {
 
     func getex(_ arguments: Arguments) throws(RESPError) -> Step {
         guard arguments.count > 2 else { return try get(arguments) }
+        guard node.isClockAgreed else {
+            return awaitClock(arguments) { () throws(RESPError) in try self.getex(arguments) }
+        }
         let isLasting = arguments.count == 3 && arguments.word(2) == "PERSIST"
         let options = isLasting ? SetOptions() : try SetOptions(arguments, from: 2, now: node.now)
         guard options.condition == .none, !options.returnsOld, options.lifetime != .kept else { throw .syntax }
@@ -128,7 +139,7 @@ extension RESPClient {
         .askAll(arguments.dropFirst(1).map { reading(Self.key($0)) }) { (replies) throws(RESPError) in
             let values = try replies.map { (reply) throws(RESPError) -> RESPValue in
                 if let usual = Self.usualString(in: reply, of: self.node) { return usual }
-                guard case .string(let value) = try Found(reply, .outline, at: self.node.now).content else {
+                guard case .string(let value) = try Found(reply, .outline, on: self.node).content else {
                     return .null
                 }
                 return .bulk(value)
@@ -208,8 +219,16 @@ extension RESPClient {
     private func add(_ name: ByteBuffer, _ amount: Int64) -> Step {
         let operation = RedisOperation.add(RedisNumber(amount), to: .string, isWhole: true)
         return write(name, operation, returnsObject: true) { (written) throws(RESPError) in
-            .integer(try written.state().text(of: .string)?.wholeNumber ?? 0)
+            try Self.sum(written.state().text(of: .string))
         }
+    }
+
+    /// What an increment answers. Concurrent writes may have left something else than a 64-bit integer.
+    static func sum(_ text: ByteBuffer?) throws(RESPError) -> RESPValue {
+        guard let sum = text?.wholeNumber else {
+            throw .bad("the increment was applied, but concurrent writes have left no 64-bit integer")
+        }
+        return .integer(sum)
     }
 
     func incrbyfloat(_ arguments: Arguments) throws(RESPError) -> Step {

@@ -87,8 +87,11 @@ final class RESPClient: @unchecked Sendable {
         private let object: CausalObject
         private let isWhole: Bool
 
-        init(_ reply: ClientReply, _ selection: RedisSelection = .all, at now: WallTime) throws(RESPError) {
-            object = try RESPClient.object(reply)
+        init(_ reply: ClientReply, _ selection: RedisSelection = .all, on node: any RESPNode) throws(RESPError) {
+            let stored = try RESPClient.object(reply)
+            guard node.isClockAgreed || RedisUnion.end(of: stored) == nil else { throw .unconfirmedClock }
+            let now = node.now
+            object = RedisUnion.withoutExpiredAdditions(stored, at: now)
             isWhole = selection.sufficientNames == nil
             let state = try RESPClient.state(of: object, selection)
             self.state = state.isThere(at: now) ? state : nil
@@ -148,7 +151,7 @@ final class RESPClient: @unchecked Sendable {
         _ then: @escaping @Sendable (Found) throws(RESPError) -> Step
     ) -> Step {
         .ask(reading(name, selection, needsValues: needsValues)) { (reply) throws(RESPError) in
-            try then(try Found(reply, selection, at: self.node.now))
+            try then(try Found(reply, selection, on: self.node))
         }
     }
 
@@ -171,7 +174,7 @@ final class RESPClient: @unchecked Sendable {
     ) -> Step {
         .askAll(names.map { reading($0, selection) }) { (replies) throws(RESPError) in
             var found: [Found] = []
-            for reply in replies { found.append(try Found(reply, selection, at: self.node.now)) }
+            for reply in replies { found.append(try Found(reply, selection, on: self.node)) }
             return try then(found)
         }
     }

@@ -15,6 +15,8 @@ public protocol RESPNode: AnyObject, Sendable {
     var limits: Limits { get }
     /// By which keys end.
     var now: WallTime { get }
+    /// Whether a majority of the members confirms `now`. Ask this first: `now` may be corrected as it becomes true.
+    var isClockAgreed: Bool { get }
 
     /// - Returns: whether it is known to be a write that this node has made itself, so that whatever it is asked from now on comes after it.
     func perform(

@@ -21,6 +21,8 @@ struct Endings {
     private(set) var present: Int64 = 0
     /// Slots of removals; some are over.
     var underWay: [UInt64] = []
+    /// Keys that were stored in this tick and are due `WallTime.immediately`.
+    var urgent: [KeptKey] = []
     var prepaid = Prepaid()
     private let limit: Int
 

@@ -30,6 +30,10 @@ struct ListingWalk {
     /// Keys that were read, and the bytes of their records: a page ends after so many, whatever it found.
     var read = 0
     var bytes = 0
+    /// Whether `asked` can tell that a key has expired.
+    var isClockAgreed = true
+    /// The answer where a key cannot be told.
+    var refusal = ErrorCode.corrupt
 
     init(_ page: ListPage, from: MemberNumber, asked: Now) {
         (self.page, self.from, self.asked) = (page, from, asked)
@@ -78,6 +82,7 @@ extension NodeMachine {
             answer(page, .refused(.notInSync), member, now, &effects)
         } else {
             var walk = ListingWalk(page, from: member, asked: now)
+            walk.isClockAgreed = isClockAgreed
             go(&walk, now, &effects)
         }
     }
@@ -107,7 +112,7 @@ extension NodeMachine {
                 return
             case let result:
                 guard take(result, of: key, &walk, &effects) else {
-                    return answer(walk.page, .refused(.corrupt), walk.from, now, &effects)
+                    return answer(walk.page, .refused(walk.refusal), walk.from, now, &effects)
                 }
             }
         }
@@ -127,11 +132,11 @@ extension NodeMachine {
         } else if take(result, of: key, &walk, &effects) {
             go(&walk, now, &effects)
         } else {
-            answer(walk.page, .refused(.corrupt), walk.from, now, &effects)
+            answer(walk.page, .refused(walk.refusal), walk.from, now, &effects)
         }
     }
 
-    /// - Returns: false where the key's record is lost: what it was is not known here.
+    /// - Returns: false where the key's record is lost, or this node cannot tell whether the key has expired.
     private func take(
         _ result: ReadResult, of key: ObjectKey, _ walk: inout ListingWalk, _ effects: inout Effects
     ) -> Bool {
@@ -144,6 +149,10 @@ extension NodeMachine {
         case .object(let found): object = found
         case .absent: return true
         case .corrupt, .pending: return false
+        }
+        if !walk.isClockAgreed, rule(of: key).end(of: object) != nil {
+            walk.refusal = .notInSync
+            return false
         }
         guard rule(of: key).isThere(object, at: walk.asked.wall) else { return true }
         switch walk.page.question {

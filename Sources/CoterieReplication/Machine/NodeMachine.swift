@@ -238,9 +238,9 @@ public final class NodeMachine {
         scrub = ScrubState(life: birth.nonce)
         settings = birth.settings
         limits = birth.limits
-        types = birth.types
+        types = birth.types.omitting(birth.settings.omitted)
         layout = birth.layout
-        rules = Self.rules(of: birth.layout, birth.types)
+        rules = Self.rules(of: birth.layout, types)
         spansZones = birth.layout.spansZones
         self.engine = ObjectStore(
             engine, largeBytes: birth.settings.largeObjectBytes, knownBytes: birth.settings.knownObjectBytes)
@@ -291,7 +291,7 @@ public final class NodeMachine {
 
     /// Takes one input; appends what it wants done.
     public func handle(_ input: Input, at now: Now, into effects: inout Effects) {
-        let now = clocks.bounded(now)
+        let now = clocks.bounded(now, members: peers.count + 1)
         if !plain.open.isEmpty, !input.isRequest { sendBatches(&effects) }
         switch input {
         case .start: start(now, &effects)
@@ -318,7 +318,9 @@ public final class NodeMachine {
         case .unsent(let message, let member): unsent(message, to: member, now, &effects)
         case .disk(let completion): completed(completion, now, &effects)
         case .timer(let name): fired(name, now, &effects)
-        case .tickEnded: tickEnded(now, &effects)
+        case .tickEnded:
+            tendExpiry(now, &effects)
+            tickEnded(now, &effects)
         case .stop: stop(now, &effects)
         }
     }

@@ -83,6 +83,7 @@ extension NodeMachine {
         // (A node that starts gossips before what it has read of its store is known to be durable.)
         if gossip.epoch != layout.epoch { hears(gossip.epoch, from: member, now, &effects) }
         if let wall = gossip.wall { compareClocks(wall, of: member, now, &effects) }
+        guard gossip.content.readableBytes > 0 else { return }
         do throws(MembershipCodecError) {
             tell(.message(try MembershipMessage(decoding: gossip.content), from: member), now, &effects)
         } catch {

@@ -42,6 +42,7 @@ extension NodeMachine {
         peer.isConnected = true
         peer.silentSince = nil
         peers[member] = peer
+        tellTime(to: member, now, &effects)
         tell(.connected(member), now, &effects)
         greet(member, &effects)
         tellTransition(to: member, &effects)

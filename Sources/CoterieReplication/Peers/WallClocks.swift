@@ -2,9 +2,10 @@
 //
 // Of concurrent values of the types `lww` and `register` the one with the later hybrid time is shown. A clock that is an
 // hour ahead would win for an hour over all that the others write; one that is behind would lose to everybody. So a node
-// follows its own clock only within `maxClockSkew` of those of most members. Two clocks that differ do not tell which of
-// them is wrong: with fewer than three members nothing is corrected, and both say that they differ. Nothing else rests on
-// this: a write that has seen another is later than it whatever the clocks say (INV 10).
+// follows its own clock only while it is within `maxClockSkew` of those of most members, and theirs otherwise. Two clocks that
+// differ do not tell which of them is wrong: with fewer than three members nothing is corrected, and both say that they differ.
+// A write that has seen another is later than it whatever the clocks say (INV 10). Expiry does rest on the time, and waits
+// until a majority confirms it (NodeMachine+ClockAgreement.swift).
 //
 // Clocks are kept as their lead over the monotonic one of this node, so that a jump of its wall clock is seen at once.
 
@@ -28,11 +29,23 @@ public struct WallClocks {
     private(set) var correction: Int64 = 0
     private var wrongSince: Instant?
     private var isTold = false
+    /// Whether, give or take `maxClockSkew`, a majority of the clocks has reached the time that `bounded` returned last, and a majority
+    /// has not passed it.
+    private(set) var isAgreed = false
+    /// Once it was, members that have never been heard do not count: a node that joins must not stop expiry.
+    private var wasAgreed = false
+    /// The own lead and the number of members for which `isAgreed` holds; nil after a new reading.
+    private var judged: (lead: Int64, members: Int)?
+    /// Whether requests that wait for `isAgreed` should look again.
+    var hasProgressed = false
+    private var startedAt: Instant?
 
     /// A message that was long under way makes its sender's clock seem behind: for so long a better one counts.
     private static let memory = TimeSpan.seconds(10)
     /// A machine that slept knows the others' clocks after their next messages: nothing is said of what is over by then.
     private static let patience = TimeSpan.seconds(5)
+    /// The own lead jitters by rounding; smaller changes are not judged anew.
+    private static let jitter: Int64 = 2
     /// What a hybrid time can hold.
     private static let longest: Int64 = 1 << 48
 
@@ -41,13 +54,32 @@ public struct WallClocks {
     // MARK: The time
 
     /// The time with what the others say of it taken into account; notes how the own clock stands.
-    mutating func bounded(_ now: Now) -> Now {
+    /// - Parameter members: of the cluster, this node included.
+    mutating func bounded(_ now: Now, members: Int) -> Now {
         own = Self.lead(of: now.wall, at: now.monotonic)
         correction = correction(of: own)
+        if judged.map({ abs($0.lead - own) > Self.jitter || $0.members != members }) ?? true {
+            judge(members: members, at: now.monotonic)
+        }
         return correction == 0 ? now : Now(monotonic: now.monotonic, wall: now.wall + correction)
     }
 
-    /// The same for somebody who only looks.
+    private mutating func judge(members: Int, at now: Instant) {
+        startedAt = startedAt ?? now
+        judged = (own, members)
+        if !isAgreed { hasProgressed = true }
+        let (leads, time) = (readings.values.map(\.lead) + [own], own + correction)
+        let majority = (wasAgreed ? leads.count : members) / 2 + 1
+        let reached = leads.count(where: { $0 >= time - most })
+        let notPassed = leads.count(where: { $0 <= time + most })
+        isAgreed = min(reached, notPassed) >= majority
+        if isAgreed { wasAgreed = true }
+    }
+
+    /// For how long this node has run.
+    func age(at now: Instant) -> TimeSpan { now - (startedAt ?? now) }
+
+    /// The time as `bounded` gives it, for somebody who only looks.
     public func time(at now: Now) -> WallTime {
         now.wall + correction(of: Self.lead(of: now.wall, at: now.monotonic))
     }
@@ -56,9 +88,10 @@ public struct WallClocks {
     func uncorrected(_ now: Now) -> WallTime { now.wall + -correction }
 
     private func correction(of lead: Int64) -> Int64 {
-        guard let others else { return 0 }
-        let correction = min(max(lead, others.lowerBound - most), others.upperBound + most) - lead
-        return correction != 0 && readings.count > 1 ? correction : 0
+        guard let others, lead < others.lowerBound - most || lead > others.upperBound + most, readings.count > 1
+        else { return 0 }
+        // All the way: a clock that stayed `most` ahead would expire keys that much too early.
+        return min(max(lead, others.lowerBound), others.upperBound) - lead
     }
 
     // MARK: The others
@@ -77,6 +110,7 @@ public struct WallClocks {
     }
 
     private mutating func compare() {
+        judged = nil
         let leads = readings.values.map(\.lead).sorted()
         // Of all members that are known, this one included; one other alone is heard, and not followed.
         let majority = min((leads.count + 1) / 2 + 1, leads.count)

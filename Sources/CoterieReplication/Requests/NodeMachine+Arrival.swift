@@ -31,7 +31,7 @@ extension NodeMachine {
         }
         var timeout = plan.options.timeout
         if let timeLeft { timeout = min(timeout, timeLeft) }
-        if !isQueued, let owner = confirmer(of: request, plan, timeout, now),
+        if !isQueued, !lacksClock(for: plan.rule), let owner = confirmer(of: request, plan, timeout, now),
             let object = objectToConfirm(request.key, plan, now, &effects)
         {
             let read = Confirmations.Read(
@@ -191,6 +191,8 @@ extension NodeMachine {
             startRead(coordination, slot, coordination.plan.options, .answer, now, &effects)
         } else if !servesAsOwner(coordination) {
             startForward(coordination, slot, now, &effects)
+        } else if needsClock(coordination, &effects) {
+            forwardForClock(coordination, slot, now, &effects)
         } else if avoidDisk(coordination, slot, now, &effects) {
             return
         } else if coordination.request.operation.needsRead {

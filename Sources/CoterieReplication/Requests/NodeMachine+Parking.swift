@@ -9,7 +9,8 @@ import CoterieWire
 extension NodeMachine {
     /// Lets the request wait where that may help; false where it is to go on now.
     func park(_ coordination: Coordination, _ slot: UInt64, _ now: Now) -> Bool {
-        guard let until = waitForQuorum(coordination, now) ?? waitAfterStart(coordination, now) else { return false }
+        let wait = waitForQuorum(coordination, now) ?? waitAfterStart(coordination, now)
+        guard let until = wait ?? waitForClock(coordination, now) else { return false }
         if coordination.parkedUntil != until { deadlines.insert(slot, at: until) }
         coordination.parkedUntil = until
         coordination.phase = .parked

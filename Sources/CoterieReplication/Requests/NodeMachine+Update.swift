@@ -32,6 +32,9 @@ extension NodeMachine {
         _ slot: UInt64, _ now: Now, _ effects: inout Effects
     ) {
         coordination.found = nil
+        if needsClock(coordination, over: local) || needsClock(coordination, over: found.object) {
+            return forwardForClock(coordination, slot, now, &effects)
+        }
         if !found.object.isInTheState(of: local) {
             let store = Store(
                 exchange: 0, epoch: layout.epoch, round: found.round, group: coordination.plan.group,

@@ -26,6 +26,7 @@ final class DoorGateway: RiakNode, RESPNode, @unchecked Sendable {
     var layout: Layout { core.machineLayout }
     var version: String { CoterieVersion.current }
     var now: WallTime { core.wallTime }
+    var isClockAgreed: Bool { core.isClockAgreed }
 
     func ask(
         _ request: consuming ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void

@@ -45,6 +45,7 @@ final class RelayedGateway: RiakNode, RESPNode {
     var isDurable: Bool { direct.isDurable }
     var layout: Layout { core.layout }
     var now: WallTime { core.clock.now }
+    var isClockAgreed: Bool { core.clock.isAgreed }
 
     func ask(
         _ request: consuming ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void

@@ -119,7 +119,6 @@ struct RedisWriter {
         }
         let ttl = RedisTTL(state)
         if ttl.until == nil, ttl.stranded.isEmpty { return nil }
-        guard occasion.expiry.isClockAgreed else { throw .behind(context) }
         let isOver = ttl.until.map { $0 <= occasion.now } ?? false
         if !isOver, ttl.stranded.isEmpty { return ttl.until }
         let expired = ttl.expiredMarks(at: occasion.now)

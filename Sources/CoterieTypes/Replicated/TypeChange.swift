@@ -44,7 +44,7 @@ public struct Occasion: Hashable, Sendable {
     public var hasReadMajority: Bool
     /// The bytes that the object may have. The node sees to that afterwards: only a type that can make much of a short operation looks here.
     public var maxObjectBytes: Int
-    package var expiry = ExpiryConditions()
+    package var expiry = ExpiryRules()
 
     public init(
         minter: ReplicaID, observed: VersionVector? = nil, now: WallTime, id: OperationID? = nil,

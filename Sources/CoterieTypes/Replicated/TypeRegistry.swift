@@ -33,7 +33,9 @@ public final class AnyReplicatedType: Sendable {
     private let handingBack: @Sendable (CausalObject, (MemberNumber) -> Bool) -> Bool
     private let judging: @Sendable (CausalObject, ReplicaID, Int) -> Bool
 
-    public init<T: ReplicatedType>(_ type: T.Type) {
+    public convenience init<T: ReplicatedType>(_ type: T.Type) { self.init(type, keeping: ExpiryRules()) }
+
+    package init<T: ReplicatedType>(_ type: T.Type, keeping rules: ExpiryRules) {
         name = type.name
         allowsDelete = type.allowsDelete
         settles = type.settles
@@ -45,7 +47,9 @@ public final class AnyReplicatedType: Sendable {
         let what = "an operation of the type \(type.name)"
         inspecting = { (bytes) throws(TypeFault) in T.traits(of: try T.Operation(decoding: bytes, as: what)) }
         applying = { (bytes, object, occasion) throws(TypeFault) in
-            try T.apply(T.Operation(decoding: bytes, as: what), to: object, occasion)
+            var occasion = occasion
+            occasion.expiry = rules
+            return try T.apply(T.Operation(decoding: bytes, as: what), to: object, occasion)
         }
         combining = { (all) throws(TypeFault) in
             let operations = try all.map { (bytes) throws(TypeFault) in try T.Operation(decoding: bytes, as: what) }
@@ -178,6 +182,13 @@ public struct TypeRegistry: Sendable {
         }
         guard types[type.name] == nil else { throw .refused("there is a type \"\(type.name)\" already") }
         types[type.name] = AnyReplicatedType(type)
+    }
+
+    /// The same with this type in the place of the one of its name.
+    package func replacing(_ type: AnyReplicatedType) -> TypeRegistry {
+        var registry = self
+        registry.types[type.name] = type
+        return registry
     }
 
     /// The type of this name.
