@@ -276,6 +276,7 @@ sim: release
 	$(COTERIE) sim swarm --from $(FROM) --seeds 10000 --minutes 1
 	$(COTERIE) sim swarm --layouts --from $(FROM) --seeds 10000 --minutes 1
 	$(COTERIE) sim swarm --layouts --members --from $(FROM) --seeds 10000 --minutes 1
+	$(COTERIE) sim swarm --small-disks --from $(FROM) --seeds 500
 	$(COTERIE) sim swarm --two-bad-disks --from $(FROM) --seeds 1000
 	$(COTERIE) sim swarm --two-bad-disks --layouts --from $(FROM) --seeds 500
 	$(COTERIE) sim swarm --embedded --from $(FROM) --seeds 700
