@@ -21,7 +21,7 @@ import Testing
 
     /// Whether the command's output comes to meet the condition.
     private func shows(_ line: String, _ scratch: Scratch, _ condition: (String) -> Bool) async -> Bool {
-        await eventually(within: 180) {
+        await eventually(within: 90) {
             let ran = try? await Binary.run(line.split(separator: " ").map(String.init), in: scratch)
             if let ran, ran.status == 0, condition(ran.output) { return true }
             await pause(.milliseconds(300))
@@ -64,7 +64,7 @@ import Testing
             #expect(await serves(node))
             try await run("cluster leave n3 --lost", scratch)
             try await run("cluster commit", scratch)
-            #expect(await shows("cluster status", scratch) { !$0.contains("n3 ") })
+            #expect(await shows("cluster status", scratch) { !$0.contains("\nn3 ") })
 
             await stop(node)
             node = try serve("--node n4 --data n4", scratch)

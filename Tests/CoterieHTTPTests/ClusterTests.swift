@@ -116,7 +116,8 @@ import Testing
         #expect(try await node.answer(.get, "/admin/plan").status == .ok)
         #expect(try await node.answer(.post, "/admin/commit").status == .ok)
         #expect(node.layout.epoch == Epoch(3) && node.layout.member(named: "n2")?.standing == .lost)
-        #expect(!node.layout.moves.isEmpty && node.layout.moves.allSatisfy { $0.to == MemberNumber(6) })
+        let sources = node.layout.moves.map { node.layout.owner(of: $0.partition, slot: $0.slot) }
+        #expect(Set(sources) == [MemberNumber(2)] && node.layout.moves.contains { $0.to == MemberNumber(6) })
     }
 
     @Test(

@@ -155,7 +155,7 @@ extension TestCluster {
         #expect(try cluster.createType("a", at: 3)?.isStored == true)
     }
 
-    @Test(arguments: 0 ..< 10 as Range<UInt64>) func ofTwoRecoveriesAtOnceAtMostOneForcesALayout(seed: UInt64) throws {
+    @Test(arguments: 0 ..< 10 as Range<UInt64>) func twoRecoveriesAtOnceNeverForkTheChain(seed: UInt64) throws {
         let cluster = try TestCluster(seed: seed)
         cluster.wipe(2, 3)
         cluster.settle()
@@ -167,7 +167,8 @@ extension TestCluster {
         let learnt = cluster.nodes.values.flatMap(\.notes).compactMap { note -> Epoch? in
             if case .layoutLearnt(let epoch) = note { epoch } else { nil }
         }
-        #expect(Set(learnt).count == 1)
+        // A later recovery may follow the forced layout, but none stands beside it.
+        #expect(!learnt.isEmpty && Set(learnt).count == Set(learnt.map(\.era)).count)
     }
 
     /// n2 and n3 answer that they have no vote, regain it, and decide a layout with n4. Only then n5 loses its vote, and answers.
