@@ -80,6 +80,8 @@ import Testing
         ("scenario run", scenario + "timeline: [{put: k, value: v, bytes: 100MiB}]", "the limit of 32MiB"),
         ("scenario run", scenario + "workload: {value bytes: 1 to 1TiB}", "the limit of 32MiB"),
         ("scenario run", scenario + "workload: {large value bytes: 1GiB}", "the limit of 32MiB"),
+        ("scenario run", scenario + "workload: {value bytes: 15MiB}", "the limit of 2GiB"),
+        ("scenario run", scenario + "workload: {value bytes: 1MiB, duration: 1m}", "the limit of 2GiB"),
         ("scenario run", scenario + "timeline: [{after: 106751d, heal: all}]", "the limit of 1d"),
         ("scenario run", scenario + "timeline: [{clock jump: n1, by: -106751d}]", "the limit of 18250d"),
     ]

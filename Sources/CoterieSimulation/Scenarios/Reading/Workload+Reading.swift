@@ -33,6 +33,24 @@ extension WorkloadPlan {
         floors = try fields.permille("floors") ?? floors
         returnBody = try fields.permille("return body") ?? returnBody
         forgetting = try fields.permille("forgetting") ?? forgetting
+        guard expectedValueBytes <= Double(Self.maxValueBytesInAll) else {
+            throw ScenarioError(
+                "workload: its requests times their mean value size exceed the limit of "
+                    + "\(SettingText.text(ofSize: Self.maxValueBytesInAll)): give fewer requests or smaller values",
+                at: outline.place)
+        }
+    }
+
+    /// The simulator keeps every replica's disk in memory.
+    private static let maxValueBytesInAll = 2 << 30
+
+    /// As if every request wrote a value. A request is taken to last a millisecond, besides its think time.
+    private var expectedValueBytes: Double {
+        let interval = Double(thinkTime.nanoseconds) / 2 + 1_000_000
+        let requests = duration.map { Double(clients * sessionsPerClient) * Double($0.nanoseconds) / interval }
+        let large = Double(largeValues) / 1_000
+        let usual = Double(valueBytes.lowerBound + valueBytes.upperBound) / 2
+        return (requests ?? Double(operations)) * ((1 - large) * usual + large * Double(largeValueBytes))
     }
 
     private mutating func readLength(_ fields: Fields) throws(ScenarioError) {
