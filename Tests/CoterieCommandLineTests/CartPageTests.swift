@@ -103,7 +103,7 @@ private struct Page {
     /// Parts the nodes or heals them.
     func part(_ isParted: Bool) async throws {
         try await browser.click("#parted")
-        let text = isParted ? "parted" : "connected"
+        let text = isParted ? "partitioned" : "connected"
         #expect(
             await becomes(text) {
                 try await browser.evaluate("return document.getElementById('wireText').textContent") as? String

@@ -92,7 +92,7 @@ import Testing
         #expect(lines[4] == "n3    dead       45s  no answer  -            -     12      8  127.0.0.1:8103")
         #expect(text.contains("  n2: suspect: told by n3; accused by n3, n1; dead in 3s"))
         #expect(text.contains("  n3: dead: the suspicion was not refuted in time; suspect for n2"))
-        #expect(text.contains("n1          n3               5  3      40"), "\(text)")
+        #expect(text.contains("n1          n3                   5  3      40"), "\(text)")
         #expect(text.contains("n1     events  n3    44s  it is dead, not connected"), "\(text)")
     }
 

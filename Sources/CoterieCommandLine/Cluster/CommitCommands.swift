@@ -17,8 +17,8 @@ struct ClusterPlanCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var cluster: ClusterOptions
-    @Flag(help: "Plan it too where acknowledged writes may be lost with lost nodes.") var acceptLoss = false
-    @Flag(help: "One JSON object, for scripts.") var json = false
+    @Flag(help: "Plan even if acknowledged writes may be lost with the lost nodes.") var acceptLoss = false
+    @Flag(help: "Print one JSON object.") var json = false
 
     func run() async throws {
         let path = "/admin/plan" + (acceptLoss ? "?accept_loss=true" : "")
@@ -38,11 +38,10 @@ struct ClusterPlanCommand: AsyncParsableCommand {
 
 struct ClusterCommitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "commit", abstract: "Do what is staged: the members decide the next version of the layout.",
+        commandName: "commit", abstract: "Commit the staged changes as the next version of the layout.",
         discussion: """
-            One transition goes on at a time: where another does, this waits, and says for what. But a change that \
-            declares a node lost takes its place at once, and plans the slots that are left anew. With --plan it does what that \
-            plan showed, or nothing.
+            Only one transition runs at a time; this command waits for an earlier one and says so. With --plan it \
+            commits exactly that plan, or nothing.
 
             Examples:
               coterie cluster commit
@@ -50,8 +49,8 @@ struct ClusterCommitCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var cluster: ClusterOptions
-    @Option(help: ArgumentHelp("The plan that was looked at.", valueName: "id")) var plan: String?
-    @Flag(help: "Do it too where acknowledged writes may be lost with lost nodes.") var acceptLoss = false
+    @Option(help: ArgumentHelp("The id of the plan that you reviewed.", valueName: "id")) var plan: String?
+    @Flag(help: "Commit even if acknowledged writes may be lost with the lost nodes.") var acceptLoss = false
 
     func run() async throws {
         let path =
@@ -65,7 +64,7 @@ struct ClusterCommitCommand: AsyncParsableCommand {
 
 struct ClusterAbortCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "abort", abstract: "Give up the slots that are not handed over yet.",
+        commandName: "abort", abstract: "Cancel the slot moves that have not finished.",
         discussion: """
             What was handed over stays where it is; members that were to leave and still have slots stay. Nodes that are staged \
             as lost are declared lost with it: afterwards "commit" has their slots rebuilt.
@@ -85,7 +84,7 @@ struct ClusterAbortCommand: AsyncParsableCommand {
 
 struct ClusterRecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "recover", abstract: "Go on when most voters are gone, or have lost their votes.",
+        commandName: "recover", abstract: "Recover after most voters are permanently lost, or have lost their votes.",
         discussion: """
             The members decide changes of the layout by majority; where that is gone, nobody can decide. This goes on without \
             the nodes that are named, which nobody has agreed to: without --accept-loss it only says what may be lost. \
@@ -101,8 +100,8 @@ struct ClusterRecoverCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var cluster: ClusterOptions
-    @Argument(help: "The nodes that will never answer again.") var lost: [String] = []
-    @Flag(help: "What only they knew may be lost for ever.") var acceptLoss = false
+    @Argument(help: "The nodes that are permanently lost.") var lost: [String] = []
+    @Flag(help: "Accept the loss of data that only those nodes had.") var acceptLoss = false
 
     func run() async throws {
         let known = try cluster.find()

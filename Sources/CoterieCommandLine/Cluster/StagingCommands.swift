@@ -63,7 +63,7 @@ struct Staging {
 
 struct ClusterJoinCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "join", abstract: "Stage that a node joins.",
+        commandName: "join", abstract: "Stage a node's join.",
         discussion: """
             A node that was started with `coterie serve --join` has staged itself: then this shows the list. A node that is \
             to be started later is named here.
@@ -77,8 +77,8 @@ struct ClusterJoinCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("Where the node listens for peers.", valueName: "host:port")) var address: String
     @Option(help: "The node's name.") var name: String?
     @Option(help: ArgumentHelp("Where it listens for HTTP.", valueName: "host:port")) var http: String?
-    @Option(help: "Its zone.") var zone: String?
-    @Option(help: "Its share of the slots, relative to the others'.") var weight: Int?
+    @Option(help: "The node's zone.") var zone: String?
+    @Option(help: "The node's share of the slots, relative to other nodes.") var weight: Int?
 
     func run() async throws {
         let known = try cluster.find()
@@ -97,7 +97,7 @@ struct ClusterJoinCommand: AsyncParsableCommand {
 
 struct ClusterLeaveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "leave", abstract: "Stage that a node hands its slots over and leaves.",
+        commandName: "leave", abstract: "Stage a node's departure; it hands its slots over first.",
         discussion: """
             With --lost the node never answers again, or its disk is gone: its slots are rebuilt from the other owners. The \
             plan says what may be lost with it. That can be committed while slots move, too.
@@ -111,7 +111,7 @@ struct ClusterLeaveCommand: AsyncParsableCommand {
     @Argument(
         help: "The node's name.", completion: .custom { words, _, _ in KnownCluster.nodeNames(completing: words) })
     var node: String
-    @Flag(help: "The node is gone for ever.") var lost = false
+    @Flag(help: "The node is permanently lost.") var lost = false
 
     func run() async throws {
         try await Staging(cluster: cluster.find()).stage(
@@ -121,7 +121,7 @@ struct ClusterLeaveCommand: AsyncParsableCommand {
 
 struct ClusterReplaceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "replace", abstract: "Stage that a new node takes the place of another, which leaves.",
+        commandName: "replace", abstract: "Stage the replacement of a node by a new one.",
         discussion: """
             The new node has asked to join (coterie serve --join). It gets the weight and the zone of the old one, \
             and copies its slots from it. With --lost they are rebuilt from the other owners instead.
@@ -133,8 +133,8 @@ struct ClusterReplaceCommand: AsyncParsableCommand {
 
     @OptionGroup var cluster: ClusterOptions
     @Argument(help: "The node that leaves.") var old: String
-    @Argument(help: "The node that comes.") var new: String
-    @Flag(help: "The old node is gone for ever.") var lost = false
+    @Argument(help: "The node that replaces it.") var new: String
+    @Flag(help: "The old node is permanently lost.") var lost = false
 
     func run() async throws {
         let staging = Staging(cluster: try cluster.find())
@@ -147,7 +147,7 @@ struct ClusterReplaceCommand: AsyncParsableCommand {
 
 struct ClusterWeightCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "weight", abstract: "Stage another weight: a node's share of the slots.",
+        commandName: "weight", abstract: "Stage a new weight, which sets a node's share of the slots.",
         discussion: """
             Examples:
               coterie cluster weight n3 2        twice as many slots as a node of weight 1
@@ -164,7 +164,7 @@ struct ClusterWeightCommand: AsyncParsableCommand {
 
 struct ClusterZoneCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "zone", abstract: "Stage another zone: what fails together with a node.",
+        commandName: "zone", abstract: "Stage a new zone (failure domain) for a node.",
         discussion: """
             Examples:
               coterie cluster zone n3 rack-2
@@ -181,7 +181,7 @@ struct ClusterZoneCommand: AsyncParsableCommand {
 
 struct ClusterClearCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "clear", abstract: "Take back what is staged, for one node or for all.",
+        commandName: "clear", abstract: "Discard the staged changes of one node, or of all.",
         discussion: """
             Examples:
               coterie cluster clear

@@ -5,9 +5,12 @@ extension CartPage {
     static let script = #"""
         "use strict";
         const $ = id => document.getElementById(id);
+        // A stored name must not reorder the text around it.
+        const printable = text => String(text).replace(/[\p{Cc}\p{Bidi_Control}]/gu,
+          control => "\\u" + control.charCodeAt(0).toString(16).padStart(4, "0"));
         const element = (name, text, attributes) => {
           const made = Object.assign(document.createElement(name), attributes || {});
-          if (text !== undefined) made.textContent = text;
+          if (text !== undefined) made.textContent = printable(text);
           return made;
         };
         const rules = { map: "maps", siblings: "siblings", lww: "lww" };
@@ -24,7 +27,7 @@ extension CartPage {
           if (!answers) return "done";
           const all = answers[1].split(",").map(answer => answer.split(":"));
           const kept = all.filter(answer => answer[1] !== "failed")
-            .map(answer => answer[0] + (answer[2] === "fallback" ? " for another" : ""));
+            .map(answer => answer[0] + (answer[2] === "fallback" ? " (fallback)" : ""));
           const silent = all.filter(answer => answer[1] === "failed").map(answer => answer[0]);
           return "kept by " + kept.join(" and ") + (silent.length ? ", not by " + silent.join(" and ") : "");
         };
@@ -104,7 +107,7 @@ extension CartPage {
           }
 
           say(text, isError, title) {
-            this.note.textContent = text;
+            this.note.textContent = printable(text.trim().replaceAll("\n", " "));
             this.note.title = title || "";
             this.note.classList.toggle("error", !!isError);
           }
@@ -244,7 +247,7 @@ extension CartPage {
           const isParted = $("parted").checked;
           $("sides").classList.toggle("parted", isParted);
           $("wire").textContent = isParted ? "⇎" : "⇄";
-          $("wireText").textContent = isParted ? "parted" : "connected";
+          $("wireText").textContent = isParted ? "partitioned" : "connected";
         }
 
         async function refresh() { await Promise.all(sides.map(side => side.refresh())); }
@@ -262,14 +265,14 @@ extension CartPage {
             $("parted").disabled = false;
             $("parted").checked = JSON.parse(await faults.text()).rules.some(rule => rule.cut);
           } else {
-            $("partedText").textContent = "part the nodes (a cluster made with --allow-faults can)";
+            $("partedText").textContent = "partition the network (needs a cluster started with --allow-faults)";
           }
           $("parted").onchange = async () => {
             $("parted").disabled = true;
             try {
               await part($("parted").checked);
             } catch (error) {
-              for (const side of sides) side.say("parting: " + error.message, true);
+              for (const side of sides) side.say("partition: " + error.message, true);
               $("parted").checked = !$("parted").checked;
             }
             $("parted").disabled = false;

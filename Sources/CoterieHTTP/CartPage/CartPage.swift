@@ -69,7 +69,7 @@ enum CartPage {
 
     private static let body = """
         <h1>A cart on two nodes</h1>
-        <p>One cart, shopped for through two nodes. Part them, shop on both sides, heal, and see what the rule makes of it.</p>
+        <p>One cart, shopped for through two nodes. Partition the network, shop on both sides, heal it, and see how the rule merges the carts.</p>
         <div class="bar">
           <label>Cart <input type="text" id="name" value="alice" maxlength="60" size="10"></label>
           <label>Rule <select id="rule">
@@ -77,7 +77,7 @@ enum CartPage {
             <option value="siblings">siblings</option>
             <option value="lww">last writer wins</option>
           </select></label>
-          <label><input type="checkbox" id="parted" disabled> <span id="partedText">part the nodes</span></label>
+          <label><input type="checkbox" id="parted" disabled> <span id="partedText">partition the network</span></label>
         </div>
         <div class="sides" id="sides">
           <section class="side" id="left"></section>

@@ -10,7 +10,7 @@ public enum SettingsHelp {
         "limits.maxSiblings", "limits.defaultTimeout", "limits.maxHeldBytes", "replication.maxClockSkew",
         "replication.maxHintBytes", "background.operationsPerSecond", "background.bytesPerSecond",
         "storage.compactionSpareBytes", "storage.recentBytes", "http.maxConnections", "riak.port", "resp.port",
-        "resp.maxConnections",
+        "resp.maxConnections", "http.allowedHosts", "http.allowedOrigins",
     ]
 
     /// Each setting with its flag, environment variable, allowed values and default.

@@ -12,68 +12,68 @@ extension SettingsTable {
     static let transport: [Setting] = [
         .span(
             "transport.reconnectInitial", \.transport.reconnectInitial, .milliseconds(1) ... .seconds(60),
-            "The pause before a lost peer is first tried again; it doubles with each failure."),
+            "The first back-off before reconnecting to a peer; it doubles with each failure."),
         .span(
             "transport.reconnectMax", \.transport.reconnectMax, .milliseconds(1) ... .seconds(600),
-            "The longest such pause."),
+            "The longest back-off before reconnecting to a peer."),
         .span(
             "transport.connectTimeout", \.transport.connectTimeout, .milliseconds(10) ... .seconds(600),
-            "How long the operating system may take to connect."),
+            "The TCP connect timeout."),
         .span(
             "transport.helloTimeout", \.transport.helloTimeout, .milliseconds(20) ... .seconds(600),
-            "How long the other end of a new connection may take to say who it is."),
+            "The handshake timeout."),
         .span(
             "transport.probeTimeout", \.transport.probeTimeout, .milliseconds(10) ... .seconds(300),
-            "How long a member may take to show that it lives when another process comes under its number."),
+            "How long a connected member has to answer when another process claims its number."),
         .span(
             "transport.lingerTimeout", \.transport.lingerTimeout, .milliseconds(1) ... .seconds(600),
-            "How long a connection that is being closed may take to send what is left."),
+            "How long a closing connection may take to send its remaining bytes."),
         .size(
             "transport.maxHelloBytes", \.transport.maxHelloBytes, 1 << 10 ... 1 << 20,
-            "Bytes of the longest frame before both ends have said who they are."),
+            "The largest frame before the handshake completes."),
         .span(
             "transport.frameTimeout", \.transport.frameTimeout, .milliseconds(100) ... .seconds(86_400),
-            "A client's message that has begun to come must be whole after so long, after twice that at the latest."),
+            "A client that leaves a message incomplete is disconnected after one to two times this."),
         .span(
             "transport.patience", \.transport.patience, .zero ... .seconds(1),
-            "How long what a write's quorum does not need may wait for other messages or an fsync; 0: not at all."),
+            "How long messages and fsyncs that no quorum waits for may be delayed for batching; 0s: never."),
         .count(
             "transport.maxInboundConnections", \.transport.maxInboundConnections, 1 ... 1_000_000,
-            "Connections of native clients at once."),
+            "The most connections of native clients."),
         .size(
             "transport.pauseClientBytes", \.transport.pauseClientBytes, 1 << 10 ... 1 << 30,
-            "Unsent bytes beyond which nothing more is read from a client that does not read its answers."),
+            "Reading from a client pauses above this many unsent bytes."),
         .size(
             "transport.maxClientBacklogBytes", \.transport.maxClientBacklogBytes, 1 << 10 ... 16 << 30,
-            "Unsent bytes beyond which such a client is disconnected."),
+            "A client is disconnected above this many unsent bytes."),
         .size(
             "transport.readBytes", \.transport.readBytes, 4 << 10 ... 16 << 20,
-            "The largest piece that is read from a connection at once."),
+            "The most bytes read from a connection at once."),
     ]
 
     static let http: [Setting] = [
         .count(
             "http.maxConnections", \.http.maxConnections, 1 ... 1_000_000,
-            "Connections at once; further ones wait to be accepted."),
+            "The most HTTP connections."),
         .size(
             "http.maxHeaderBytes", \.http.maxHeaderBytes, 1 << 13 ... 16 << 20,
-            "Bytes of one header field, and of all headers of a request with its path."),
-        .count("http.maxHeaderFields", \.http.maxHeaderFields, 16 ... 100_000, "Header fields of a request."),
+            "The largest request head."),
+        .count("http.maxHeaderFields", \.http.maxHeaderFields, 16 ... 100_000, "The most header fields in a request."),
         .size(
             "http.maxBodyBytes", \.http.maxBodyBytes, 1 << 20 ... 64 << 30,
-            "Bytes that the bodies of all requests in progress may take together."),
+            "Memory for the bodies of all requests in flight."),
         .span(
             "http.idleTimeout", \.http.idleTimeout, .milliseconds(100) ... .seconds(86_400),
-            "A connection that sends no whole request head for so long is closed."),
+            "A connection that sends no complete request head for this long is closed."),
         .span(
             "http.bodyTimeout", \.http.bodyTimeout, .milliseconds(100) ... .seconds(86_400),
-            "How long a request's body may take to come."),
+            "How long a request's body may take to arrive."),
         .span(
             "http.lingerTimeout", \.http.lingerTimeout, .milliseconds(1) ... .seconds(600),
-            "How long what a client still sends is taken and thrown away behind an answer that ends the connection."),
+            "How long input is drained after a response that closes the connection."),
         .span(
             "http.stopTimeout", \.http.stopTimeout, .zero ... .seconds(3_600),
-            "How long requests in progress may take once the node stops."),
+            "How long a graceful stop waits for HTTP requests in flight."),
         .list(
             "http.allowedHosts", \.http.allowedHosts, of: "a host such as db.example.com or db.example.com:8443, or *",
             where: { $0 == "*" || Authority(parsing: $0) != nil },
@@ -89,43 +89,43 @@ extension SettingsTable {
     static let riak: [Setting] = [
         .count(
             "riak.port", \.riak.port, 0 ... LayoutLimits.ports.upperBound,
-            "Where Riak's protocol buffers are served, on the host of the other doors; 0: nowhere."),
+            "The port for Riak's protobuf protocol; 0: off."),
         .count(
             "riak.maxConnections", \.riak.maxConnections, 1 ... 1_000_000,
-            "Connections at once; further ones are closed as they come."),
+            "The most protobuf connections."),
         .count(
             "riak.maxPipelined", \.riak.maxPipelined, 1 ... 65_536,
-            "Requests of one connection that are under way at once."),
+            "The most requests in flight per connection."),
         .span(
             "riak.frameTimeout", \.riak.frameTimeout, .milliseconds(100) ... .seconds(86_400),
-            "A message that has begun to come must be whole after so long, after twice that at the latest."),
+            "A client that leaves a message incomplete is disconnected after one to two times this."),
         .span(
             "riak.stopTimeout", \.riak.stopTimeout, .zero ... .seconds(3_600),
-            "How long requests under way may take once the node stops."),
+            "How long a graceful stop waits for protobuf requests in flight."),
     ]
     static let resp: [Setting] = [
         .count(
             "resp.port", \.resp.port, 0 ... LayoutLimits.ports.upperBound,
-            "Where Redis' clients are served, on the host of the other doors; 0: nowhere."),
+            "The port for Redis clients; 0: off."),
         .count(
             "resp.maxConnections", \.resp.maxConnections, 1 ... 1_000_000,
-            "Connections at once; further ones are closed as they come."),
+            "The most RESP connections."),
         .count(
             "resp.maxPipelined", \.resp.maxPipelined, 1 ... 65_536,
-            "Commands of one connection that are under way at once."),
-        .size("resp.maxCommandBytes", \.resp.maxCommandBytes, 1 << 10 ... 1 << 30, "Bytes of one command."),
-        .count("resp.maxArguments", \.resp.maxArguments, 16 ... 1 << 20, "Words of one command."),
+            "The most commands in flight per connection."),
+        .size("resp.maxCommandBytes", \.resp.maxCommandBytes, 1 << 10 ... 1 << 30, "The largest command."),
+        .count("resp.maxArguments", \.resp.maxArguments, 16 ... 1 << 20, "The most arguments in a command."),
         .size(
             "resp.rankingBytes", \.resp.rankingBytes, 0 ... 1 << 36,
-            "Memory in which each event loop keeps large sorted sets that were ranked lately; 0: none."),
+            "Each event loop's cache of recently ranked large sorted sets; 0: none."),
         .span(
             "resp.commandTimeout", \.resp.commandTimeout, .milliseconds(100) ... .seconds(86_400),
-            "A command that has begun to come must go on coming, and be whole after twice so long at the latest."),
+            "A client that leaves a command incomplete is disconnected after one to two times this."),
         .span(
             "resp.idleTimeout", \.resp.idleTimeout, .zero ... .seconds(86_400 * 30),
-            "A client that has sent nothing for so long is disconnected; 0: never."),
+            "A client that sends nothing for this long is disconnected; 0s: never."),
         .span(
             "resp.stopTimeout", \.resp.stopTimeout, .zero ... .seconds(3_600),
-            "How long commands under way may take once the node stops."),
+            "How long a graceful stop waits for commands in flight."),
     ]
 }

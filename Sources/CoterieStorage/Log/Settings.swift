@@ -124,7 +124,7 @@ extension StorageOpenError: CustomStringConvertible {
             "\(file) has format version \(version), written by a newer release; this one reads versions up to \(supported)"
         case .corruptMetadata(let name, let fault):
             "metadata record “\(name)” is broken (\(fault.file) at \(fault.offset): \(fault.reason)); "
-                + "restore the directory, or empty it and let the node be refilled by its peers"
+                + "restore the directory, or empty it and let the node be rebuilt from its peers"
         }
     }
 }
