@@ -97,6 +97,8 @@ extension Routes {
         do {
             return try TypeJSON.value(try type.value(of: object), of: type.name)
         } catch {
+            // An overflowed counter is intact, and an update mends it.
+            if case .refused(let why) = error { throw Problem(.conflict, ErrorCode.operationRefused.description, why) }
             throw Problem(.internalServerError, ErrorCode.corrupt.description, "\(error)")
         }
     }
