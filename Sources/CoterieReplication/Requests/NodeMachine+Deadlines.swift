@@ -147,9 +147,9 @@ extension NodeMachine {
             for place in confirmed.exceptions.indices { confirmed.exceptions[place].status = .refused(.overloaded) }
             effects.append(.send(.confirmed(confirmed), to: member))
         case .scanReply(let reply):
-            // No frame can carry it; what only waits is asked for again.
+            // No message can carry it; what only waits is asked for again.
             if case .batch(let items, _, _) = reply.status,
-                items.reduce(0, { $0 + ($1.object?.readableBytes ?? 0) }) >= limits.maxFrameBytes
+                items.reduce(0, { $0 + ($1.object?.readableBytes ?? 0) }) >= Limits.maxMessageBytes
             {
                 var refusal = reply
                 refusal.status = .refused(.overloaded)
