@@ -60,7 +60,7 @@ struct FaultAndCheckTests {
             #expect(try await Binary.run(["local", "fault", "list"], in: scratch).output == "no faults\n")
 
             let parted = try await Binary.run(["local", "fault", "partition", "n1", "n2,n3"], in: scratch)
-            #expect(parted.output == "n1 | n2,n3 parted\n")
+            #expect(parted.output == "n1 | n2,n3 partitioned\n")
             // n1 is alone: a write through it finds no quorum, and one through the others does.
             let alone = ["put", "b", "k", "v", "--node", "n1", "--timeout", "300ms"]
             #expect(try await Binary.run(alone, in: scratch).status != 0)

@@ -116,6 +116,7 @@ def write_indexes() -> None:
     expect("/buckets/users/index/age_int/30/50?", json={"keys": ["ann", "cay"]})
     expect("/buckets/users/index/team_bin/A?", json={"keys": ["ann"]})
     expect("/buckets/users/index/userId_bin/Bob?", json={"keys": ["bob"]})
+    expect("/buckets/users/index/userid_bin/Bob?", json={"keys": ["bob"]})
 
 
 def write_types() -> None:
