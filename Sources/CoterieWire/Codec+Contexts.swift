@@ -7,7 +7,7 @@ import NIOCore
 
 extension ContextQuery {
     func encode(into out: inout ByteBuffer) {
-        out.write(atMost: keys.reduce(20) { $0 + 40 + $1.key.bytes.readableBytes }) {
+        out.write(atMost: keys.reduce(40) { $0 + 40 + $1.key.bytes.readableBytes }) {
             $0.field(1, varint: epoch.rawValue)
             for key in keys {
                 $0.present(2) {
@@ -16,6 +16,7 @@ extension ContextQuery {
                     $0.present(3, bytes: key.key.bytes)
                 }
             }
+            $0.field(3, varint: exchange)
         }
     }
 
@@ -25,6 +26,7 @@ extension ContextQuery {
             switch reader.field {
             case 1: epoch = try reader.epoch()
             case 2: keys.append(try reader.message(Key.init(decoding:)))
+            case 3: exchange = try reader.varint()
             default: try reader.skip()
             }
         }
@@ -51,7 +53,7 @@ extension ContextQuery.Key {
 
 extension ContextReply {
     func encode(into out: inout ByteBuffer) {
-        out.write(atMost: answers.reduce(20) { $0 + 50 + ByteWriter.mostDotSize * ($1.context?.count ?? 0) }) {
+        out.write(atMost: answers.reduce(40) { $0 + 50 + ByteWriter.mostDotSize * ($1.context?.count ?? 0) }) {
             $0.field(1, varint: epoch.rawValue)
             for answer in answers {
                 $0.present(2) {
@@ -59,6 +61,7 @@ extension ContextReply {
                     if let context = answer.context { $0.present(2) { $0.vector(context) } }
                 }
             }
+            $0.field(3, varint: exchange)
         }
     }
 
@@ -68,6 +71,7 @@ extension ContextReply {
             switch reader.field {
             case 1: epoch = try reader.epoch()
             case 2: answers.append(try reader.message(Answer.init(decoding:)))
+            case 3: exchange = try reader.varint()
             default: try reader.skip()
             }
         }

@@ -23,13 +23,14 @@ extension ListPage {
             }
         }
         if unlessInArrears { out.writeField(10, varint: 1) }
+        if listing != 0 { out.writeField(11, varint: listing) }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
         var partition = PartitionIndex(0)
         var n: UInt8 = 0
         var question: ListingQuestion?
-        var unlessInArrears = false
+        var (unlessInArrears, listing) = (false, UInt64(0))
         var (exchange, epoch, start, maxItems) = (UInt64(0), Epoch(0), ByteBuffer(), UInt32(0))
         while try reader.next() {
             switch reader.field {
@@ -43,6 +44,7 @@ extension ListPage {
             case 8: question = .keys(bucket: try reader.slice())
             case 9: question = try ListingQuestion(terms: reader.message())
             case 10: unlessInArrears = try reader.bool()
+            case 11: listing = try reader.varint()
             default: try reader.skip()
             }
         }
@@ -51,6 +53,7 @@ extension ListPage {
         self.init(
             exchange: exchange, epoch: epoch, group: Group(partition: partition, n: n), question: question,
             start: start, maxItems: maxItems, unlessInArrears: unlessInArrears)
+        self.listing = listing
     }
 }
 

@@ -12,6 +12,7 @@ public struct ListingProgress: Sendable {
     /// The partition that is being listed, or would be next.
     public private(set) var partition: Int
     private var start = ByteBuffer()
+    private var hasBegun = false
     /// Names of buckets that were listed: each partition has some of most.
     private var buckets: Set<ByteBuffer> = []
 
@@ -32,9 +33,11 @@ public struct ListingProgress: Sendable {
     /// The next page; nil: everything was listed.
     public var next: ListPage? {
         guard partition < partitions else { return nil }
-        return ListPage(
+        var page = ListPage(
             exchange: 0, epoch: Epoch(0), group: Group(partition: PartitionIndex(UInt16(partition)), n: n),
             question: question, start: start, maxItems: Self.itemsPerPage)
+        page.isContinued = hasBegun
+        return page
     }
 
     /// Takes the answer to `next`; what of it is new.
@@ -43,6 +46,7 @@ public struct ListingProgress: Sendable {
         case .refused(let code):
             throw Failure(code, "no owner of partition \(partition) can list it now; the listing is not complete")
         case .items(let items, let next):
+            hasBegun = true
             if let next {
                 start = next
             } else {

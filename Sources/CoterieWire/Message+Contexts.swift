@@ -22,8 +22,11 @@ public struct ContextQuery: Hashable, Sendable {
 
     public var epoch: Epoch
     public var keys: [Key]
+    /// Names a query without keys, whose reply only shows that all earlier writes of the other owner have arrived. Else 0.
+    public var exchange: UInt64
 
-    public init(epoch: Epoch, keys: [Key]) {
+    public init(epoch: Epoch, keys: [Key], exchange: UInt64 = 0) {
+        self.exchange = exchange
         self.epoch = epoch
         self.keys = keys
     }
@@ -44,8 +47,11 @@ public struct ContextReply: Hashable, Sendable {
 
     public var epoch: Epoch
     public var answers: [Answer]
+    /// That of the query.
+    public var exchange: UInt64
 
-    public init(epoch: Epoch, answers: [Answer]) {
+    public init(epoch: Epoch, answers: [Answer], exchange: UInt64 = 0) {
+        self.exchange = exchange
         self.epoch = epoch
         self.answers = answers
     }

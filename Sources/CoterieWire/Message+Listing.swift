@@ -39,6 +39,10 @@ public struct ListPage: Hashable, Sendable {
     public var maxItems: UInt32
     /// An owner that may have missed writes refuses (`notInSync`): others can be asked.
     public var unlessInArrears: Bool
+    /// Between members: changes whenever a listing begins at the asker.
+    public var listing: UInt64 = 0
+    /// Whether an earlier page of the same listing was asked of the same node. It is not sent.
+    public var isContinued = false
 
     public init(
         exchange: UInt64, epoch: Epoch, group: Group, question: ListingQuestion, start: ByteBuffer = ByteBuffer(),

@@ -1,5 +1,5 @@
 // Listings: a door asks for one group after the other, and each is answered by one of its owners that serves, this node
-// first. So a listing shows each key once, and what one owner has: as much as a read with r=1.
+// first. So a listing shows each key once, and what one owner has once the writes on their way have arrived (ListingFlushes.swift).
 //
 // An owner that goes away, refuses, or does not answer in time is followed by the next one. Its answer may have been dropped: a
 // member that has too much to say to another says some things never. One in arrears is asked again behind the others that are well.
@@ -31,6 +31,11 @@ extension NodeMachine {
         guard Int(page.group.n) <= layout.replicas, Int(page.group.partition.rawValue) < layout.partitionCount else {
             effects.append(.listed(token, .refused(.badRequest)))
             return
+        }
+        var page = page
+        if page.listing == 0 {
+            if !page.isContinued || listingFlushes.newest == 0 { listingFlushes.newest = exchanges.nextExchange() }
+            page.listing = listingFlushes.newest
         }
         let owners = layout.preferenceList(for: page.group).primaries
         // Asked from the end: this node, then those that answer and that nobody doubts.
@@ -98,10 +103,12 @@ extension NodeMachine {
     /// What this member was asked for is not answered any more.
     func listingsLost(_ member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         askOthers(now, &effects) { $0.owner == member }
+        endFlushes(now, &effects) { $1 == member }
     }
 
     /// What was not answered in time never will be.
     func tendListings(_ now: Now, _ effects: inout Effects) {
+        tendFlushes(now, &effects)
         askOthers(now, &effects) {
             now.monotonic - $0.since >= ($0.owner == nil ? settings.hintAfter : settings.repairTimeout)
         }

@@ -69,6 +69,13 @@ extension NodeMachine {
         _ page: ListPage, from member: MemberNumber, _ now: Now, _ effects: inout Effects
     ) {
         if isEarly(page.epoch, .listPage(page), from: member, now, &effects) { return }
+        answerOrWalk(page, from: member, isFlushed: false, now, &effects)
+    }
+
+    /// - Parameter isFlushed: the page has waited for the writes of the other owners.
+    func answerOrWalk(
+        _ page: ListPage, from member: MemberNumber, isFlushed: Bool, _ now: Now, _ effects: inout Effects
+    ) {
         if page.epoch != layout.epoch {
             if page.epoch < layout.epoch, member != me { sendLayout(to: member, &effects) }
             answer(page, .refused(.wrongEpoch), member, now, &effects)
@@ -80,7 +87,7 @@ extension NodeMachine {
             answer(page, .refused(code), member, now, &effects)
         } else if page.unlessInArrears, arrears.contains(page.group.partition, at: now.monotonic) {
             answer(page, .refused(.notInSync), member, now, &effects)
-        } else {
+        } else if isFlushed || !awaitFlush(for: page, of: member, now, &effects) {
             var walk = ListingWalk(page, from: member, asked: now)
             walk.isClockAgreed = isClockAgreed
             go(&walk, now, &effects)

@@ -169,6 +169,7 @@ public final class NodeMachine {
     var staging = StagingTable()
     /// Pages of listings that are under way, by exchange.
     var listings: [UInt64: Listing] = [:]
+    var listingFlushes = ListingFlushes()
     /// Keys whose record here cannot be read, until something is stored over it; each with the number of its loss.
     var corruptKeys: [ObjectKey: UInt64] = [:]
     /// How many records this life has found lost.
@@ -346,7 +347,7 @@ public final class NodeMachine {
         case .contextQuery(let query): receive(query, from: member, now, &effects)
         case .contextReply(let reply):
             hasAnswered(member, now)
-            receive(reply, from: member, &effects)
+            receive(reply, from: member, now, &effects)
         case .request(let request):
             remembered.noteDeadline(of: request, at: now.monotonic, limits: limits)
             receive(request, from: member, now, &effects)

@@ -65,8 +65,9 @@ extension NodeMachine {
         }
     }
 
-    func receive(_ reply: ContextReply, from member: MemberNumber, _ effects: inout Effects) {
+    func receive(_ reply: ContextReply, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         noteEpoch(reply.epoch, of: member, &effects)
+        if reply.exchange != 0 { endFlushes(now, &effects) { $0 == reply.exchange && $1 == member } }
         for answer in reply.answers { contextAnswered(answer.request, by: member, answer.context) }
     }
 
