@@ -31,15 +31,9 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
 
     package init(in bucket: borrowing ByteBuffer, key: UnsafeRawBufferPointer) {
         bytes = ByteBuffer(atMost: bucket.readableBytes + Self.size(key)) {
-            Self.write(in: bucket, key: key, into: &$0)
+            $0.raw(bucket)
+            Self.write(key, into: &$0)
         }
-    }
-
-    /// The bytes of such a key: at most those of the prefix, and twice those of `key` and of a terminator.
-    package static func write(in bucket: borrowing ByteBuffer, key: UnsafeRawBufferPointer, into out: inout ByteWriter)
-    {
-        out.raw(bucket)
-        write(key, into: &out)
     }
 
     /// Takes encoded bytes as they came from a peer or from disk; nil where they are not three complete components.

@@ -127,22 +127,6 @@ public struct ProtobufReader {
         UnsafeRawBufferPointer(start: raw.baseAddress, count: end).varint(at: &place)
     }
 
-    /// What is left of the message, between two fields. The bytes live as long as the reader.
-    @inlinable package var unread: UnsafeRawBufferPointer { raw[in: position ..< end] }
-
-    /// Whether another field follows, and its tag is one byte with a lower number than `field`, which is at most 16.
-    @inlinable @inline(__always)
-    package func hasNext(below field: Int) -> Bool { position < end && Int(raw[position]) < field << 3 }
-
-    /// Moves behind whole fields, if the next ones are these bytes. O(their number).
-    @inlinable @inline(__always)
-    package mutating func skip(known fields: UnsafeRawBufferPointer) -> Bool {
-        defer { extendLifetime(bytes) }
-        guard commonPrefix(unread, fields) == fields.count else { return false }
-        position &+= fields.count
-        return true
-    }
-
     @inlinable @inline(__always)
     func expect(_ type: ProtobufWireType) throws(ProtobufError) {
         guard tag & 7 == Int(type.rawValue) else { throw .wrongWireType(field: field) }
