@@ -288,16 +288,16 @@ import Testing
         for i in 0 ..< 30 { #expect(cluster.held(2, "k\(i)")?.values == ["v\(i)"]) }
     }
 
-    /// A disk that is full at the start, and has room again later.
+    /// A disk that is full at a store's first start, and has room again later.
     @Test func aStartThatCouldNotBeRecordedIsTriedAgain() throws {
         let cluster = try TestCluster()
-        cluster.kill(2)
-        cluster[2].engine.barrierFailure = .diskFull("told so")
-        cluster.restart(2)
+        let empty = ToyEngine()
+        empty.barrierFailure = .diskFull("told so")
+        cluster.restart(2, from: empty)
         cluster.pass(.seconds(1))
         #expect(!cluster[2].machine.isServing)
         cluster[2].engine.barrierFailure = nil
-        cluster.pass(.seconds(1))
+        cluster.pass(.seconds(3))
         #expect(cluster[2].machine.isServing)
     }
 

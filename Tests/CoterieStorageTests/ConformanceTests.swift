@@ -136,6 +136,8 @@ final class TemporaryDirectory {
     @Test(arguments: Stand.Kind.allCases)
     func barriersCompleteInOrderAndShareAFlush(kind: Stand.Kind) throws {
         let stand = try Stand(kind)
+        // On files, the reserve is made first.
+        #expect(stand.settle().isEmpty)
         var tickets: [BarrierTicket] = []
         for number in 0 ..< 5 {
             try stand.engine.apply(Batch([put("k\(number)", "v")]))
