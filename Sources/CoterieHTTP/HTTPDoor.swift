@@ -22,7 +22,7 @@ import Tracing
 public struct HTTPDoor: Sendable {
     /// What an operator may set about connections. Configuration section `http`.
     public struct Settings: Hashable, Sendable {
-        /// Connections at once; further ones wait to be accepted.
+        /// Connections at once; further ones are answered with 503 and closed.
         public var maxConnections = 8_192
         /// Bytes of one header field, and of all headers of a request with its path.
         public var maxHeaderBytes = 256 << 10
@@ -88,7 +88,7 @@ public struct HTTPDoor: Sendable {
     /// - Parameter onListening: called once, when connections are taken, with the address and its real port.
     /// - Throws: `HTTPDoorError` where it cannot listen.
     public func run(onListening: @escaping @Sendable (Endpoint) async -> Void = { _ in }) async throws {
-        let registry = ConnectionRegistry()
+        let registry = ConnectionRegistry(limit: settings.maxConnections)
         let application = application(registry, onListening)
         let ending = Ending()
         let serving = Task {
@@ -135,7 +135,7 @@ public struct HTTPDoor: Sendable {
                 routes: Routes(
                     gateway: gateway, drawName: drawName, sites: TrustedSites(settings, listenHost: bind.host)),
                 settings: settings, registry: registry,
-                budget: ByteBudget(limit: settings.maxBodyBytes), tracer: tracer),
+                budget: ByteBudget(limit: settings.maxBodyBytes, within: held), tracer: tracer),
             server: .http1(
                 configuration: HTTP1Channel.Configuration(
                     additionalChannelHandlers: [
@@ -143,9 +143,11 @@ public struct HTTPDoor: Sendable {
                     ],
                     idleTimeout: .nanoseconds(settings.idleTimeout.nanoseconds), httpDecoderConfiguration: decoder)),
             configuration: ApplicationConfiguration(
-                address: .hostname(bind.host, port: bind.port), serverName: "Coterie", backlog: 1024,
-                availableConnectionsDelegate: MaximumAvailableConnections(settings.maxConnections, logger: quiet)),
+                address: .hostname(bind.host, port: bind.port), serverName: "Coterie", backlog: 1024),
             onServerRunning: { channel in
+                // It fails only if the listener is closed already.
+                try? await channel.eventLoop.submit { try AcceptLimit.add(to: channel, connections: registry.limit) }
+                    .get()
                 registry.listen(on: channel)
                 await onListening(Endpoint(host: bind.host, port: channel.localAddress?.port ?? bind.port))
             },

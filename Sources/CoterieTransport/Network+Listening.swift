@@ -23,6 +23,8 @@ extension Network {
             .childChannelOption(.recvAllocator, value: settings.receiveAllocator)
             .childChannelOption(.writeBufferWaterMark, value: ConnectionOptions.waterMark)
             .noticingLostClients(limits)
+            // This listener refuses on its own event loop, before it accepts more: it needs only the back-off.
+            .limitingAccepts(to: Int(Int32.max))
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try settings.prepareChannel?(channel, .accepted)
@@ -45,10 +47,13 @@ extension Network {
     /// Somebody connected. It has until the hello's deadline to say who it is.
     func greetStranger(_ connection: Connection) {
         // Before the start there is nobody to tell of a member: it tries again.
-        guard !isShutDown, receiver != nil else { return connection.drain(.closed) }
+        guard !isShutDown, receiver != nil else { return connection.finish(.closed) }
         guard strangers.count < settings.maxInboundConnections else {
             refusedCount += 1
-            return connection.refuse(Refusal(.tooManyConnections, "too many connections to \(local.name)"))
+            // It does not linger: that would keep a descriptor which no limit counts.
+            let refusal = Refusal(.tooManyConnections, "too many connections to \(local.name)")
+            connection.refuse(refusal)
+            return connection.finish(.refusing(refusal))
         }
         strangers[ObjectIdentifier(connection)] = connection
         connection.awaitHello()

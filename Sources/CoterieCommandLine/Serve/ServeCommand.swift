@@ -78,6 +78,12 @@ struct ServeCommand: AsyncParsableCommand {
         // Each connection takes one; many systems begin with 1,024.
         let files = coterie_allow_open_files()
         logger.debug("files that may be open", metadata: ["files": "\(files)"])
+        if files > 0, files < settings.leastOpenFiles {
+            throw CommandFailure(
+                .badConfiguration,
+                "this process may open \(files) files, and a node needs at least \(settings.leastOpenFiles): raise 'ulimit -n'"
+            )
+        }
         if files > 0, settings.limitConnections(toFiles: Int(files)) {
             logger.notice(
                 "connection limits are lowered to fit the open file limit (ulimit -n)",

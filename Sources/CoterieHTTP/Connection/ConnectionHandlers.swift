@@ -24,8 +24,18 @@ final class RegisteringHandler: ChannelInboundHandler, RemovableChannelHandler {
         } catch {
             context.close(promise: nil)
         }
-        registry.add(context.channel)
+        if !registry.add(context.channel) {
+            try? context.pipeline.syncOperations.addHandler(RefusingHandler(Self.refusal), position: .first)
+        }
     }
+
+    private static let refusal = {
+        let text = "too many connections (http.maxConnections)\n"
+        return ByteBuffer(
+            string:
+                "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nRetry-After: 1\r\nContent-Type: text/plain\r\n"
+                + "Content-Length: \(text.utf8.count)\r\n\r\n" + text)
+    }()
 
     func handlerRemoved(context: ChannelHandlerContext) {
         registry.remove(context.channel)

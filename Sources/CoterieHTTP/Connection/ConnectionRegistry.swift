@@ -11,7 +11,11 @@ final class ConnectionRegistry: Sendable {
         var isStopping = false
     }
 
+    /// Connections at once.
+    let limit: Int
     private let state = Mutex(State())
+
+    init(limit: Int) { self.limit = limit }
 
     /// Whether the door takes no new requests.
     var isStopping: Bool { state.withLock { $0.isStopping } }
@@ -26,12 +30,15 @@ final class ConnectionRegistry: Sendable {
     }
 
     /// Remembers a connection; asks it to end at once where the door is stopping.
-    func add(_ channel: any Channel) {
-        let isStopping = state.withLock { state in
-            state.connections[ObjectIdentifier(channel)] = channel
-            return state.isStopping
+    /// - Returns: false if there is no room for it.
+    func add(_ channel: any Channel) -> Bool {
+        let (hasRoom, isStopping) = state.withLock { state in
+            let hasRoom = state.connections.count < limit
+            if hasRoom { state.connections[ObjectIdentifier(channel)] = channel }
+            return (hasRoom, state.isStopping)
         }
         if isStopping { Self.quiesce(channel) }
+        return hasRoom
     }
 
     func remove(_ channel: any Channel) {

@@ -92,7 +92,7 @@ final class RequestBodyReader: Sendable {
         guard budget.take(bytes) else {
             var problem = Problem(
                 .serviceUnavailable, ErrorCode.overloaded.description,
-                "the bodies that this node is reading take \(budget.limit) bytes (http.maxBodyBytes); try again",
+                "this node has no room for more bodies (http.maxBodyBytes, limits.maxHeldBytes); try again",
                 headers: [.retryAfter: "1"])
             problem.closesConnection = true
             throw problem

@@ -119,6 +119,10 @@ extension SettingsTable {
             "resp.rankingBytes", \.resp.rankingBytes, 0 ... 1 << 36,
             "Each event loop's cache of recently ranked large sorted sets; 0: none."),
         .span(
+            "resp.requestTimeout", \.resp.requestTimeout, .milliseconds(1) ... .seconds(3_600),
+            "How long a command may wait for replicas. Keep it below the time after which clients send a command again."
+        ),
+        .span(
             "resp.commandTimeout", \.resp.commandTimeout, .milliseconds(100) ... .seconds(86_400),
             "A client that leaves a command incomplete is disconnected after one to two times this."),
         .span(
