@@ -77,9 +77,6 @@ public final class CoterieNode: Sendable {
         }
         let phase = NodeMachine.Birth.phase(of: member.number)
         store.log?.staggerCheckpoints(phase: phase)
-        let lanes = DiskLanes(
-            disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads,
-            readAroundBytes: settings.readAroundBytes)
         let machine = NodeMachine(
             NodeMachine.Birth(
                 member: member.number, nonce: nonce, layout: layout, settings: settings.replication,
@@ -87,11 +84,19 @@ public final class CoterieNode: Sendable {
                 knowledge: store.knowledge, phase: phase,
                 patience: settings.transport.patience),
             engine: store.engine)
+        if let owner = machine.foreignStoreOwner {
+            try? await group.shutdownGracefully()
+            throw NodeStartError.otherMember(directory: settings.dataDirectory, owner: owner, name: member.name)
+        }
+        let lanes = DiskLanes(
+            disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads,
+            readAroundBytes: settings.readAroundBytes)
         var transport = settings.transport
         if let host = settings.listenHost { transport.listen = Endpoint(host: host, port: member.peer.port) }
         let network = Network(
             eventLoop: eventLoop, local: LocalMember(member, nonce: nonce), layout: layout, limits: settings.limits,
             settings: transport, logger: logger)
+        network.clusterID = { [weak machine] in machine?.clusterID ?? 0 }
         let core = NodeCore(
             eventLoop: eventLoop, member: member, machine: machine, network: network, lanes: lanes,
             limits: settings.limits, seeds: settings.joining?.seeds ?? [],

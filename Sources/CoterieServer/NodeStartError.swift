@@ -17,6 +17,8 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     case unknownType(String)
     /// The data directory belongs to another cluster, or to another definition of this one.
     case otherCluster(directory: String, difference: String)
+    /// The data directory belongs to another member of this cluster.
+    case otherMember(directory: String, owner: String, name: String)
     /// The cluster goes on without this node.
     case left(name: String, epoch: Epoch, directory: String)
     /// The cluster has another node of that name.
@@ -44,6 +46,9 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
         case .otherCluster(let directory, let difference):
             "\(directory) holds the data of another cluster: \(difference). Use another directory, or start with the "
                 + "definition that this data was created with"
+        case .otherMember(let directory, let owner, let name):
+            "\(directory) holds the data of \(owner), not of \(name). Start \(name) on its own data directory, or on an "
+                + "empty one to have it rebuilt from the other nodes"
         case .left(let name, let epoch, let directory):
             "\(name) has left the cluster: layout \(epoch.rawValue) does not name it. To take it in again as a new member, "
                 + "start it with --join and another data directory than \(directory)"
@@ -66,7 +71,7 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     public var exitStatus: ExitStatus {
         switch self {
         case .unknownNode, .layout, .configuration, .unknownType, .otherCluster, .nameTaken: .badConfiguration
-        case .notAdmitted: .badConfiguration
+        case .notAdmitted, .otherMember: .badConfiguration
         case .left: .noMember
         case .cannotCreate: .cannotCreate
         case .locked: .locked

@@ -23,6 +23,11 @@ extension Note {
             logger.error(
                 "a record is corrupt",
                 metadata: ["file": "\(fault.file)", "offset": "\(fault.offset)", "reason": "\(fault.reason)"])
+        case .lossEnded(let records, 0): logger.notice("lost records are restored", metadata: ["records": "\(records)"])
+        case .lossEnded(let records, let stillLost):
+            logger.warning(
+                "not all lost records can be restored: see `coterie cluster write-off`",
+                metadata: ["records": "\(records)", "still_lost": "\(stillLost)"])
         case .digestDisagrees(let group):
             logger.error("the index does not match the stored records", metadata: ["group": "\(group)"])
         case .writesRefused(let failure): logger.error("writes are refused", metadata: ["reason": "\(failure)"])

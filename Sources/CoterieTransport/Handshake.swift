@@ -14,6 +14,8 @@ public struct LocalMember: Hashable, Sendable {
     public let name: String
     /// Drawn at this start of the process: the nonce of its incarnation.
     public let nonce: UInt64
+    /// See `Hello.clusterID`.
+    var clusterID: UInt64 = 0
 
     public init(number: MemberNumber, name: String, nonce: UInt64) {
         self.number = number
@@ -26,9 +28,11 @@ public struct LocalMember: Hashable, Sendable {
     }
 
     func hello(_ layout: Layout) -> Hello {
-        Hello(
+        var hello = Hello(
             clusterName: layout.clusterName, speaker: .member(number: number, name: name, nonce: nonce),
             epoch: layout.epoch, layoutDigest: layout.digest)
+        hello.clusterID = clusterID
+        return hello
     }
 }
 
@@ -56,10 +60,21 @@ struct Handshake {
     }
 
     private func clusterObjection(_ hello: Hello) -> Refusal? {
-        if hello.clusterName == layout.clusterName { return nil }
+        if hello.clusterName == layout.clusterName { return namesakeObjection(hello) }
         if case .client = hello.speaker, hello.clusterName.isEmpty { return nil }
         return Refusal(
             .wrongCluster, "\(local.name) belongs to cluster \"\(layout.clusterName)\", not \"\(hello.clusterName)\"")
+    }
+
+    /// Clusters that were created from one definition differ only in their ids.
+    private func namesakeObjection(_ hello: Hello) -> Refusal? {
+        guard case .member(_, let name, _) = hello.speaker, hello.clusterID != 0, local.clusterID != 0,
+            hello.clusterID != local.clusterID
+        else { return nil }
+        return Refusal(
+            .wrongCluster,
+            "the data directories of \(name) and \(local.name) belong to two clusters named \"\(layout.clusterName)\": "
+                + "start the node that most others refuse on its own directory, or on an empty one")
     }
 
     private func speakerObjection(_ hello: Hello) -> Refusal? {

@@ -13,7 +13,9 @@ import NIOCore
 /// The connections of one node. Confined to its event loop: every function is called there.
 public final class Network: @unchecked Sendable {
     public let eventLoop: any EventLoop
-    public let local: LocalMember
+    private let member: LocalMember
+    /// Asked on the event loop for each handshake (`Hello.clusterID`). To be set before `start`.
+    public var clusterID: () -> UInt64 = { 0 }
     public internal(set) var layout: Layout
     let limits: Limits
     let settings: TransportSettings
@@ -49,7 +51,7 @@ public final class Network: @unchecked Sendable {
         precondition(layout.member(local.number) != nil, "\(local.number) is not in the layout")
         precondition(settings.problem == nil, settings.problem ?? "")
         self.eventLoop = eventLoop
-        self.local = local
+        member = local
         self.layout = layout
         self.limits = limits
         self.settings = settings
@@ -73,6 +75,13 @@ public final class Network: @unchecked Sendable {
             for peer in self.sortedPeers { self.dial(peer) }
             return endpoint
         }
+    }
+
+    /// This node as it introduces itself now.
+    public var local: LocalMember {
+        var local = member
+        local.clusterID = clusterID()
+        return local
     }
 
     // MARK: Sending

@@ -20,6 +20,7 @@ extension Hello {
         out.writeField(5, varint: UInt64(maxVersion))
         out.writeField(6, varint: epoch.rawValue)
         out.writeField(7, fixed64: layoutDigest)
+        if clusterID != 0 { out.writeField(8, fixed64: clusterID) }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -35,6 +36,7 @@ extension Hello {
             case 5: maxVersion = try reader.integer()
             case 6: epoch = try reader.epoch()
             case 7: layoutDigest = try reader.fixed64()
+            case 8: clusterID = try reader.fixed64()
             default: try reader.skip()
             }
         }

@@ -9,6 +9,7 @@ extension RoundReport {
         out.writeField(2, varint: round)
         out.writeField(3, varint: heard)
         out.writeField(4, varint: wanted)
+        if clusterID != 0 { out.writeField(5, fixed64: clusterID) }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -19,6 +20,7 @@ extension RoundReport {
             case 2: round = try reader.varint()
             case 3: heard = try reader.varint()
             case 4: wanted = try reader.varint()
+            case 5: clusterID = try reader.fixed64()
             default: try reader.skip()
             }
         }

@@ -20,6 +20,7 @@ extension Store {
             if let digest { $0.present(11, fixed64: digest) }
             $0.field(12, varint: isPatient ? 1 : 0)
             $0.field(13, varint: mayPutOffFsync ? 1 : 0)
+            $0.field(14, varint: isFromOldCopy ? 1 : 0)
         }
     }
 
@@ -36,6 +37,7 @@ extension Store {
         var isPatient = false
         var mayPutOffFsync = false
         var hintFor: MemberNumber?
+        var isFromOldCopy = false
         var digest: UInt64?
         while try reader.next() {
             switch reader.field {
@@ -52,6 +54,7 @@ extension Store {
             case 11: digest = try reader.fixed64()
             case 12: isPatient = try reader.bool()
             case 13: mayPutOffFsync = try reader.bool()
+            case 14: isFromOldCopy = try reader.bool()
             default: try reader.skip()
             }
         }
@@ -62,6 +65,7 @@ extension Store {
             exchange: exchange, epoch: epoch, round: round, group: Group(partition: partition, n: n), key: key,
             object: object, digest: digest, event: event, durable: durable, isPatient: isPatient,
             mayPutOffFsync: mayPutOffFsync, hintFor: hintFor)
+        self.isFromOldCopy = isFromOldCopy
     }
 }
 
@@ -96,7 +100,7 @@ extension Store.Event {
         guard counter > 0 else { throw .missingField(4) }
         guard counter <= Dot.maximumCounter else { throw .valueOutOfRange(field: 4) }
         guard previous < counter else { throw .valueOutOfRange(field: 5) }
-        guard more < UInt64(Limits.maxRunDots), more <= Dot.maximumCounter - counter else {
+        guard more < UInt64(Limits.maxEventDots), more <= Dot.maximumCounter - counter else {
             throw .valueOutOfRange(field: 6)
         }
         let replica = ReplicaID(member: member, incarnation: Incarnation(nonce: nonce, sub: sub))

@@ -13,6 +13,8 @@ public struct RoundReport: Hashable, Sendable {
     public var heard: UInt64
     /// The round up to which somebody wants all to move: nobody moves for nothing.
     public var wanted: UInt64
+    /// See `Hello.clusterID`.
+    public var clusterID: UInt64 = 0
 
     public init(epoch: Epoch, round: UInt64, heard: UInt64, wanted: UInt64) {
         self.epoch = epoch

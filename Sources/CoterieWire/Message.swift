@@ -78,6 +78,8 @@ public struct Hello: Hashable, Sendable {
     public var epoch: Epoch
     /// `Layout.digest`; 0 from a client that has none.
     public var layoutDigest: UInt64
+    /// The random id that the members of one cluster share; 0 from a client, and from a member that has not learnt it yet.
+    public var clusterID: UInt64 = 0
 
     /// What this program speaks with clients, whose messages are the same in all these versions.
     public static let versions: ClosedRange<UInt32> = 1 ... 4
@@ -206,12 +208,14 @@ public struct Store: Hashable, Sendable {
     /// The owner that cannot be reached, for whom the receiver, a fallback, is to keep the object as a hint; nil: the
     /// receiver is an owner itself.
     public var hintFor: MemberNumber?
+    /// The object comes from an old copy of a data directory: it may hold values whose tombstones have been reclaimed since.
+    public var isFromOldCopy = false
 
     public struct Event: Hashable, Sendable {
         /// The first dot.
         public var dot: Dot
         public var previous: UInt64
-        /// How many dots the event has: a run from `dot` on. 1 to `Limits.maxRunDots`.
+        /// How many dots the event has: a run from `dot` on. 1 to `Limits.maxEventDots`.
         public var count: Int
         @inlinable public init(dot: Dot, previous: UInt64, count: Int = 1) {
             self.dot = dot

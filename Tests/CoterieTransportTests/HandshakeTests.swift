@@ -26,6 +26,18 @@ struct HandshakeTests {
 
     @Test func aMemberOfTheLayoutIsLetIn() { #expect(handshake.objection(to: hello()) == nil) }
 
+    @Test func aMemberOfAnotherClusterWithTheSameDefinitionIsRefused() {
+        var local = handshake.local
+        local.clusterID = 7
+        let knowing = Handshake(local: local, layout: layout)
+        #expect(local.hello(layout).clusterID == 7)
+        let refusal = knowing.objection(to: hello { $0.clusterID = 8 })
+        #expect(refusal?.reason == .wrongCluster && refusal?.text.contains("of n1 and n2") == true)
+        #expect(knowing.objection(to: hello { $0.clusterID = 7 }) == nil)
+        #expect(knowing.objection(to: hello()) == nil)
+        #expect(handshake.objection(to: hello { $0.clusterID = 8 }) == nil)
+    }
+
     @Test func aClientMayNotCareForTheClusterButNotNameAnother() {
         #expect(
             handshake.objection(

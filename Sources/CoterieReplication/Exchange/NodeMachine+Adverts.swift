@@ -75,6 +75,7 @@ extension NodeMachine {
     func tellProgress(to member: MemberNumber, _ effects: inout Effects) {
         if service == .serving { advertise(knowledge.known, to: member, &effects) }
         reportRound(to: member, &effects)
+        scrub.restoration.hurry()
     }
 
     /// To all that are connected.

@@ -79,17 +79,21 @@ extension NodeMachine {
     func handled(_ dots: [Dot], of key: ObjectKey, _ group: Group, _ effects: inout Effects) {
         let fresh = knowledge.unhandled(dots, in: group)
         guard !fresh.isEmpty else { return }
-        let note = knowledge.note(.handled(fresh, key: key.bytes), in: group)
         do throws(StorageFailure) {
-            try engine.apply(
-                Batch([Change(group: group, key: KnowledgeNote.bareKey, action: .remove, note: note)]))
-            knowledge.handle(fresh, of: key.bytes, in: group)
-            noteReturn(of: fresh, in: group)
+            try record(handled: fresh, of: key, group)
             barriers.await(.told, strength(forcedDurable: false))
         } catch {
             refillFailed(group)
             effects.append(.note(.writesRefused(error)))
         }
+    }
+
+    /// Stores that record. None of the events is handled yet, and all fit into one note.
+    func record(handled fresh: [Dot], of key: ObjectKey, _ group: Group) throws(StorageFailure) {
+        let note = knowledge.note(.handled(fresh, key: key.bytes), in: group)
+        try engine.apply(Batch([Change(group: group, key: KnowledgeNote.bareKey, action: .remove, note: note)]))
+        knowledge.handle(fresh, of: key.bytes, in: group)
+        noteReturn(of: fresh, in: group)
     }
 
     /// Events of a key of which nothing is left here, and nothing shall be: a record of their own tells of them.

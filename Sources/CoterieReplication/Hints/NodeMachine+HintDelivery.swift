@@ -125,10 +125,11 @@ extension NodeMachine {
         deliveries[target, default: HintDelivery()].send(
             place, exchange, to: recipients,
             isMintedHere: fallbackMinter.identity(in: group).map { object.context[$0] > 0 } ?? false, at: now.monotonic)
-        let store = Store(
+        var store = Store(
             exchange: exchange, epoch: layout.epoch, round: rounds.current, group: group, key: name.key,
             object: object.encoded(),
             event: nil, durable: true)
+        store.isFromOldCopy = isFromOldCopy(name)
         for member in recipients {
             if member == me { toItself.append(.store(store)) } else { effects.append(.send(.store(store), to: member)) }
         }

@@ -51,7 +51,9 @@ extension NodeMachine {
     ) {
         collection.last = name
         let place = HintPlace(partition: collection.group.partition, name: name)
-        if let hint = content(of: result, at: place, now, &effects) { collection.found.add(hint, name.round) }
+        // The round may have jumped while the hint was read.
+        guard !isFromOldCopy(name), let hint = content(of: result, at: place, now, &effects) else { return }
+        collection.found.add(hint, name.round)
     }
 
     private func finish(_ collection: HintCollection, _ now: Now, _ effects: inout Effects) {

@@ -3,7 +3,7 @@
 // What must hold: a hint is acknowledged behind a barrier, like anything else. It dies only when its target has
 // acknowledged durably what it holds; what came meanwhile keeps it alive. It is in no clock: it vouches for nothing. At the
 // quota new ones are not taken (the coordinator asks the next fallback, and anti-entropy brings the owner what it lacks);
-// none that was acknowledged is ever dropped for it.
+// none that was acknowledged is ever dropped for it. Nor is one in an old copy: its target drops what was deleted since.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -14,14 +14,17 @@ import NIOCore
 
 extension NodeMachine {
     /// The hint for a target and a key; nil where there is none. O(log hints), O(1) where the partition has none for it.
-    /// `behind`: one of them; there may be more (HintKey.swift).
+    /// `behind`: one of them; there may be more (HintKey.swift). Hints from an old copy are left out: they are only delivered.
     func hint(
         for target: MemberNumber, _ key: ObjectKey, _ partition: PartitionIndex, behind other: HintKey? = nil
     ) -> HintKey? {
         guard hints.has(target, in: partition) else { return nil }
         let start = other?.successor ?? HintKey.prefix(target, key)
         let next = engine.keys(in: HintKey.group(partition), from: start, limit: 1).first
-        return next.flatMap(HintKey.init(encoded:)).flatMap { $0.target == target && $0.key == key ? $0 : nil }
+        guard let name = next.flatMap(HintKey.init(encoded:)), name.target == target, name.key == key else {
+            return nil
+        }
+        return isFromOldCopy(name) ? hint(for: target, key, partition, behind: name) : name
     }
 
     /// A coordinator wants an object kept for an owner.
@@ -152,9 +155,7 @@ extension NodeMachine {
         switch result {
         case .absent: return nil
         case .pending: preconditionFailure("a pending read is no content")
-        case .found where rounds.current > 0 && refuses(place.name.round):
-            // No round passes a hint: this store is an old copy, and what it says may be deleted and forgotten everywhere. (Before
-            // the own round is read at the start nothing is known of that.)
+        case .found where settings.omitted.contains(.hintsOfOldCopies) && isFromOldCopy(place.name):
             counters.tooOld += 1
             fallbackMinter.renew(in: place.partition)
             remove(place, now, &effects)

@@ -103,6 +103,22 @@ struct GroupKnowledge {
         heard[owner]?.clock.hasLastDots(of: context) == true
     }
 
+    /// Whether one of these owners may lack a dot of the key that `last`'s identity has minted. False only where each of its dots
+    /// is advertised by all of them, or is indexed under another key. O(dots that are not advertised).
+    func mayLack(_ owners: [MemberNumber], aDotOf key: ByteBuffer, upTo last: Dot) -> Bool {
+        func mayBeOfKey(_ counters: ClosedRange<UInt64>) -> Bool {
+            let ofOtherKeys = index.entries(of: last.replica, in: counters).count { $0.key != key }
+            return UInt64(ofOtherKeys) <= counters.upperBound - counters.lowerBound
+        }
+        let clocks = owners.map { heard[$0]?.clock ?? PartitionClock() }
+        var next: UInt64 = 1
+        for told in PartitionClock.ranges(of: last.replica, inAll: clocks) where told.lowerBound <= last.counter {
+            if next < told.lowerBound, mayBeOfKey(next ... told.lowerBound - 1) { return true }
+            next = told.upperBound + 1
+        }
+        return next <= last.counter && mayBeOfKey(next ... last.counter)
+    }
+
     /// The event is safe here.
     mutating func isDurable(_ dot: Dot) {
         guard clock.contains(dot) else { return }  // It was given up meanwhile, with the identity of this replica.

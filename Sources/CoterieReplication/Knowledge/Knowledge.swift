@@ -40,8 +40,10 @@ public final class Knowledge {
     private var replayed: [UInt64: ReplayedNotes] = [:]
     /// Of partitions that were taken over, or lost.
     private var tenures: [PartitionIndex: UInt64] = [:]
-    /// How often everything was given up.
+    /// How often a rebuild began: what was read for an earlier one is void.
     private(set) var giveUps = 0
+    /// Whether the last rebuild began with the clocks kept.
+    private(set) var isOfOldCopy = false
     /// Groups in which a record could not be read, here or where their content came from: their clocks meet no floors.
     /// With each the events that were taken back: the notes of older records, and a summary, go on telling of them.
     private var lossy: [Group: DotSet] = [:]
@@ -239,9 +241,16 @@ public final class Knowledge {
     /// others have told of themselves stays: they tell it once.
     func giveUp() {
         giveUps += 1
+        isOfOldCopy = false
         groups.values = groups.values.map { GroupKnowledge(heard: $0.heard) }
         journalStart += UInt64(journal.count)
         journal.removeAll()
+    }
+
+    /// The store is an old copy, and is rebuilt: what was handled stays so.
+    func keepAsOldCopy() {
+        giveUps += 1
+        isOfOldCopy = true
     }
 
     /// A record's note as it is stored.

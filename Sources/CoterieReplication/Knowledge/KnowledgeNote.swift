@@ -31,6 +31,11 @@ struct KnowledgeNote: Equatable {
     /// again.
     static let maxDots = 1_000
 
+    /// The dots in parts that each fit into a note; one empty part where there are none.
+    static func parts(of dots: [Dot]) -> [[Dot]] {
+        stride(from: 0, to: max(1, dots.count), by: maxDots).map { Array(dots[$0...].prefix(maxDots)) }
+    }
+
     /// The key of records that are there only for their notes: no `ObjectKey` begins so.
     static let bareKey = ByteBuffer(bytes: [0xff])
 

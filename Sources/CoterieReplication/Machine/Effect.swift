@@ -39,7 +39,10 @@ public enum Note: Equatable, Sendable {
     case refillProgress(done: Int, of: Int)
     /// State that this identity minted on was lost: it mints under a new one from now on.
     case identityRenewed(reason: String)
+    /// Of the records that are lost together, the first in each file.
     case recordCorrupt(RecordFault)
+    /// So many records were found lost together, and all that the other owners can restore are back.
+    case lossEnded(records: Int, stillLost: Int)
     /// An operator has given up what only the lost record of this key had.
     case writtenOff(ObjectKey)
     /// What the store's index points at in a group is not what was stored.

@@ -59,6 +59,7 @@ extension NodeMachine {
     /// At each tick of anti-entropy, and when a round is reached.
     func tendMarkers(_ now: Now, _ effects: inout Effects) {
         guard service == .serving, rounds.current > 0, !hasStopped else { return }
+        tendLostRecords(&effects)
         markers.lookAgain()
         layToRest()
         markers.walkAgainIfNeeded()
@@ -76,7 +77,7 @@ extension NodeMachine {
         let removes =
             markers.isRested(at: rounds.current, rest: restOfMarkers) || endings.hasWork || handedBack.backlog > 0
         let folds = folding.candidates.backlog > 0
-        isReclaimScheduled = removes || folds || markers.hasLooksLeft || markers.canWalk
+        isReclaimScheduled = removes || folds || scrub.restoration.hasWork || markers.hasLooksLeft || markers.canWalk
         if isReclaimScheduled {
             // Who is told to wait makes the budget grow. A walk that finds nothing is not worth that.
             let goesOn = removes ? mayBegin(.reclaim, now) : background.hasCredit(.reclaim)
@@ -92,6 +93,7 @@ extension NodeMachine {
     func reclaim(_ now: Now, _ effects: inout Effects) {
         isReclaimScheduled = false
         guard service == .serving, !hasStopped, !isReadOnly else { return }
+        restoreLostRecords(now, &effects)
         let may = mayBegin(.reclaim, now) || markers.prepaid.hasCredit
         markers.waitsSince = may ? nil : markers.waitsSince ?? now.monotonic
         var left = may ? Self.step : 0
@@ -172,8 +174,11 @@ extension NodeMachine {
     func remove(
         _ key: ObjectKey, covered context: VersionVector, _ group: Group
     ) throws(StorageFailure) {
-        let note = knowledge.note(.gone(context), in: group)
-        try engine.apply(Batch([Change(group: group, key: key.bytes, action: .remove, note: note)]))
+        let changes = KnowledgeNote.parts(of: Array(context.lastDots)).map { part in
+            let note = knowledge.note(.gone(VersionVector(part)), in: group)
+            return Change(group: group, key: key.bytes, action: .remove, note: note)
+        }
+        try engine.apply(Batch(changes))
         knowledge.update(group) { $0.forget(key.bytes, coveredBy: context) }
         loads.changed(key)
     }

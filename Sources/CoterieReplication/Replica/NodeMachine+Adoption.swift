@@ -6,7 +6,7 @@
 // - What they hold has to enter the clock and the index, so that the others can be offered it.
 // - A replica that is refilled may hold what left a store before everybody deleted it, and came here before it was too
 //   old. A live event that a source has handled and has nothing of was deleted, and its marker reclaimed: it is dropped.
-//   It stays where another source that has handled it holds it: then the first has lost a record, which is not to become
+//   It stays where a source in service that has handled it holds it: then the first has lost a record, which is not to become
 //   everybody's loss. What is dropped leaves no marker: absence means nothing, and kills nothing elsewhere.
 //
 // A replica that is refilled does not adopt the clock of a source that could not read a record: it may tell of a write that only
@@ -44,11 +44,11 @@ struct Sweep {
         giveUps == knowledge.giveUps && epoch == layout.epoch
     }
 
-    /// The live events of an own object that some source knows to be deleted, and none holds.
+    /// The live events of an own object that some source knows to be deleted, and no source in service holds.
     func deleted(of object: CausalObject, _ key: ByteBuffer) -> [Dot] {
         object.liveDots.filter { dot in
-            let knowing = scans.filter { $0.hasHandled(dot) }
-            return !knowing.isEmpty && knowing.allSatisfy { $0.hasLost(dot, of: key) }
+            scans.contains { $0.hasLost(dot, of: key) }
+                && scans.allSatisfy { $0.isUnvouched || !$0.hasHandled(dot) || $0.hasLost(dot, of: key) }
         }
     }
 }
@@ -94,7 +94,9 @@ extension NodeMachine {
         }
         let count = engine.count(in: group)
         let keys = engine.keys(in: group, from: ByteBuffer(), limit: count).filter { key in
-            scans.contains { !$0.seen.contains(key) || $0.lacking[key] != nil }
+            scans.contains {
+                !$0.seen.contains(key) || $0.lacking.contains(key) || $0.contexts[key] != scans[0].contexts[key]
+            }
         }
         go(
             Sweep(

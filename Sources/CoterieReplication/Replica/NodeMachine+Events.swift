@@ -190,5 +190,5 @@ extension NodeMachine {
 
 extension LocalObject {
     /// The object, or the empty one.
-    fileprivate var known: CausalObject { if case .object(let object) = self { object } else { CausalObject() } }
+    var known: CausalObject { if case .object(let object) = self { object } else { CausalObject() } }
 }

@@ -93,7 +93,7 @@ extension NodeMachine {
         let known: UInt64? = engine.metadata(name)?.getInteger(at: 0)
         var first = known ?? introduce.store
         // Whoever was lost itself does not know yet whom it knew. It is asked again.
-        if known == nil, service == .refilling, !isAcquainted {
+        if known == nil, service == .refilling || service == .starting && storeIsDoubtful, !isAcquainted {
             unanswered.insert(member)
             guard witnesses.allSatisfy({ acquainted.contains($0) || unanswered.contains($0) }) else { return }
             first = ~introduce.store  // Some other.

@@ -71,12 +71,20 @@ extension NodeMachine {
             }
             switch local {
             case .pending: break
-            case .object(let own) where scanned:
-                refill?.compare(own, with: incoming, of: store.key, store.group, member)
-                let settled = refill?.settled(incoming, over: own, of: store.key, store.group, member)
-                merge(settled ?? incoming, into: own, store, also: dots, member, now, &effects)
-            case .object(let own): merge(incoming, into: own, store, also: dots, member, now, &effects)
-            case .absent: merge(incoming, into: CausalObject(), store, also: dots, member, now, &effects)
+            case .object, .absent:
+                let own = local.known
+                if scanned, service == .refilling {
+                    refill?.compare(own, with: incoming, of: store.key, store.group, member)
+                }
+                if !store.isFromOldCopy {
+                    merge(incoming, into: own, store, also: dots, member, now, &effects)
+                } else if !scanned, !canCheckOldHints(in: store.group) {
+                    refuse(store, .notInSync, member, &effects)
+                } else if let rest = withoutDeleted(incoming, over: own, in: store.group) {
+                    merge(rest, into: own, store, also: dots, member, now, &effects)
+                } else {
+                    acknowledge(store, to: member, &effects)
+                }
             case .corrupt:
                 // A lost replica of the key stays one until it has what all other owners have: with this object alone
                 // it would answer for writes that it acknowledged and does not hold any more.
@@ -188,7 +196,9 @@ extension NodeMachine {
         let fresh = fresh(merged, store, dots)
         if merged.isInTheState(of: own) { return handled(fresh, of: store.key, store.group, &effects) }
         let isIncoming = merged.isInTheState(of: incoming)
-        try apply(merged, encoded: isIncoming ? store.object : nil, fresh, store.group, store.key)
+        // What is merged of an old copy's object may be less than its bytes hold.
+        try apply(
+            merged, encoded: isIncoming && !store.isFromOldCopy ? store.object : nil, fresh, store.group, store.key)
         // Where a read has brought both together first, the own values stay beside what its repair brings.
         guard mergeMemory.isOn, !own.isEmpty,
             !isIncoming || (store.event == nil && own.siblings.anySatisfy { merged.holds($0.dot) })

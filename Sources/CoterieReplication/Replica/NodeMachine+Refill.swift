@@ -27,9 +27,9 @@ struct ScanInProgress {
 
 extension NodeMachine {
     /// What is here vouches for nothing any more: everything is taken from the other owners.
-    func beginRefill(_ effects: inout Effects) {
+    func beginRefill(asOldCopy: Bool = false, _ effects: inout Effects) {
         service = .refilling
-        knowledge.giveUp()
+        if asOldCopy { knowledge.keepAsOldCopy() } else { knowledge.giveUp() }
         markers.restart()
         if !layout.isFirst { isVouchingAnew() }
         refill = Refill(layout: layout, me: me)
@@ -77,7 +77,7 @@ extension NodeMachine {
     func askForMore(_ effects: inout Effects) {
         // A full disk takes nothing: it goes on when there is room again.
         // Without a round it could not tell what is too old.
-        guard var refill, diskTakesMore, rounds.current > 0 else { return }
+        guard var refill, diskTakesMore, knowsRound else { return }
         var exchange = exchanges.nextExchange()
         while let (part, start) = refill.ask(
             exchange, atOnce: settings.scansAtOnce, retry: retries,
@@ -123,9 +123,10 @@ extension NodeMachine {
                     if service == .serving { isLostAtSource(item.key, part, now, &effects) }
                     continue
                 }
-                let store = Store(
+                var store = Store(
                     exchange: 0, epoch: layout.epoch, round: reply.round, group: part.group, key: item.key,
                     object: object, event: nil, durable: false)
+                store.isFromOldCopy = reply.isRefilled
                 receive(scanned: store, from: member, now, &effects)
             }
             if let part = refill?.received(reply.exchange, next: next) {
@@ -177,7 +178,7 @@ extension NodeMachine {
             answer(scan, .refused(.wrongEpoch), member, &effects)
             return
         }
-        let isRefilled = service == .refilling && rounds.current > 0
+        let isRefilled = service == .refilling && knowsRound
         guard service == .serving || (isRefilled && scan.takesUnvouched) else {
             answer(scan, .refused(.notInSync), isRefilled: isRefilled, member, &effects)
             return
@@ -191,6 +192,10 @@ extension NodeMachine {
         }
         if scan.attempt != 0 { isTakenOverAnew(scan, &effects) }
         guard hasWaited || mayAnswer(.scan(scan), of: member, now, &effects) else { return }
+        // The taker drops what this clock has handled and these objects lack.
+        if scan.attempt == 0, scan.start.readableBytes == 0, hasValidClocks, !audit(scan.group, &effects) {
+            return answer(scan, .refused(.notInSync), member, &effects)
+        }
         var (scan, most) = (scan, Self.keysPerScan)
         if background.isYielding {
             scan.maxBytes = max(1, scan.maxBytes / UInt32(Self.smallerBesideRequests))
@@ -200,7 +205,7 @@ extension NodeMachine {
         let next = keys.count > most ? keys.popLast() : nil
         // Before anything is read: whatever is read later knows at least this.
         let vouched = scan.start.readableBytes == 0 ? knowledge[scan.group].durable : nil
-        let clock = service == .serving ? vouched : PartitionClock()
+        let clock = hasValidClocks ? vouched : PartitionClock()
         collect(
             ScanInProgress(
                 scan: scan, from: member, clock: clock, round: rounds.current, items: [], bytes: 0, keys: keys[...],

@@ -46,24 +46,11 @@ extension NodeMachine {
         }
     }
 
-    func lost(_ key: ObjectKey, _ fault: RecordFault, _ effects: inout Effects) {
-        let group = layout.typeIndex(of: key).map { layout.group(for: key, n: layout.bucketTypes[$0].n) }
-        // What was known of it in memory is not what is stored: it would hide the loss, and be patched.
-        if let group { engine.forget(group, key.bytes) }
-        guard corruptKeys[key] == nil else { return }
-        losses += 1
-        corruptKeys[key.detached] = losses
-        counters.faults += 1
-        if let group { knowledge.recordLost(in: group) }
-        withdrawFromWrites(of: key)
-        effects.append(.note(.recordCorrupt(fault)))
-        renewIdentity("a record that it minted on is lost", &effects)
-    }
-
     /// Takes a new identity: nothing is minted under the old one any more.
     func renewIdentity(_ reason: String, _ effects: inout Effects) {
         guard !settings.omitted.contains(.renewal) else { return }
         minter.renew()
+        scrub.restoration.lossesAtRenewal = losses
         counters.renewals += 1
         effects.append(.note(.identityRenewed(reason: reason)))
     }
@@ -76,6 +63,12 @@ extension NodeMachine {
     ) throws(StorageFailure) {
         if !corruptKeys.isEmpty, corruptKeys[key] != nil {
             try engine.apply(Batch(metadata: knowledge.losses(in: group)))
+        }
+        guard fresh.count <= KnowledgeNote.maxDots else {
+            try apply(object, encoded: encoded, by: event, Array(fresh[..<KnowledgeNote.maxDots]), group, key)
+            // The object is stored. Dots that cannot be recorded now are handled when anti-entropy brings them.
+            for part in KnowledgeNote.parts(of: fresh).dropFirst() { try? record(handled: part, of: key, group) }
+            return
         }
         let note = fresh.isEmpty ? ByteBuffer() : knowledge.note(.handled(fresh), in: group)
         try engine.put(object, encoded, by: event, note: note, group, key.bytes)

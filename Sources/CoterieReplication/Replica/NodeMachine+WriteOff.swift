@@ -15,7 +15,8 @@ extension NodeMachine {
     /// Own keys whose records were found to be lost in this life, and have not come back; ascending.
     public var lostRecords: [ObjectKey] { corruptKeys.keys.filter { ownGroup(of: $0) != nil }.sorted() }
 
-    private func ownGroup(of key: ObjectKey) -> Group? {
+    /// The key's group, where this node owns it.
+    func ownGroup(of key: ObjectKey) -> Group? {
         guard let type = layout.bucketType(of: key) else { return nil }
         let group = layout.group(for: key, n: type.n)
         return layout.isOwner(me, of: group) ? group : nil
@@ -28,7 +29,7 @@ extension NodeMachine {
         }
         if service != .serving {
             refuse(.door(token), Failure(.notInSync, "this node is being refilled"), now, &effects)
-        } else if !readAllOwners(group, key, then: .writeOff, for: .door(token), now, &effects) {
+        } else if readAllOwners(group, key, then: .writeOff, for: .door(token), now, &effects) == nil {
             refuse(.door(token), Failure(.overloaded, "too many requests are under way"), now, &effects)
         }
     }
@@ -37,7 +38,11 @@ extension NodeMachine {
     func endWriteOff(_ machine: ReadMachine, _ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         guard case .door(let token) = coordination.target else { preconditionFailure("an operator writes off") }
         var failure = obstacle(toWritingOff: coordination, machine)
-        if failure == nil, corruptKeys[coordination.key] != nil {
+        if failure == nil, let loss = corruptKeys[coordination.key] {
+            // What is given up may include dots of the current identity that every owner once had.
+            if loss > scrub.restoration.lossesAtRenewal, minter.last(in: coordination.plan.group) > 0 {
+                renewIdentity("a record that it minted on is written off", &effects)
+            }
             do throws(StorageFailure) {
                 try replaceLost(coordination.key, coordination.plan.group, by: machine.merged)
                 effects.append(.note(.writtenOff(coordination.key)))

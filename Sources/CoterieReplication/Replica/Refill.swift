@@ -44,18 +44,23 @@ struct Refill {
         var seen: Set<ByteBuffer> = []
         /// Those whose record the source could not read: what it has handled of them is not deleted by that.
         var unreadable: Set<ByteBuffer> = []
-        /// Whether the source was refilled itself, and vouches for nothing.
+        /// Whether the source was refilled itself, so that its objects may hold deleted values.
         var isUnvouched = false
         /// Whether its clock tells of a record that has not come, and is not to be adopted.
         var isClockWithheld = false
-        /// Live events of own objects that the source had handled, and that its object of that key neither holds nor
-        /// covers: its marker is gone.
-        var lacking: [ByteBuffer: [Dot]] = [:]
+        /// The context of each object that has been merged; kept only by a replica that is rebuilt.
+        var contexts: [ByteBuffer: VersionVector] = [:]
+        /// Keys whose own object had a live dot that the source had handled, and that its object does not cover.
+        var lacking: Set<ByteBuffer> = []
 
-        /// Whether the source has handled the event, and nothing of it is left there.
+        /// Whether the source has handled the event, and nothing of it is left there: its tombstone is gone.
         func hasLost(_ dot: Dot, of key: ByteBuffer) -> Bool {
-            guard hasHandled(dot) else { return false }
-            return !seen.contains(key) || lacking[key]?.contains(dot) == true
+            hasHandled(dot) && (!seen.contains(key) || contexts[key]?.covers(dot) == false)
+        }
+
+        fileprivate mutating func compare(_ own: CausalObject, with other: CausalObject, of key: ByteBuffer) {
+            contexts[key, default: VersionVector()].merge(other.context)
+            if own.liveDots.contains(where: { hasHandled($0) && !other.holdsOrCovers($0) }) { lacking.insert(key) }
         }
 
         func hasHandled(_ dot: Dot) -> Bool { clock?.contains(dot) == true }
@@ -132,21 +137,6 @@ struct Refill {
             || open.keys.allSatisfy { $0.group != group || refilled.contains($0.source) }
     }
 
-    /// What the source has of a key, without what vouches for nothing and what another source has seen deleted. `own`: all that
-    /// the others have of it.
-    func settled(
-        _ object: CausalObject, over own: CausalObject, of key: ObjectKey, _ group: Group, _ source: MemberNumber
-    ) -> CausalObject {
-        let part = Part(group: group, source: source)
-        guard let scanning = open[part] ?? gathered[part], scanning.isUnvouched else { return object }
-        let vouching = gathered.filter { $0.key.group == group && !$0.value.unreadable.contains(key.bytes) }.values
-        var settled = object
-        settled.retain { sibling in
-            own.holdsOrCovers(sibling.dot) || !vouching.contains { $0.hasHandled(sibling.dot) }
-        }
-        return settled
-    }
-
     /// A batch begins to come: what the source has told is known before its objects are merged.
     mutating func receiving(
         _ exchange: UInt64, _ items: [ScannedObject], clock: PartitionClock?, isRefilled: Bool
@@ -171,11 +161,9 @@ struct Refill {
         _ own: CausalObject, with other: CausalObject, of key: ObjectKey, _ group: Group, _ source: MemberNumber
     ) {
         let part = Part(group: group, source: source)
-        guard let scanning = open[part] ?? gathered[part] else { return }
-        let lacking = own.liveDots.filter { scanning.hasHandled($0) && !other.holdsOrCovers($0) }
-        guard !lacking.isEmpty else { return }
-        let own = key.bytes.detached
-        if open[part] != nil { open[part]?.lacking[own] = lacking } else { gathered[part]?.lacking[own] = lacking }
+        let key = key.bytes.detached
+        open[part]?.compare(own, with: other, of: key)
+        gathered[part]?.compare(own, with: other, of: key)
     }
 
     /// The scan goes on to its end, and is then abandoned.

@@ -34,16 +34,26 @@ public enum Service: Equatable, Sendable, CustomStringConvertible {
     }
 }
 
+/// Values of the metadata record `service`.
+enum ServiceMark {
+    /// An old copy that is being rebuilt, and keeps its clocks meanwhile.
+    static let oldCopy = "old-copy"
+}
+
 /// Names of the metadata records.
 enum MetadataName {
     static let layout = "layout"
     static let nonce = "nonce"
-    /// "serving" or "refilling".
+    /// "serving", "refilling" or `ServiceMark.oldCopy`.
     static let service = "service"
     /// There once the store was opened with lost records: its layout may have gone back then.
     static let doubted = "doubted"
     /// The nonce of the store's first start: which store it is.
     static let store = "store"
+    /// The member that the store belongs to: its number (4 bytes), then its name.
+    static let member = "member"
+    /// See `NodeMachine.clusterID`.
+    static let cluster = "cluster"
     /// The first store under which that member was met.
     static func known(_ member: MemberNumber) -> String { "known/\(member.rawValue)" }
     /// The round that this member has reached.
@@ -82,6 +92,7 @@ extension NodeMachine {
         if engine.metadata(MetadataName.store) == nil {
             metadata.append(MetadataChange(name: MetadataName.store, value: ByteBuffer(integer: nonce)))
         }
+        if engine.metadata(MetadataName.member) == nil { metadata.append(memberRecord) }
         if engine.metadata(MetadataName.layout) == nil {
             metadata.append(MetadataChange(name: MetadataName.layout, value: layout.encoded()))
         }
@@ -112,7 +123,7 @@ extension NodeMachine {
         case .starting: recordStart(&effects)
         case .introducing: if isAcquainted { serve(&effects) }
         case .refilling:
-            mark("refilling", thenAwait: nil, &effects)
+            mark(knowledge.isOfOldCopy ? ServiceMark.oldCopy : "refilling", thenAwait: nil, &effects)
             if refill == nil { serve(&effects) }
         case .serving: break
         }
@@ -133,6 +144,9 @@ extension NodeMachine {
         case "refilling":
             openVotes(now, &effects)
             beginRefill(&effects)
+        case ServiceMark.oldCopy:
+            openVotes(now, &effects)
+            beginRefill(asOldCopy: true, &effects)
         default:
             service = .introducing
             for member in peers.keys { greet(member, &effects) }

@@ -144,10 +144,10 @@ extension NodeMachine {
             if bytes > 2 * most { throw Failure(.keyTooLarge, "the encoded key has \(bytes) bytes") }
         }
         switch request.operation {
-        case .get: try checkContext(request.options.floor)
-        case .delete(let context, _): try checkContext(context)
+        case .get: try checkContext(request.options.floor, of: request.key)
+        case .delete(let context, _): try checkContext(context, of: request.key)
         case .put(let content, let context, _):
-            try checkContext(context)
+            try checkContext(context, of: request.key)
             let size = content.bytes
             if size > limits.maxValueBytes {
                 throw Failure(
@@ -162,20 +162,12 @@ extension NodeMachine {
                 )
             }
         case .update(let operation, let context, _):
-            try checkContext(context)
+            try checkContext(context, of: request.key)
             let size = operation.readableBytes
             if size > limits.maxValueBytes {
                 throw Failure(
                     .valueTooLarge, "the operation has \(size) bytes; at most \(limits.maxValueBytes) are allowed")
             }
-        }
-    }
-
-    private func checkContext(_ context: VersionVector?) throws(Failure) {
-        if let context, context.count > limits.maxContextEntries {
-            throw Failure(
-                .contextTooLarge,
-                "the context has \(context.count) entries; at most \(limits.maxContextEntries) are allowed")
         }
     }
 

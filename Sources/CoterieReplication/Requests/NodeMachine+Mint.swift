@@ -140,7 +140,7 @@ extension NodeMachine {
             guard var event = try type.event(of: operation, on: object, first: write.run.first, occasion) else {
                 return .repeated
             }
-            guard event.run.count <= limits.maxUpdateEntries else {
+            guard !hasTooManyEntries(event) else {
                 throw TypeFault.refused(
                     "the update writes \(event.run.count) entries; at most \(limits.maxUpdateEntries) are allowed: make "
                         + "several updates of it")
@@ -178,7 +178,9 @@ extension NodeMachine {
         of object: CausalObject, over local: CausalObject, _ rule: TypeRule, _ key: ObjectKey, _ effects: inout Effects
     ) throws(Failure) {
         let count = object.siblings.count
-        if object.isLarger(than: limits.maxObjectBytes), object.isLarger(than: local.encodedSize) {
+        if object.isLarger(than: limits.maxObjectBytes), object.isLarger(than: local.encodedSize),
+            !isLargeByHistory(object, over: local, rule)
+        {
             let bytes = object.encodedSize
             throw Failure(
                 .valueTooLarge,

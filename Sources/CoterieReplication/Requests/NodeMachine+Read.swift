@@ -345,12 +345,12 @@ extension NodeMachine {
         _ = readAllOwners(group, key, then: .nothing, for: .none, now, &effects)
     }
 
-    /// False where there is no room for it.
+    /// Returns the read's slot; nil where there is no room for it.
     func readAllOwners(
         _ group: Group, _ key: ObjectKey, then: Coordination.ThenWhat, for target: ReplyTarget, _ now: Now,
         _ effects: inout Effects
-    ) -> Bool {
-        guard let type = layout.bucketType(of: key), underWay < limits.maxRequestsInFlight else { return false }
+    ) -> UInt64? {
+        guard let type = layout.bucketType(of: key), underWay < limits.maxRequestsInFlight else { return nil }
         let options = ResolvedOptions(
             asked: AskedQuorum(n: type.n, quorum: type.n), notfoundOK: true, basicQuorum: false, sloppy: false,
             returnBody: false, head: false, timeout: settings.repairTimeout)
@@ -362,6 +362,6 @@ extension NodeMachine {
             deadline: now.monotonic + settings.repairTimeout)
         let slot = reserve(for: coordination)
         startRead(coordination, slot, options, then, now, &effects)
-        return true
+        return slot
     }
 }

@@ -23,6 +23,11 @@ extension NodeMachine {
     /// what is still right of it.
     func refuses(_ round: UInt64) -> Bool { rounds.isTooOld(round) && !settings.omitted.contains(.rounds) }
 
+    /// Whether this node knows which content is too old. An old copy does not before its jump is durable.
+    var knowsRound: Bool {
+        rounds.current > 0 && (!rounds.isJumping || settings.omitted.contains(.roundBeforeRebuild))
+    }
+
     /// The round that the store has recorded; 0: none.
     var recordedRound: UInt64 { engine.metadata(MetadataName.round)?.getInteger(at: 0) ?? 0 }
 
@@ -42,11 +47,15 @@ extension NodeMachine {
         guard !hasStopped, rounds.isMoving else { return }
         let others = otherMembers
         guard let next = rounds.next(others: others, oldestHint: oldestHintRound) else { return }
-        if rounds.hasGoneBack(others: others) {
+        if rounds.hasGoneBack(others: others), next > rounds.target {
             // An old copy of the directory: it may hold what everybody else has deleted, reclaimed and forgotten.
+            rounds.target = next
             loseVotes(now, &effects)
-            if service == .serving { quarantine(&effects) }
-            record(next, &effects)
+            rebuildOldCopy(&effects)
+        }
+        if rounds.isJumping {
+            // The new round must not outlive a crash without the mark that the store is being rebuilt.
+            if !markFailed { record(next, &effects) }
             return
         }
         if let since = rounds.since, now.monotonic - since < settings.roundInterval { return }
@@ -87,8 +96,9 @@ extension NodeMachine {
     func reportRound(to member: MemberNumber, _ effects: inout Effects) {
         // What is left here of partitions that it has lost may be older than what the others have forgotten.
         guard rounds.current > 0, transition.leftovers.isEmpty else { return }
-        let report = RoundReport(
+        var report = RoundReport(
             epoch: layout.epoch, round: rounds.current, heard: rounds.heard[member] ?? 0, wanted: rounds.wanted)
+        report.clusterID = clusterID
         rounds.untold.remove(member)
         effects.append(.send(.roundReport(report), to: member))
     }
@@ -100,6 +110,7 @@ extension NodeMachine {
         guard report.epoch == layout.epoch, peers[member] != nil else { return }
         rounds.hear(report.round, of: member)
         rounds.want(report.wanted)
+        settleClusterID(reported: report.clusterID, &effects)
         if report.heard < rounds.current { reportRound(to: member, &effects) }
         stepRound(now, &effects)
     }
@@ -107,6 +118,7 @@ extension NodeMachine {
     /// At each tick of anti-entropy: what is wanted is told, and told again to those that are waited for.
     func tendRounds(_ now: Now, _ effects: inout Effects) {
         takeIntroducedRound(&effects)
+        settleClusterID(&effects)
         if markers.wantedRound > rounds.wanted {
             rounds.want(markers.wantedRound)
             reportRound(&effects)

@@ -16,6 +16,12 @@ struct Rounds: Equatable {
     var current: UInt64 = 0
     /// On its way to the disk.
     var pending: UInt64?
+    /// The round that a store which went back jumps to.
+    var target: UInt64 = 0
+    /// The cluster's id, where this life has learnt it from a report or drawn it; else 0.
+    var clusterID: UInt64 = 0
+    /// Whether that was under the first layout.
+    var isClusterIDOfFounders = false
     /// What each other member has said of itself, in this epoch.
     private(set) var heard = MemberTable<UInt64>()
     /// Up to where somebody wants all to move.
@@ -57,9 +63,12 @@ struct Rounds: Equatable {
         current > 0 && others.contains { (heard[$0] ?? 0) > current + 1 }
     }
 
+    /// Whether the store went back, and its jump is not durable yet.
+    var isJumping: Bool { target > current }
+
     /// Whether there can be anywhere to go.
     var isMoving: Bool {
-        current > 0 && pending == nil && (wanted > current || heard.values.contains { $0 > current + 1 })
+        current > 0 && pending == nil && (isJumping || wanted > current || heard.values.contains { $0 > current + 1 })
     }
 
     /// Where to go now; nil: nowhere yet.
@@ -69,7 +78,8 @@ struct Rounds: Equatable {
     ///   - oldestHint: the round of the oldest hint that is kept here; nil: there is none.
     func next(others: [MemberNumber], oldestHint: UInt64?) -> UInt64? {
         guard isMoving else { return nil }
-        if hasGoneBack(others: others) { return (others.compactMap { heard[$0] }.max() ?? 1) - 1 }
+        if hasGoneBack(others: others) { return max(target, (others.compactMap { heard[$0] }.max() ?? 1) - 1) }
+        if isJumping { return target }
         guard wanted > current, behind(of: others).isEmpty else { return nil }
         if let oldestHint, oldestHint < current { return nil }
         return current + 1

@@ -31,6 +31,8 @@ struct ScrubState {
     var start = ByteBuffer()
     /// Keys that two owners have in different states, not looked at yet, with their group, as they were here.
     var differing: [(group: Group, found: Comparison.Entry)] = []
+    /// Records that were found lost, by the scrub or by any other read.
+    var restoration = LostRecordQueue()
     /// Since when the budget has no room for the next range.
     var waitsSince: Instant?
     /// Ticks since the last range, while slots move.

@@ -12,10 +12,17 @@ public struct PlantedBug: Sendable {
     public let seeds: UInt64
     private let plan: @Sendable (UInt64) -> RunPlan
     private let shows: @Sendable (RunReport) -> Bool
+    /// Where it is set, this run is made with each seed instead of the plan.
+    private var directories: DirectoryRun?
 
     /// The first seed that finds it; nil where none does in time.
     public func firstSeed() throws -> UInt64? {
         for seed in 1 ... seeds {
+            if var run = directories {
+                run.seed = seed
+                if try !run.run().isEmpty { return seed }
+                continue
+            }
             let report = try SimulationRun(plan: plan(seed)).run()
             if shows(report) { return seed }
         }
@@ -69,6 +76,12 @@ public struct PlantedBug: Sendable {
         }
     }
 
+    /// Runs in which data directories meet this fault, without a rule.
+    init(_ name: String, _ omitted: OmittedRules, under fault: DirectoryRun.Fault, within seeds: UInt64) {
+        self.init(name, omitted, .lostWrites, within: seeds) { RunPlan(seed: $0) }
+        directories = DirectoryRun(fault, seed: 0, without: omitted)
+    }
+
     public static let all =
         [
             PlantedBug(.skippedFsync, within: 80), PlantedBug(.droppedSibling, within: 10),
@@ -82,7 +95,7 @@ public struct PlantedBug: Sendable {
             PlantedBug(.droppedNote, .resurrection, isEmbedded: true, within: 300),
             PlantedBug("unrecognisedRepeat", .recognising, of: .counter, .counters, within: 60),
             PlantedBug("unseenRemove", .takingIn, of: .set, .sets, within: 60),
-        ] + ofRanks
+        ] + ofRanks + ofDirectories
 }
 
 extension RunPlan {

@@ -96,7 +96,8 @@ extension ProbeCounts {
         case .slotTakenOver: reach(.slotTakenOver)
         case .clockIsWrong: reach(.wrongClock)
         case .dismissed: reach(.memberLeft)
-        case .serving, .refillProgress, .layoutLearnt, .layoutRefused, .malformedGossip, .hintsDropped, .hintRefused,
+        case .serving, .refillProgress, .lossEnded, .layoutLearnt, .layoutRefused, .malformedGossip, .hintsDropped,
+            .hintRefused,
             .proposalEnded, .joinOffered, .clockIsRight, .partitionEmptied:
             break
         }

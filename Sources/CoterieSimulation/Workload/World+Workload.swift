@@ -161,7 +161,9 @@ extension World {
         case .convergence(let key, _): converged(key, reply)
         case .layout: note("proposed", caller.node, reply.result.line)
         case .writeOff: note("writeOff", caller.node, reply.result.line)
-        case .aside: note("aside", caller.node, reply.result.line)
+        case .aside:
+            note("aside", caller.node, reply.result.line)
+            asideReplies?[token] = reply
         case .step(let step, _): stepAnswered(step, .reply(reply))
         }
     }

@@ -293,7 +293,8 @@ extension World {
                 let after = Int64(processDraws.below(500_000_000))
                 queue.push(.operatorRestart, node.index, detail: UInt64(node.life), at: now + after)
             }
-        case .identityRenewed, .recordCorrupt, .digestDisagrees, .writesAccepted, .manySiblings, .causalityFault,
+        case .identityRenewed, .recordCorrupt, .lossEnded, .digestDisagrees, .writesAccepted, .manySiblings,
+            .causalityFault,
             .layoutRefused, .memberChanged, .malformedGossip, .hintsDropped,
             .hintRefused, .proposalEnded, .joinOffered, .clockIsWrong, .clockIsRight, .writtenOff:
             break

@@ -69,6 +69,8 @@ public final class World {
     var keys: [ObjectKey]
     @exclusivity(unchecked) var operationsLeft: Int
     @exclusivity(unchecked) var doorCalls: [ReplyToken: DoorCaller] = [:]
+    /// The answers to requests that are not recorded, where somebody wants them.
+    var asideReplies: [ReplyToken: ClientReply]?
     /// How many tokens were given to requests at doors.
     var tokens: UInt64 = 0
     var processNumbers: UInt32 = 0
