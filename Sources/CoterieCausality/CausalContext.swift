@@ -25,8 +25,9 @@ public struct CausalContext: Hashable, Sendable {
             self.maximumBytes = maximumBytes
         }
 
-        /// 4096 entries, 128 KiB: any 4096 entries fit.
-        public static let standard = Limits()
+        /// As much as a frame of the default size holds, so that every context that a node hands out is taken back. Owners limit the
+        /// entries that are new to a key.
+        public static let standard = Limits(maximumEntries: .max, maximumBytes: 64 << 20)
     }
 
     /// The newest version of the format, and the one that is written.

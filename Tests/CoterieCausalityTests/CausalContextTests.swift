@@ -121,14 +121,15 @@ import Testing
     }
 
     @Test func theLargestContextWithinTheEntryLimitFitsTheByteLimit() throws {
-        let limits = CausalContext.Limits.standard
+        let limits = CausalContext.Limits()
         var widest = VersionVector()
         for life in 0 ..< UInt64(limits.maximumEntries) {
             widest.observe(Dot(replica(.max, life: .max - life, sub: .max), Dot.maximumCounter))
         }
-        #expect(try CausalContext(text: CausalContext(widest).text).vector == widest)
+        #expect(try CausalContext(text: CausalContext(widest).text, limits: limits).vector == widest)
         widest.observe(a(1))
-        #expect(error(of: CausalContext(widest).text) == .tooManyEntries(4097, limit: 4096))
+        #expect(try CausalContext(text: CausalContext(widest).text).vector == widest)
+        #expect(error(of: CausalContext(widest).text, limits: limits) == .tooManyEntries(4097, limit: 4096))
     }
 
     @Test(arguments: 0 ..< 20 as Range<UInt64>) func randomBytesAndFlipsNeverTrap(seed: UInt64) throws {

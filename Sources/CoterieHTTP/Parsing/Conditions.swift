@@ -137,9 +137,8 @@ extension HTTPFields {
 extension VersionVector {
     /// The causal context that a client sent; `source` is where, for errors.
     init(context text: String, from source: String, limits: Limits) throws(Problem) {
-        let entries = Swift.max(limits.maxContextEntries, 1)
         do {
-            let allowed = CausalContext.Limits(maximumEntries: entries, maximumBytes: entries * 32 + 64)
+            let allowed = CausalContext.Limits(maximumEntries: .max, maximumBytes: limits.maxFrameBytes)
             self = try CausalContext(text: text, limits: allowed).vector
         } catch {
             let code: ErrorCode =

@@ -116,9 +116,8 @@ extension VersionVector {
     /// The context that a client sends back as a vclock: the bytes, or the base64 text that HTTP gave it. Riak's Python
     /// client keeps a data type's context as it came, whichever protocol sends it next.
     init(vclock bytes: ByteBuffer, limits: Limits) throws(RiakError) {
-        let entries = Swift.max(limits.maxContextEntries, 1)
         do throws(ContextError) {
-            let allowed = CausalContext.Limits(maximumEntries: entries, maximumBytes: entries * 32 + 64)
+            let allowed = CausalContext.Limits(maximumEntries: .max, maximumBytes: limits.maxFrameBytes)
             // The format version, 1, is "A" in base64.
             if bytes.readableBytesView.first == UInt8(ascii: "A") {
                 self = try CausalContext(text: String(buffer: bytes), limits: allowed).vector
