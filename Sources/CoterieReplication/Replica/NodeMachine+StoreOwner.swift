@@ -60,7 +60,8 @@ extension NodeMachine {
     /// The random id that all members of this cluster share; 0 until this node has learnt it.
     public var clusterID: UInt64 {
         guard rounds.clusterID != 0 else { return recordedClusterID }
-        return rounds.clusterID
+        // Founders that were all wiped take themselves for a new cluster and draw an id, until they hear of a later layout.
+        return rounds.isClusterIDOfFounders && transition.hasMissedFirstChange ? 0 : rounds.clusterID
     }
 
     private var recordedClusterID: UInt64 { engine.metadata(MetadataName.cluster)?.getInteger(at: 0) ?? 0 }
