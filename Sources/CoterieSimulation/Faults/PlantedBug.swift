@@ -12,15 +12,14 @@ public struct PlantedBug: Sendable {
     public let seeds: UInt64
     private let plan: @Sendable (UInt64) -> RunPlan
     private let shows: @Sendable (RunReport) -> Bool
-    /// Where it is set, this run is made with each seed instead of the plan.
-    private var directories: DirectoryRun?
+    /// Where it is set, this run is made with each seed instead of the plan. It tells whether it has found the bug.
+    private var ownRun: (@Sendable (UInt64) throws -> Bool)?
 
     /// The first seed that finds it; nil where none does in time.
     public func firstSeed() throws -> UInt64? {
         for seed in 1 ... seeds {
-            if var run = directories {
-                run.seed = seed
-                if try !run.run().isEmpty { return seed }
+            if let ownRun {
+                if try ownRun(seed) { return seed }
                 continue
             }
             let report = try SimulationRun(plan: plan(seed)).run()
@@ -79,7 +78,13 @@ public struct PlantedBug: Sendable {
     /// Runs in which data directories meet this fault, without a rule.
     init(_ name: String, _ omitted: OmittedRules, under fault: DirectoryRun.Fault, within seeds: UInt64) {
         self.init(name, omitted, .lostWrites, within: seeds) { RunPlan(seed: $0) }
-        directories = DirectoryRun(fault, seed: 0, without: omitted)
+        ownRun = { seed in try !DirectoryRun(fault, seed: seed, without: omitted).run().isEmpty }
+    }
+
+    /// Runs in which keys expire, without a rule.
+    init(_ name: String, expiringWithout omitted: OmittedRules, within seeds: UInt64) {
+        self.init(name, omitted, .lostWrites, within: seeds) { RunPlan(seed: $0) }
+        ownRun = { seed in try !ExpiryRun(seed: seed, without: omitted).run().violations.isEmpty }
     }
 
     public static let all =
@@ -95,7 +100,7 @@ public struct PlantedBug: Sendable {
             PlantedBug(.droppedNote, .resurrection, isEmbedded: true, within: 300),
             PlantedBug("unrecognisedRepeat", .recognising, of: .counter, .counters, within: 60),
             PlantedBug("unseenRemove", .takingIn, of: .set, .sets, within: 60),
-        ] + ofRanks + ofDirectories
+        ] + ofRanks + ofDirectories + ofExpiry
 }
 
 extension RunPlan {
