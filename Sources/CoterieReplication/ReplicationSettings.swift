@@ -75,6 +75,8 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var knownObjectBytes = 64 << 20
     /// About how many bytes of large objects a node keeps that it has read lately and does not own.
     public var lastReadBytes = 32 << 20
+    /// Bytes that the requests under way share before their sizes are known. A request that needs more than its share waits for room.
+    public var allowanceBytes = 8 << 20
     /// Counters, and maps with counters in them, are made smaller once they have so many live entries.
     public var foldedEntries = 32
     /// For tests of the tests only.

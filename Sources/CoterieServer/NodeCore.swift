@@ -50,13 +50,18 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// What was to be sent while writes were gathered, in its order.
     private var held: [(message: Message, member: MemberNumber, patiently: Bool)] = []
     /// Who waits for an answer, and who for a part of a listing, by token. Tokens do not outlive the process.
-    private var waiting = SlotTable<@Sendable (ClientReply) -> Void>(life: 0)
+    private var waiting = SlotTable<(done: @Sendable (ClientReply) -> Void, client: ClientFlow?)>(life: 0)
     private var listing = SlotTable<@Sendable (ListedPage.Status) -> Void>(life: 0)
     /// The time of day, and when it was read.
     private var wall = WallTime(milliseconds: 0)
     private var wallRead = Instant(nanoseconds: -1_000_000)
     private var timers: [TimerName: Scheduled<Void>] = [:]
     private let outbox: Outbox<Answer>
+    private let limits: Limits
+    private lazy var large = LargeRequests(limits: limits) { [weak self] flow in self?.wake(flow) }
+    /// Where large requests begin, one at a time.
+    private let admitting: YieldQueue
+    private var isAdmitting = false
     /// Whom it asks for the layout besides the members, while it reaches none.
     private let seeds: [Endpoint]
     private lazy var inquiry = LayoutInquiry(self, seeds: seeds)
@@ -81,6 +86,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         self.lanes = lanes
         listingPatience = limits.defaultTimeout.timeAmount
         longWork = YieldQueue(on: eventLoop)
+        admitting = YieldQueue(on: eventLoop)
+        self.limits = limits
         self.seeds = seeds
         commit = CommitDelay(longest: commitDelay)
         self.spans = spans
@@ -113,11 +120,12 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     }
 
     /// Asks for a door; calls back on the event loop.
+    /// - Parameter client: nil for one that has a single request at a time.
     /// - Parameter context: of whoever asks, for the request's span.
     /// - Returns: whether it is a write that this node makes as an owner, before all that it is asked of the key from now on.
     @discardableResult
     func ask(
-        _ request: consuming ClientRequest, in context: ServiceContext? = nil,
+        _ request: consuming ClientRequest, from client: ClientFlow? = nil, in context: ServiceContext? = nil,
         _ done: @escaping @Sendable (ClientReply) -> Void
     ) -> Bool {
         endLongTick()
@@ -129,9 +137,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
                 spans.end(span, reply)
                 done(reply)
             }
-            feed(.client(token(whenAnswered), request))
+            feed(.client(token(whenAnswered, of: client), request))
         } else {
-            feed(.client(token(done), request))
+            feed(.client(token(done, of: client), request))
         }
         network.touch()
         return machine.acceptedWrites != accepted
@@ -218,8 +226,67 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var latencies: Latencies { machine.latencies }
     var messageTimes: MessageTimes { machine.messageTimes }
 
-    private func token(_ done: @escaping @Sendable (ClientReply) -> Void) -> ReplyToken {
-        ReplyToken(rawValue: waiting.insert(done))
+    private func token(_ done: @escaping @Sendable (ClientReply) -> Void, of client: ClientFlow? = nil) -> ReplyToken {
+        ReplyToken(rawValue: waiting.insert((done, client)))
+    }
+
+    // MARK: Large requests
+
+    private func enqueue(_ request: DeferredRequest) {
+        var flow: ClientFlow?
+        switch request.origin {
+        case .door(let token):
+            guard let asker = waiting.take(token.rawValue) else { return }
+            flow = asker.client
+            waiting.put(asker, at: token.rawValue)
+        case .connection(let connection, _): flow = network.flow(of: ConnectionID(rawValue: connection.rawValue))
+        }
+        large.add(request, of: flow ?? ClientFlow(), at: instant)
+        countWaiting(request, times: 1)
+        admitSoon()
+    }
+
+    /// The sessions of the other protocols count their requests themselves.
+    private func countWaiting(_ request: DeferredRequest, times: Int) {
+        guard case .connection(let connection, _) = request.origin else { return }
+        let bytes = request.request.operation.valueBytes + request.request.key.bytes.readableBytes + Self.bytesOfRequest
+        network.addWaitingRequests(bytes * times, of: ConnectionID(rawValue: connection.rawValue))
+    }
+
+    /// About what a request that waits takes beside its key and value.
+    private static let bytesOfRequest = 1 << 10
+
+    /// Safe from any thread.
+    private func wake(_ flow: ClientFlow) {
+        eventLoop.execute {
+            self.large.unblock(flow, at: self.instant)
+            self.admitSoon()
+        }
+    }
+
+    private func answered(_ origin: DeferredRequest.Origin, with reply: ClientReply) {
+        if large.isAnyUnderWay, large.finish(origin, with: reply, at: instant) { admitSoon() }
+    }
+
+    /// One request in each task: an answer that is ready at once reaches its connection, and may block it, before many more are made.
+    private func admitSoon() {
+        guard !isAdmitting else { return }
+        isAdmitting = true
+        eventLoop.execute { self.admitting.run { self.admitNext() } }
+    }
+
+    private func admitNext() {
+        isAdmitting = false
+        switch large.next(at: instant) {
+        case nil: return
+        case .admit(let request, let waited):
+            countWaiting(request, times: -1)
+            feed(request.admitted(after: waited))
+            network.touch()
+        case .drop(let request):
+            if case .door(let token) = request.origin { _ = waiting.remove(token.rawValue) }
+        }
+        admitSoon()
     }
 
     // MARK: NetworkReceiver
@@ -271,6 +338,10 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     func clientDisconnected(_ connection: ConnectionID) {
         spans?.disconnected(connection)
+        if large.isAnyUnderWay {
+            large.forget(ConnectionToken(rawValue: connection.rawValue))
+            admitSoon()
+        }
         feed(.connectionClosed(ConnectionToken(rawValue: connection.rawValue)))
     }
 
@@ -395,10 +466,15 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         case .sendPatiently(let message, let member): send(message, to: member, patiently: true)
         case .answer(let message, let connection):
             let client = ConnectionID(rawValue: connection.rawValue)
-            if let spans, case .response(let response) = message { spans.answered(response, to: client) }
+            if case .response(let response) = message {
+                spans?.answered(response, to: client)
+                answered(.connection(connection, response.id), with: response.reply)
+            }
             _ = network.send(message, to: client)
         case .reply(let token, let reply):
-            if let asker = waiting.remove(token.rawValue) { outbox.add(.reply(reply, to: asker)) }
+            answered(.door(token), with: reply)
+            if let asker = waiting.remove(token.rawValue) { outbox.add(.reply(reply, to: asker.done)) }
+        case .deferred(let request): enqueue(request)
         case .listed(let token, let status):
             if let done = listing.remove(token.rawValue) { outbox.add(.listed(status, to: done)) }
         case .disk(let work):

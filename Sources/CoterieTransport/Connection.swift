@@ -77,6 +77,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private var isPaused = false
     /// A client that is paused until others have had their turn.
     private var isResting = false
+    /// It rests until fewer of its requests wait at the node.
+    private var isHeldBack = false
     /// Of a client: what it makes this node hold, beyond its own bounds.
     var hold: ClientHold?
     /// Of a client: how long it may take for a frame.
@@ -243,6 +245,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             finish(doom)
         } else {
             handOver()
+            if unsentBytes > 0, let context { countHeldAnswers(context) }
         }
     }
 
@@ -389,8 +392,21 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         isResting = true
         pauseReading()
         tick.resting.runLater { [self] in
-            isResting = false
+            isResting = isHeldBack
             resumeWhereDrained()
+        }
+    }
+
+    /// Counts a client's requests that wait at the node, or with a negative number those that no longer do. Safe from within any call.
+    func addWaitingRequests(_ bytes: Int) {
+        guard let hold else { return }
+        hold.addRequests(bytes)
+        if hold.isFull {
+            (isResting, isHeldBack) = (true, true)
+            pauseReading()
+        } else if exchange(&isHeldBack, with: false) {
+            isResting = false
+            rest()
         }
     }
 
@@ -491,7 +507,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private static let greedy = ConnectionEnd.lost("clients hold too much (limits.maxHeldBytes), and it wants more")
 
     private func countHeldAnswers(_ context: ChannelHandlerContext) {
-        if let hold, !hold.holdsAnswers(in: context.channel) { doom(Self.greedy) }
+        if let hold, !hold.holdsAnswers(in: context.channel, unsent: unsentBytes) { doom(Self.greedy) }
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {

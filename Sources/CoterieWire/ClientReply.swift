@@ -68,6 +68,8 @@ public struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
     public var code: ErrorCode
     public var message: String
     public var outcome: Outcome
+    /// Between nodes: the size of the stored object, if it exceeds the request's allowance; otherwise 0.
+    package var storedBytes: UInt32 = 0
 
     public enum Outcome: UInt8, Hashable, Sendable {
         /// Nothing was changed and nothing will be.

@@ -264,7 +264,7 @@ extension Condition {
 }
 
 extension RequestOptions {
-    fileprivate var mostBytes: Int { 14 * 20 + (floor.map(ByteWriter.size) ?? 0) + (projection?.mostBytes ?? 0) }
+    fileprivate var mostBytes: Int { 15 * 20 + (floor.map(ByteWriter.size) ?? 0) + (projection?.mostBytes ?? 0) }
 
     fileprivate func encode(into out: inout ByteWriter) {
         if !counts.isEmpty {
@@ -284,6 +284,7 @@ extension RequestOptions {
         out.field(13, varint: head ? 1 : 0)
         if let floor { out.present(14, vector: floor) }
         if let projection { out.present(15) { projection.encode(into: &$0) } }
+        if let allowance { out.present(30, varint: UInt64(allowance)) }
     }
 
     fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
@@ -305,6 +306,7 @@ extension RequestOptions {
             case 13: head = try reader.bool()
             case 14: floor = try reader.vector()
             case 15: projection = try reader.message(Projection.init(decoding:))
+            case 30: allowance = try reader.integer()
             default: try reader.skip()
             }
         }

@@ -92,6 +92,7 @@ extension Failure {
         out.writeField(1, varint: UInt64(code.rawValue))
         out.writeField(2, string: message)
         out.writeField(3, varint: UInt64(outcome.rawValue))
+        out.writeField(14, varint: UInt64(storedBytes))
     }
 
     /// An outcome that is absent or not known is *unknown*: nothing may be called unapplied without saying so.
@@ -102,6 +103,7 @@ extension Failure {
             case 1: code = try reader.errorCode()
             case 2: message = try reader.string()
             case 3: outcome = UInt8(exactly: try reader.varint()).flatMap(Outcome.init(rawValue:)) ?? .unknown
+            case 14: storedBytes = try reader.integer()
             default: try reader.skip()
             }
         }

@@ -165,6 +165,7 @@ extension Fetch {
                 abridgement.encode(into: &$0, fields: (projection: 10, seen: 11))
             }
         }
+        if let allowance { out.writePresent(15, varint: UInt64(allowance)) }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -178,6 +179,7 @@ extension Fetch {
         var hints = false
         var timeLeft: TimeSpan?
         var abridgement: Abridgement?
+        var allowance: UInt32?
         while try reader.next() {
             switch reader.field {
             case 1: exchange = try reader.varint()
@@ -191,6 +193,7 @@ extension Fetch {
             case 9: timeLeft = try reader.span()
             case 10: abridgement = .projection(try reader.message(Projection.init(decoding:)))
             case 11: abridgement = .delta(beyond: try reader.vector())
+            case 15: allowance = try reader.integer()
             default: try reader.skip()
             }
         }
@@ -199,6 +202,7 @@ extension Fetch {
         self.init(
             exchange: exchange, epoch: epoch, group: Group(partition: partition, n: n), key: key, digest: digest,
             floor: floor, hints: hints, timeLeft: timeLeft, abridgement: abridgement)
+        self.allowance = allowance
     }
 }
 
@@ -211,6 +215,7 @@ extension FetchReply {
         }
         status.encode(into: &out)
         if !handled.isEmpty { out.writeOptional(8, handled) }
+        out.writeField(15, varint: UInt64(storedBytes))
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -219,17 +224,20 @@ extension FetchReply {
         var round: UInt64 = 0
         var status: Status?
         var handled = VersionVector()
+        var storedBytes: UInt32 = 0
         while try reader.next() {
             switch reader.field {
             case 1: exchange = try reader.varint()
             case 2: epoch = try reader.epoch()
             case 3: round = try reader.varint()
             case 8: handled = try reader.vector()
+            case 15: storedBytes = try reader.integer()
             default: if let read = try Status(of: &reader) { status = read }
             }
         }
         guard let status else { throw .missingField(4) }
         self.init(exchange: exchange, epoch: epoch, round: round, status: status, handled: handled)
+        self.storedBytes = storedBytes
     }
 }
 

@@ -289,6 +289,9 @@ public struct Fetch: Hashable, Sendable {
     /// Of a large object only this is needed.
     public var abridgement: Abridgement?
 
+    /// The replica neither loads nor sends more bytes than this, and reports the size instead; nil: any size.
+    package var allowance: UInt32?
+
     public init(
         exchange: UInt64, epoch: Epoch, group: Group, key: ObjectKey, digest: UInt64?,
         floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan? = nil,
@@ -333,6 +336,8 @@ public struct FetchReply: Hashable, Sendable {
     /// The entries of the floor whose event the replica's clock has handled: where its object does not cover them any
     /// more, they were deleted, and the marker is gone.
     public var handled: VersionVector
+    /// With a refusal: the size of the object, if it exceeds the fetch's allowance; otherwise 0.
+    package var storedBytes: UInt32 = 0
 
     public init(
         exchange: UInt64, epoch: Epoch, round: UInt64 = 0, status: Status, handled: VersionVector = VersionVector()

@@ -8,6 +8,8 @@ public struct Projection: Hashable, Sendable {
     package let names: [ByteBuffer]
     /// Whether the asker does without notes of removals that are about nothing shown. One of an older version would merge such parts wrongly.
     package let isSparse: Bool
+    /// Whether the values of the entries are left out (`RequestOptions.head`).
+    package var omitsValues = false
 
     /// They go to each owner that is asked, also for a small object. Who names more is sent the whole.
     private static let mostNames = 128
@@ -24,24 +26,28 @@ public struct Projection: Hashable, Sendable {
 
 extension Projection {
     /// As a field.
-    package var mostBytes: Int { names.reduce(40) { $0 + 20 + $1.readableBytes } }
+    package var mostBytes: Int { names.reduce(60) { $0 + 20 + $1.readableBytes } }
 
     func encode(into out: inout ByteWriter) {
         for name in names { out.present(1, bytes: name) }
         out.field(2, varint: isSparse ? 1 : 0)
+        out.field(3, varint: omitsValues ? 1 : 0)
     }
 
     init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         var names: [ByteBuffer] = []
         var isSparse = false
+        var omitsValues = false
         while names.count <= Self.mostNames, try reader.next() {
             switch reader.field {
             case 1: names.append(try reader.slice())
             case 2: isSparse = try reader.bool()
+            case 3: omitsValues = try reader.bool()
             default: try reader.skip()
             }
         }
         guard let projection = Self(onto: names, isSparse: isSparse) else { throw .valueOutOfRange(field: 1) }
         self = projection
+        self.omitsValues = omitsValues
     }
 }

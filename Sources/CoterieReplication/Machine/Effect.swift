@@ -17,6 +17,8 @@ public enum Effect: Equatable, Sendable {
     case answer(Message, to: ConnectionToken)
     /// To a door of this process.
     case reply(ReplyToken, ClientReply)
+    /// A large request has not been carried out. The shell feeds it again when there is room for it.
+    indirect case deferred(DeferredRequest)
     indirect case listed(ReplyToken, ListedPage.Status)
     /// Work that may block; comes back as `Input.disk`.
     case disk(DiskWork)

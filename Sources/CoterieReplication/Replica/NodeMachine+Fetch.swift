@@ -25,6 +25,8 @@ extension NodeMachine {
         if let code = objection(toReading: fetch.group, fetch.key, epoch: fetch.epoch, from: member, &effects) {
             return answer(fetch, .refused(code), member, &effects)
         }
+        let cost = engine.cost(fetch.group, fetch.key.bytes, isWhole: fetch.abridgement == nil)
+        if refuses(fetch, needing: cost, from: member, &effects) { return }
         switch engine.find(
             fetch.group, fetch.key.bytes, pagedBy: { labelling(fetch.key, fetch.abridgement?.projection) })
         {
@@ -198,9 +200,10 @@ extension NodeMachine {
         _ fetch: Fetch, _ status: FetchReply.Status, _ member: MemberNumber,
         _ effects: inout Effects
     ) {
+        let status = projected(status, of: fetch.key, fetch.abridgement?.projection)
+        if refuses(fetch, needing: status.content?.readableBytes ?? 0, from: member, &effects) { return }
         let reply = FetchReply(
-            exchange: fetch.exchange, epoch: layout.epoch, round: rounds.current,
-            status: projected(status, of: fetch.key, fetch.abridgement?.projection),
+            exchange: fetch.exchange, epoch: layout.epoch, round: rounds.current, status: status,
             handled: knowledge.handled(of: fetch.floor, in: fetch.group))
         effects.append(.send(.fetchReply(reply), to: member))
     }

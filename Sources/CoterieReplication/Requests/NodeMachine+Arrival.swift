@@ -13,6 +13,7 @@ extension NodeMachine {
         _ request: ClientRequest, for target: ReplyTarget, timeLeft: TimeSpan?, id: RequestID?, _ now: Now,
         _ effects: inout Effects
     ) {
+        var request = request
         if let id, request.operation.isWrite, replay(id, for: target, &effects) { return }
         let plan: RequestPlan
         let isQueued = target.isDoor && keyQueues.isHeld(request.key)
@@ -31,6 +32,8 @@ extension NodeMachine {
         }
         var timeout = plan.options.timeout
         if let timeLeft { timeout = min(timeout, timeLeft) }
+        if request.options.head { omitValues(of: &request, plan.rule) }
+        if defers(request, plan, for: target, timeLeft: timeout, &effects) { return }
         if !isQueued, !lacksClock(for: plan.rule), let owner = confirmer(of: request, plan, timeout, now),
             let object = objectToConfirm(request.key, plan, now, &effects)
         {
@@ -198,12 +201,12 @@ extension NodeMachine {
         }
     }
 
-    func count(_ operation: Operation) {
+    func count(_ operation: Operation, by step: Int = 1) {
         switch operation {
-        case .get: counters.gets += 1
-        case .put: counters.puts += 1
-        case .delete: counters.deletes += 1
-        case .update: counters.updates += 1
+        case .get: counters.gets += step
+        case .put: counters.puts += step
+        case .delete: counters.deletes += step
+        case .update: counters.updates += step
         }
     }
 }

@@ -181,7 +181,8 @@ extension NodeMachine {
             coordinator: me, epoch: layout.epoch, asked: read.plan.options.asked, met: met, metPrimary: met,
             responders: read.object.isEmpty ? responders.notFound : responders.found, duration: duration,
             round: rounds.current)
-        deliver(ClientReply(result: .object(read.object), receipt: receipt), to: read.target, &effects)
+        let object = wanted(of: read.object, by: read.request, read.plan.rule)
+        deliver(ClientReply(result: .object(object), receipt: receipt), to: read.target, &effects)
     }
 }
 

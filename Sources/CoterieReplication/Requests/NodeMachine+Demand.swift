@@ -31,7 +31,7 @@ extension NodeMachine {
         options.returnBody = true
         options.floor = nil
         // What it answers is stored here.
-        options.projection = nil
+        (options.projection, options.allowance, options.isAdmitted, options.timeLimit) = (nil, nil, false, nil)
         let request = ClientRequest(
             key: coordination.key, operation: .update(next.operation, context: nil, id: nil), options: options)
         counters.demands += 1

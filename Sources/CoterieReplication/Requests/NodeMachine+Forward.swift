@@ -69,7 +69,7 @@ extension NodeMachine {
     private func message(_ coordination: Coordination, _ id: RequestID, _ now: Now) -> Request {
         Request(
             id: id, epoch: layout.epoch, timeLeft: coordination.deadline - now.monotonic, forwarded: true,
-            request: coordination.request)
+            request: forwarded(coordination))
     }
 
     /// An owner's answer to a write that was passed to it.
@@ -93,6 +93,7 @@ extension NodeMachine {
             return
         }
         forwards[response.id] = nil
+        if let failure, defers(coordination, slot, storedBytes: failure.storedBytes, now, &effects) { return }
         if let failure, failure.outcome == .notApplied,
             failure.code == .wrongEpoch, response.reply.receipt.epoch > coordination.plan.epoch
         {

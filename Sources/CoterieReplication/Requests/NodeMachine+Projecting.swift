@@ -12,8 +12,25 @@ import NIOCore
 extension NodeMachine {
     /// Nil where the whole is to be sent: no projection is asked for, or by an older version, the object is small, or its type has none.
     func project(_ object: CausalObject, of key: ObjectKey, _ projection: Projection?) -> CausalObject? {
-        guard let projection, projection.isSparse, engine.isLarge(object) else { return nil }
+        guard let projection, projection.isSparse,
+            engine.isLarge(object) || projection.omitsValues && object.payloadBytes >= settings.largeObjectBytes
+        else { return nil }
         return rule(of: key).project(object, projection)
+    }
+
+    /// Has the owners leave the values out of a read whose answer does without them.
+    func omitValues(of request: inout ClientRequest, _ rule: TypeRule) {
+        guard !request.operation.isWrite,
+            var projection = request.options.projection ?? (rule.isTyped ? nil : Projection(onto: []))
+        else { return }
+        projection.omitsValues = true
+        request.options.projection = projection
+    }
+
+    /// The answer to a read that has found a whole object: without values if it asked for none, however small they are.
+    func wanted(of object: CausalObject, by request: ClientRequest, _ rule: TypeRule) -> CausalObject {
+        guard request.options.head, !object.siblings.isEmpty else { return object }
+        return request.options.projection.flatMap { rule.project(object, $0) } ?? rule.omittingValues(of: object)
     }
 
     /// What another coordinator is told instead of a whole object that had to be read, or was made of hints.

@@ -65,12 +65,13 @@ extension NodeMachine {
         from owner: MemberNumber, _ machine: ReadMachine, _ coordination: Coordination, _ slot: UInt64, _ now: Now,
         _ effects: inout Effects
     ) {
-        let fetch = Fetch(
+        var fetch = Fetch(
             exchange: slot, epoch: layout.epoch, group: coordination.plan.group, key: coordination.key,
             digest: machine.ownDigest, floor: coordination.request.options.floor ?? VersionVector(),
             timeLeft: coordination.deadline - now.monotonic,
             abridgement: machine.projection.map { .projection($0) }
                 ?? (engine.isLarge(machine.merged) ? .delta(beyond: machine.merged.context) : nil))
+        if !coordination.request.operation.isWrite { fetch.allowance = allowance(of: coordination) }
         effects.append(.send(.fetch(fetch), to: owner))
     }
 
@@ -100,6 +101,14 @@ extension NodeMachine {
         guard requests[reply.exchange] != nil else { return }
         // It is made anew under the newer layout, which was asked for.
         if reply.epoch > layout.epoch, reply.status == .refused(.wrongEpoch) { return }
+        if reply.storedBytes > 0, let coordination = requests.take(reply.exchange) {
+            if !coordination.request.operation.isWrite,
+                defers(coordination, reply.exchange, storedBytes: reply.storedBytes, now, &effects)
+            {
+                return
+            }
+            requests.put(coordination, at: reply.exchange)
+        }
         readAnswered(
             reply.exchange, by: member, ReplicaAnswer(reply.status), round: reply.round, handled: reply.handled, now,
             &effects)
@@ -213,9 +222,9 @@ extension NodeMachine {
         if machine.buildsOnLastRead { counters.repeatedReads += 1 }
         if machine.hasDelta { counters.deltaReads += 1 }
         if machine.isProjected { counters.projectedReads += 1 }
-        answer(
-            coordination, .object(coordination.rule.shown(machine.merged)), receipt(coordination, machine, now),
-            &effects)
+        let shown = coordination.rule.shown(machine.merged)
+        let object = machine.isProjected ? shown : wanted(of: shown, by: coordination.request, coordination.rule)
+        answer(coordination, .object(object), receipt(coordination, machine, now), &effects)
     }
 
     private func fail(

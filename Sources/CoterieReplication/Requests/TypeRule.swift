@@ -85,8 +85,20 @@ enum TypeRule: Sendable {
 
     /// See `Projecting`; nil where the type is not.
     func project(_ object: CausalObject, _ projection: Projection) -> CausalObject? {
-        guard case .typed(let type) = self else { return nil }
-        return type.projecting?.projection(of: object, onto: projection.names)
+        guard case .typed(let type) = self else { return projection.omitsValues ? omittingValues(of: object) : nil }
+        let part = type.projecting?.projection(of: object, onto: projection.names)
+        return projection.omitsValues ? part.map(omittingValues) : part
+    }
+
+    /// See `Projecting.omittingValues`. A content keeps its metadata.
+    func omittingValues(of object: CausalObject) -> CausalObject {
+        if case .typed(let type) = self { return type.projecting?.omittingValues(of: object) ?? object }
+        return object.keeping(
+            object.siblings.map { sibling in
+                guard var content = try? Content(decoding: sibling.payload) else { return sibling }
+                content.value = ByteBuffer()
+                return Sibling(dot: sibling.dot, payload: content.encoded())
+            })
     }
 
     /// See `Projecting.merge`.

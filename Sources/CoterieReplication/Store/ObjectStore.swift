@@ -23,6 +23,8 @@ import NIOCore
 /// An engine whose large objects are kept as a base and patches. Used from one event loop; not thread-safe.
 final class ObjectStore {
     let engine: any StorageEngine
+    /// The same, if it can tell.
+    private let sizes: (any RecordSizes)?
     /// Objects of several values with at least so many bytes are large.
     private let largeBytes: Int
     private var known: KnownObjects
@@ -32,6 +34,7 @@ final class ObjectStore {
 
     init(_ engine: any StorageEngine, largeBytes: Int, knownBytes: Int) {
         self.engine = engine
+        sizes = engine as? any RecordSizes
         self.largeBytes = largeBytes
         known = KnownObjects(limit: knownBytes)
     }
@@ -75,6 +78,12 @@ final class ObjectStore {
     /// The same of any state of the key, by way of the known one; nil where none is known.
     func digest(ofAnyState object: CausalObject, _ group: Group, _ key: ByteBuffer) -> UInt64? {
         known[group, key].map { object.digest(near: $0.object, whoseDigestIs: $0.digest) }
+    }
+
+    /// About how many bytes a request for the key loads or moves. A part of an object that is in memory counts as one entry of average size.
+    func cost(_ group: Group, _ key: ByteBuffer, isWhole: Bool) -> Int {
+        guard !known.isEmpty, let found = known[group, key] else { return sizes?.size(group, key) ?? 0 }
+        return (found.baseBytes + found.patchBytes) / (isWhole ? 1 : max(1, found.object.siblings.count))
     }
 
     /// See `find`.

@@ -31,13 +31,13 @@ final class DoorGateway: RiakNode, RESPNode, @unchecked Sendable {
     func ask(
         _ request: consuming ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void
     ) {
-        core.ask(request, done)
+        core.ask(request, from: client, done)
     }
 
     func perform(
         _ request: consuming ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void
     ) -> Bool {
-        core.ask(request, done)
+        core.ask(request, from: client, done)
     }
 
     func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { core.expect(key, isWrite: isWrite) }

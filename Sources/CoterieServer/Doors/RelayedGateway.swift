@@ -18,7 +18,7 @@ final class RelayedGateway: RiakNode, RESPNode {
         let gateway: RelayedGateway
 
         func deliver() {
-            gateway.core.ask(request) { [answers = gateway.answers, done] in
+            gateway.core.ask(request, from: client) { [answers = gateway.answers, done] in
                 answers.add(.reply($0, to: done))
             }
         }

@@ -188,6 +188,10 @@ public enum SettingsTable {
             "replication.knownObjectBytes", \.replication.knownObjectBytes, 0 ... 64 << 30,
             "The cache of large collections that this node owns; an uncached one is written whole."),
         .size(
+            "replication.allowanceBytes", \.replication.allowanceBytes, 64 << 10 ... 1 << 30,
+            "Bytes that requests share before their sizes are known; a request that needs more than its share waits for room."
+        ),
+        .size(
             "replication.lastReadBytes", \.replication.lastReadBytes, 0 ... 64 << 30,
             "The cache of large collections read from other nodes; an uncached one is sent whole."),
         .count(

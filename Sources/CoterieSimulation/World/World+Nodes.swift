@@ -241,6 +241,7 @@ extension World {
         case .sendPatiently(let message, let member): send(message, from: node, to: member, patiently: true)
         case .answer(let message, let token): answer(message, from: node, over: token)
         case .reply(let token, let reply): doorAnswered(token, reply)
+        case .deferred(let request): feed(node, request.admitted())
         case .listed(let token, let status): listed(token, status)
         case .disk(let work): submit(work, of: node)
         case .setTimer(let name, let instant): setTimer(name, at: instant, of: node)

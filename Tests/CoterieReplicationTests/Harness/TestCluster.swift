@@ -302,6 +302,9 @@ final class TestCluster {
         return true
     }
 
+    /// Collects deferred requests once it is set; while it is nil they are admitted at once.
+    var deferred: [DeferredRequest]?
+
     func feed(_ input: Input, to member: MemberNumber) { feed([input], to: member) }
 
     /// All in one tick.
@@ -322,6 +325,8 @@ final class TestCluster {
             send(message, from: node.member, to: target)
         case .answer(.response(let response), _): connectionReplies[response.id, default: []].append(response.reply)
         case .answer: break
+        case .deferred(let request):
+            if deferred == nil { feed(request.admitted(), to: node.member) } else { deferred?.append(request) }
         case .listed(let token, let status): listed[token] = status
         case .reply(let token, let reply):
             #expect(replies[token.rawValue] == nil, "a request is answered once")

@@ -1,0 +1,10 @@
+// Back-pressure on native clients, whose large requests wait at the node.
+
+extension Network {
+    /// Nil if the client has gone.
+    public func flow(of client: ConnectionID) -> ClientFlow? { clients[client]?.hold?.flow }
+
+    /// Counts bytes of a client's requests that wait at the node, or with a negative number those that no longer do. Nothing is read from a
+    /// client that has too many waiting.
+    public func addWaitingRequests(_ bytes: Int, of client: ConnectionID) { clients[client]?.addWaitingRequests(bytes) }
+}
