@@ -329,11 +329,14 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     func memberRefused(_ member: MemberNumber, _ refusal: Refusal, byUs: Bool) {
         logger.warning(
             "\(byUs ? "refused a member" : "a member refused this node")",
-            metadata: ["member": "\(member)", "reason": "\(refusal.reason)", "text": "\(refusal.text)"])
+            metadata: [
+                "member": "\(layout.name(of: member))", "reason": "\(refusal.reason)", "text": "\(refusal.text)",
+            ])
     }
 
     func memberUnreached(_ member: MemberNumber, _ reason: String) {
-        logger.info("a member cannot be reached", metadata: ["member": "\(member)", "reason": "\(reason)"])
+        logger.info(
+            "a member cannot be reached", metadata: ["member": "\(layout.name(of: member))", "reason": "\(reason)"])
     }
 
     func clientDisconnected(_ connection: ConnectionID) {
@@ -541,7 +544,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         case .serving: whenServing.take()?()
         default: break
         }
-        note.write(to: logger)
+        note.write(to: logger, naming: layout)
         if case .dismissed = note { whenDismissed.take()?() }
     }
 }

@@ -3,11 +3,12 @@
 import CoterieMembership
 import CoteriePrimitives
 import CoterieReplication
+import CoterieRing
 import CoterieStorage
 import Logging
 
 extension Note {
-    func write(to logger: Logger) {
+    func write(to logger: Logger, naming layout: Layout) {
         switch self {
         case .serving: logger.info("in service")
         case .quarantined:
@@ -17,7 +18,8 @@ extension Note {
             if done == of || done % max(1, of / 20) == 0 {
                 logger.info("rebuilding", metadata: ["done": "\(done)", "of": "\(of)"])
             }
-        case .identityRenewed(let reason): logger.warning("new identity", metadata: ["reason": "\(reason)"])
+        case .identityRenewed(let reason):
+            logger.warning("new identity", metadata: ["reason": "\(layout.namingMembers(in: reason))"])
         case .writtenOff(let key): logger.warning("a lost record is written off", metadata: ["key": "\(key)"])
         case .recordCorrupt(let fault):
             logger.error(
@@ -37,17 +39,21 @@ extension Note {
         case .causalityFault(let key, let peer, let text):
             logger.error(
                 "a message contradicts what is known",
-                metadata: ["key": "\(key)", "from": "\(peer)", "text": "\(text)"])
+                metadata: [
+                    "key": "\(key)", "from": "\(layout.name(of: peer))", "text": "\(layout.namingMembers(in: text))",
+                ])
         case .hintsDropped(let target, let waiting, let bytes):
             logger.warning(
                 "the quota for hints is used up",
-                metadata: ["for": "\(target)", "waiting": "\(waiting)", "bytes": "\(bytes)"])
+                metadata: ["for": "\(layout.name(of: target))", "waiting": "\(waiting)", "bytes": "\(bytes)"])
         case .hintRefused(let key, let member, let code):
             logger.warning(
-                "a hint is refused", metadata: ["key": "\(key)", "by": "\(member)", "code": "\(code)"])
+                "a hint is refused", metadata: ["key": "\(key)", "by": "\(layout.name(of: member))", "code": "\(code)"])
         case .layoutLearnt(let epoch): logger.notice("new layout", metadata: ["epoch": "\(epoch)"])
         case .slotTakenOver(let move, let keys, let bytes):
-            logger.info("slot taken over", metadata: ["slot": "\(move)", "keys": "\(keys)", "bytes": "\(bytes)"])
+            logger.info(
+                "slot taken over",
+                metadata: ["slot": "\(layout.namingMembers(in: move))", "keys": "\(keys)", "bytes": "\(bytes)"])
         case .partitionEmptied(let partition):
             logger.info("removed the data of a partition that moved away", metadata: ["partition": "\(partition)"])
         case .layoutRefused(let epoch, let reason):
@@ -63,11 +69,12 @@ extension Note {
             logger.log(
                 level: change.to == .dead ? .notice : .info, "peer",
                 metadata: [
-                    "member": "\(change.member)", "state": "\(change.to)", "was": "\(change.from)",
-                    "because": "\(change.cause)",
+                    "member": "\(layout.name(of: change.member))", "state": "\(change.to)", "was": "\(change.from)",
+                    "because": "\(layout.namingMembers(in: change.cause))",
                 ])
         case .malformedGossip(let member, let reason):
-            logger.warning("gossip cannot be read", metadata: ["from": "\(member)", "reason": "\(reason)"])
+            logger.warning(
+                "gossip cannot be read", metadata: ["from": "\(layout.name(of: member))", "reason": "\(reason)"])
         case .clockIsWrong(let ahead):
             logger.warning(
                 "this node's clock disagrees with the majority",
