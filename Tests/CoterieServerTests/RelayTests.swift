@@ -46,7 +46,7 @@ import Testing
         let clock = SharedClock()
         let anHourAgo = clock.now.milliseconds - 3_600_000
         let instant = Instant(nanoseconds: Int64(NIODeadline.now().uptimeNanoseconds))
-        clock.set(to: WallTime(milliseconds: anHourAgo), at: instant)
+        clock.set(to: WallTime(milliseconds: anHourAgo), at: instant, isAgreed: true)
         #expect((anHourAgo ..< anHourAgo + 600_000).contains(clock.now.milliseconds))
     }
 }

@@ -77,7 +77,8 @@ extension NodeMachine {
             room -= context?.count ?? 0
             return ContextReply.Answer(request: asked.request, context: context)
         }
-        effects.append(.send(.contextReply(ContextReply(epoch: layout.epoch, answers: answers)), to: member))
+        let reply = ContextReply(epoch: layout.epoch, answers: answers, exchange: query.exchange)
+        effects.append(.send(.contextReply(reply), to: member))
     }
 
     /// One frame has to hold the reply to a context query.

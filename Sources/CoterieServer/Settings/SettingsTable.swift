@@ -87,7 +87,7 @@ public enum SettingsTable {
             "The most entries in a causal context."),
         .size(
             "limits.maxFrameBytes", \.limits.maxFrameBytes, 1 << 16 ... 512 << 20,
-            "The largest message between nodes."),
+            "The largest frame. A request must fit; nodes send longer messages in pieces."),
         .span(
             "limits.defaultTimeout", \.limits.defaultTimeout, .milliseconds(1) ... .seconds(86_400),
             "The timeout of a request that sets none."),
