@@ -17,6 +17,28 @@ import Testing
         for node in nodes { (cluster[node].engine.room, cluster[node].engine.isMakingRoom) = (0, isMakingRoom) }
     }
 
+    /// Counts the objects' bytes that are sent to a node from now on.
+    private func countBytes(to node: Int, in cluster: TestCluster) -> () -> Int {
+        var bytes = 0
+        cluster.swallow { message, _, to in
+            guard to == node else { return false }
+            switch message {
+            case .store(let store): bytes += store.object.readableBytes
+            case .offer(let offer):
+                if case .batch(let all, _, _) = offer.status {
+                    bytes += all.reduce(0) { $0 + 32 + ($1.object?.readableBytes ?? 0) }
+                }
+            case .scanReply(let reply):
+                if case .batch(let all, _, _) = reply.status {
+                    bytes += all.reduce(0) { $0 + ($1.object?.readableBytes ?? 0) }
+                }
+            default: break
+            }
+            return false
+        }
+        return { bytes }
+    }
+
     @Test(arguments: ["default", "lww"]) func fullOwnersRefuseNewValuesAndTakeDeletes(type: String) throws {
         let cluster = try TestCluster()
         let context = cluster.call(1, put("old", large, type: type) { $0.w = .all }).context
@@ -34,7 +56,14 @@ import Testing
         #expect(cluster.status(1).diskTrouble == nil)
     }
 
-    @Test(arguments: [[1]]) func writesWaitForCompactionAndKeepTheirOrder(short: [Int]) throws {
+    @Test func aFullOwnerPassesAWriteOn() throws {
+        let cluster = try TestCluster()
+        fill([1], of: cluster)
+        #expect(cluster.call(1, put("k", large)).isStored)
+        #expect(cluster.held(1, "k") == nil && cluster.held(2, "k")?.values == [large])
+    }
+
+    @Test(arguments: [[1], [2, 3]]) func writesWaitForCompactionAndKeepTheirOrder(short: [Int]) throws {
         let cluster = try TestCluster()
         _ = cluster.call(1, put("k", "first", type: "lww") { $0.w = .all })
         fill(short, of: cluster, isMakingRoom: true)
@@ -55,6 +84,66 @@ import Testing
         fill([1, 2, 3], of: cluster)
         cluster.pass(.seconds(1))
         #expect(cluster.reply(write)?.failure?.code == .diskFull)
+    }
+
+    @Test func antiEntropyBringsAFullOwnerTombstonesOnlyAndTheRestWhenThereIsRoom() throws {
+        let cluster = try TestCluster()
+        let context = cluster.call(1, put("old", large) { $0.w = .all }).context
+        cluster.part(3)
+        for number in 0 ..< 40 { #expect(cluster.call(1, put("k\(number)", large)).isStored) }
+        #expect(cluster.call(1, delete("old", context: context)).isStored)
+        fill([3], of: cluster)
+        let sent = countBytes(to: 3, in: cluster)
+        cluster.pass(.seconds(15))
+        #expect(cluster.held(3, "old")?.values ?? [] == [])
+        let before = sent()
+        cluster.pass(.seconds(15))
+        #expect(sent() == before)
+        cluster[3].engine.room = nil
+        cluster.pass(.seconds(10))
+        #expect((0 ..< 40).allSatisfy { cluster.held(3, "k\($0)")?.values == [large] })
+    }
+
+    @Test func hintsForAFullOwnerAreTriedOneAtATime() throws {
+        let cluster = try TestCluster(nodes: 4)
+        let owners = cluster.owners("k")
+        let names = cluster.neighbours(of: "k", "n", among: 1_000).prefix(20)
+        fill([owners[2]], of: cluster)
+        for name in names { #expect(cluster.call(owners[0], put(name, large)).isStored) }
+        cluster.pass(.seconds(35))
+        let sent = countBytes(to: owners[2], in: cluster)
+        cluster.pass(.seconds(30))
+        #expect((large.count ..< 3 * large.count).contains(sent()))
+    }
+
+    @Test func aRebuildWaitsForRoom() throws {
+        let cluster = try TestCluster()
+        for number in 0 ..< 20 { _ = cluster.call(1, put("k\(number)", large) { $0.w = .all }) }
+        let empty = ToyEngine()
+        empty.room = 0
+        cluster.restart(3, from: empty)
+        cluster.pass(.seconds(5))
+        let sent = countBytes(to: 3, in: cluster)
+        cluster.pass(.seconds(10))
+        #expect(sent() == 0 && cluster[3].machine.service == .refilling)
+        cluster[3].engine.room = nil
+        cluster.pass(.seconds(10))
+        #expect(cluster[3].machine.service == .serving && cluster.held(3, "k7")?.values == [large])
+    }
+
+    @Test func aHandoverWaitsForRoom() throws {
+        let handover = try Handover()
+        let cluster = handover.cluster
+        #expect(handover.write(1, large, w: 3).isStored)
+        fill([handover.successor], of: cluster)
+        try handover.begin()
+        cluster.pass(.seconds(5))
+        let sent = countBytes(to: handover.successor, in: cluster)
+        cluster.pass(.seconds(10))
+        #expect(sent() == 0 && !handover.status(1).mayBeFinalised)
+        cluster[handover.successor].engine.room = nil
+        cluster.pass(.seconds(5))
+        #expect(handover.status(1).mayBeFinalised && cluster.held(handover.successor, "k")?.values == [large])
     }
 
     @Test func aKeyIsGivenATTLAndExpiresOnFullDisks() throws {

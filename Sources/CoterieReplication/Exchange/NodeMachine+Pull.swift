@@ -18,11 +18,14 @@ extension NodeMachine {
     }
 
     func pull(_ group: Group, from source: MemberNumber, _ now: Now, _ effects: inout Effects) {
-        guard !disk.isBacklogged else { return }  // It is due again at a later tick.
-        let wanted = exchanges.wanted.removeValue(forKey: group) ?? []
+        guard diskTakesMore else { return }  // It is due again at a later tick.
+        var wanted = exchanges.wanted.removeValue(forKey: group) ?? []
+        // A full disk asks for no large objects. Tombstones are small, and come unasked.
+        if disk.room.declinesTransfers { wanted = [] }
+        let handled = disk.room.notWanted(in: group, handled: knowledge.clock(of: group))
         let pull = Pull(
             exchange: exchanges.begin(group, from: source, at: now.monotonic), epoch: layout.epoch, group: group,
-            handled: knowledge.clock(of: group), wanted: wanted, maxBytes: settings.scanBatchBytes)
+            handled: handled, wanted: wanted, maxBytes: settings.scanBatchBytes)
         counters.pulls += 1
         effects.append(.send(.pull(pull), to: source))
     }
@@ -44,6 +47,7 @@ extension NodeMachine {
             let taken = Offered(object: object, round: offer.round, source: member)
             take(taken, of: group, over: load(group, object.key, &effects), now, &effects)
         }
+        if disk.room.declinesTransfers { disk.room.decline(objects, in: group) }
         let isGettingOn = knowledge.clock(of: group) != before || exchanges.wanted[group] != nil
         if !isLast || exchanges.wanted[group] != nil {
             // Whatever cannot be taken now (a full disk, a corrupt record) is looked at again at a later tick.

@@ -79,6 +79,7 @@ extension NodeMachine {
         // What the target makes of siblings is its own matter: here all of them stay.
         var merged = incoming
         if let existing { merged.merge(existing.hint.object) }
+        if lacksRoom(for: merged, over: existing?.hint.object ?? CausalObject(), store, member, &effects) { return }
         let round = min(store.round, existing?.name.round ?? store.round)
         do throws(Failure) {
             if existing?.hint.object.digest != merged.digest || existing?.name.round != round {

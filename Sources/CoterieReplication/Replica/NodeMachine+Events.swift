@@ -122,6 +122,7 @@ extension NodeMachine {
                 return .lacking
             }
         }
+        if lacksRoom(for: merged, over: own, store, member, &effects) { return .over }
         let fresh = knowledge.unhandled(event.run.dots + merged.context.lastDots, in: store.group)
         do throws(StorageFailure) {
             try apply(merged, by: event, fresh, store.group, store.key)

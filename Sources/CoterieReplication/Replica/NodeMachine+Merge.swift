@@ -167,8 +167,10 @@ extension NodeMachine {
             faulty(store, member, "it forgot \(live) when it wrote \(event.dot)", &effects)
             return
         }
+        let isGone = own.isEmpty && hasGone(incoming, store.group)
+        if !isGone, lacksRoom(toMerge: incoming, into: own, store, member, &effects) { return }
         do throws(StorageFailure) {
-            if own.isEmpty, hasGone(incoming, store.group) {
+            if isGone {
                 try handledAbsent(fresh(incoming, store, dots), store.group)
             } else {
                 try join(incoming, with: own, rule(of: store.key), store, also: dots, member, now, &effects)

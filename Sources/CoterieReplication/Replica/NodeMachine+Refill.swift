@@ -77,7 +77,7 @@ extension NodeMachine {
     func askForMore(_ effects: inout Effects) {
         // A full disk takes nothing: it goes on when there is room again.
         // Without a round it could not tell what is too old.
-        guard var refill, diskTakesMore, knowsRound else { return }
+        guard var refill, diskTakesTransfers, knowsRound else { return }
         var exchange = exchanges.nextExchange()
         while let (part, start) = refill.ask(
             exchange, atOnce: settings.scansAtOnce, retry: retries,
