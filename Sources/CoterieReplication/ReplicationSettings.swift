@@ -33,7 +33,7 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var rememberedRequests = 65_536
     /// About how many bytes the objects in those answers may take. Beyond, a retry of the oldest is told that its outcome is unknown.
     public var rememberedBytes = 32 << 20
-    /// How far this node's wall clock may be from those of most members; beyond, it is followed only so far.
+    /// How far this node's wall clock may be from those of most members; beyond, their time is used instead.
     public var maxClockSkew = TimeSpan.milliseconds(1_000)
     /// How long an operator waits for the decision on a proposed layout, before it is withdrawn where that is possible.
     public var proposalTimeout = TimeSpan.milliseconds(10_000)

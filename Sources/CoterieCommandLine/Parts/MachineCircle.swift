@@ -95,6 +95,7 @@ final class MachineCircle {
             message.encode(into: &nodes[place].outboxes[Int(member.rawValue) - 1])
         case .disk(let work): nodes[place].inbox.append(.disk(work.perform(on: nodes[place].disk)))
         case .reply(_, let reply): replies.append(reply)
+        case .deferred(let request): nodes[place].inbox.append(request.admitted())
         case .answer, .listed, .setTimer, .cancelTimer, .note, .adopt, .stopped: break
         }
     }

@@ -84,7 +84,7 @@ public enum SettingsTable {
             "The most set elements or map fields in one update."),
         .count(
             "limits.maxContextEntries", \.limits.maxContextEntries, 1 ... 10_000_000,
-            "The most entries in a causal context."),
+            "The most entries that a request may add to the causal context of a key."),
         .size(
             "limits.maxFrameBytes", \.limits.maxFrameBytes, 1 << 16 ... 512 << 20,
             "The largest frame. A request must fit; nodes send longer messages in pieces."),
