@@ -6,8 +6,8 @@ import Testing
 @testable import CoterieSimulation
 
 @Suite struct SmallDiskTests {
-    @Test(arguments: 1 ... 4 as ClosedRange<UInt64>) func garbageRefusesNoWriteAndFullDisksRecover(seed: UInt64) throws
-    {
+    /// In seed 13 a disk that had failed was called full.
+    @Test(arguments: [1, 2, 3, 4, 13] as [UInt64]) func garbageRefusesNoWriteAndFullDisksRecover(seed: UInt64) throws {
         var options = SimulationRun.Options()
         options.hasSmallDisks = true
         expectOKUnlessRefillIsAwaited(try SimulationRun(seed: seed, options: options).run())

@@ -16,6 +16,8 @@ extension LogEngine {
 
     public func hasRoom(for bytes: Int, _ need: RoomNeed) -> Bool {
         if bytes <= room(for: need) { return true }
+        // A disk that has failed is not compacted any more. Its failure is what a write must be told.
+        if case .readOnly(.io) = writability { return true }
         guard need == .freeing, bytes <= Self.smallWriteBytes else { return false }
         // With nothing to compact, only deletes can get the store any further: they may take the room for copies.
         surveySpace()
