@@ -49,14 +49,6 @@ extension NodeMachine {
         return !operation.withUnsafeReadableBytes { coordination.rule.assigning?.isAssignment($0) == true }
     }
 
-    /// The same of the own object, if it is in memory. Nothing is removed as expired without a majority read, and `takeIn` asks again then.
-    func needsClock(_ coordination: Coordination, _ effects: inout Effects) -> Bool {
-        guard lacksClock(for: coordination.rule),
-            case .object(let local) = load(coordination.plan.group, coordination.key, &effects)
-        else { return false }
-        return needsClock(coordination, over: local)
-    }
-
     /// Passes such a write to another owner.
     func forwardForClock(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) {
         switch coordination.target {

@@ -186,8 +186,6 @@ extension NodeMachine {
             startRead(coordination, slot, coordination.plan.options, .answer, now, &effects)
         } else if !servesAsOwner(coordination) {
             startForward(coordination, slot, now, &effects)
-        } else if needsClock(coordination, &effects) {
-            forwardForClock(coordination, slot, now, &effects)
         } else if avoidDisk(coordination, slot, now, &effects) {
             return
         } else if coordination.request.operation.needsRead {

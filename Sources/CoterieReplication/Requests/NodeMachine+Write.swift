@@ -72,6 +72,10 @@ extension NodeMachine {
             reject(coordination, slot, failure, now, &effects)
             return
         }
+        // The node's own removals look at the clock before they begin.
+        if coordination.target != .none, needsClock(coordination, over: local) {
+            return forwardForClock(coordination, slot, now, &effects)
+        }
         if let found = coordination.found {
             if let demand = roomLacking(toTakeIn: found.object, over: local, coordination.key) {
                 return awaitRoom(demand, coordination, slot, now, &effects)
