@@ -12,11 +12,13 @@ extension PlantedBug {
         PlantedBug("unrankedSet", .ranks, .resurrection, within: 40) { seed in
             var options = SimulationRun.Options()
             options.isEmbedded = true
-            return RunPlan(seed: seed, options: options)
+            // Of seeds in a row each has another embedding, and the first is that of strings.
+            return RunPlan(seed: seed * UInt64(Embedding.allCases.count), options: options)
         },
         PlantedBug("uncoveredValue", .deletingHidden, .resurrection, within: 60) { seed in
             var plan = racingPuts(seed)
-            plan.workload.mix.delete = 30
+            (plan.workload.mix.delete, plan.workload.reusesWriteContexts) = (30, true)
+            plan.workload.operations = 1_000
             return plan
         },
         PlantedBug("hiddenTerm", .hidingTerms, .listings, within: 20) { seed in

@@ -99,7 +99,13 @@ public struct PlantedBug: Sendable {
             PlantedBug(.shortDelta, within: 60), .ignoredFreeSpace,
             PlantedBug(.droppedNote, .resurrection, isEmbedded: true, within: 300),
             PlantedBug("unrecognisedRepeat", .recognising, of: .counter, .counters, within: 60),
-            PlantedBug("unseenRemove", .takingIn, of: .set, .sets, within: 60),
+            PlantedBug("unseenRemove", .takingIn, .sets, within: 60) { seed in
+                var plan = RunPlan(seed: seed, options: SimulationRun.Options())
+                plan.use(.set)
+                // An update that returns its object takes in what a majority holds anyway.
+                plan.workload.returnBody = 0
+                return plan
+            },
         ] + ofRanks + ofDirectories + ofExpiry
 }
 

@@ -9,7 +9,7 @@ import NIOCore
 /// The contexts that a session holds, by the place of their keys.
 public struct SessionMemory: Sendable {
     /// What its last read of the key showed. Only this may be replaced by its writes.
-    public private(set) var contexts: [VersionVector?]
+    public internal(set) var contexts: [VersionVector?]
     /// All that it was told, which its reads may ask for.
     public private(set) var floors: [VersionVector]
     /// What its last read of a set showed.

@@ -72,6 +72,8 @@ public struct WorkloadPlan: Hashable, Sendable {
     public var floors = 200
     /// Of 1000 writes so many ask for the object in the answer.
     public var returnBody = 100
+    /// Whether a session writes with the context that its last write was answered, also without the object.
+    public var reusesWriteContexts = false
     /// Of 1000 answers so many make the session forget its contexts, as a page that is loaded anew does.
     public var forgetting = 20
     /// Between two parts of buckets that somebody lists, on average; zero: nobody does.

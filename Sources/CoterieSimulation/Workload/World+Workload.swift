@@ -215,6 +215,9 @@ extension World {
     /// What the session knows of the key from now on.
     private func learn(_ reply: ClientReply, _ call: Session.Call, _ index: Int) {
         sessions[index].memory.learn(reply, of: call.key, requests.kinds[call.key])
+        if plan.workload.reusesWriteContexts, case .stored(let context, _) = reply.result {
+            sessions[index].memory.contexts[call.key] = context
+        }
         switch reply.result {
         case .object(let object):
             statistics.succeeded += 1
