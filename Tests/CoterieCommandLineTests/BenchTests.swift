@@ -150,7 +150,7 @@ struct BenchTests {
                 "bench", "--door", "redis", "--node", "localhost:\(member.http.port)", "--w", "1", "--keys", "10",
             ]
             let foreign = try await Binary.run(other, in: scratch)
-            #expect(foreign.status != 0 && foreign.errors.contains("does not answer as the door redis does"))
+            #expect(foreign.status != 0 && foreign.errors.contains("does not speak the redis protocol"))
             #expect(try await Binary.run(["local", "kill", "n1"], in: scratch).status == 0)
             let nobody = try await Binary.run(["bench", "--door", "riak", "--keys", "10"], in: scratch)
             #expect(nobody.status != 0 && nobody.errors.contains("nothing listens there"), "\(nobody.errors)")

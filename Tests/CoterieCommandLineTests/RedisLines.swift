@@ -26,9 +26,10 @@ func askRedis(
             throw error
         }.get()
     let text = commands.joined(separator: "\r\n") + "\r\n"
-    try await channel.writeAndFlush(ByteBuffer(string: text))
+    if !commands.isEmpty { try await channel.writeAndFlush(ByteBuffer(string: text)) }
     let answer = try await answers.futureResult.get()
-    try await channel.close()
+    // The node may have closed it behind its answer.
+    try? await channel.close()
     return answer.split(separator: "\r\n").map(String.init)
 }
 

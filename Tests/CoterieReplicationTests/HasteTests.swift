@@ -52,7 +52,13 @@ import Testing
         let (counted, spared) = (try #require(told.atOnce.first), try #require(told.later.first))
         cluster[Int(counted.rawValue)].engine.refusal = .diskFull("told so")
         (told.atOnce, told.later) = ([], [])
-        #expect(cluster.call(1, put("k", "w")).isStored)
+        // The harness delays no message, so the spared owner could answer before the refusal comes.
+        cluster[Int(spared.rawValue)].diskHangs = true
+        let write = cluster.ask(1, put("k", "w"))
+        cluster.settle()
+        cluster[Int(spared.rawValue)].diskHangs = false
+        cluster.settle()
+        #expect(cluster.reply(write)?.isStored == true)
         #expect(told.atOnce == [counted, spared] && told.later == [spared])
         (told.atOnce, told.later) = ([], [])
         #expect(cluster.call(1, put("k", "x")).isStored)

@@ -204,9 +204,10 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
     /// Asks the owner, and takes the read of its first record away from its disk.
     private func beginWalk(of handover: Handover) throws -> DiskWork {
         let owner = handover.cluster[handover.owner]
-        owner.engine.readsAreSlow = true
+        (owner.engine.readsAreSlow, owner.diskHangs) = (true, true)
         handover.cluster.feed(.list(token, page(handover)), to: owner.member)
-        owner.engine.readsAreSlow = false
+        handover.cluster.settle()
+        (owner.engine.readsAreSlow, owner.diskHangs) = (false, false)
         let read = owner.disk.popLast()
         return try #require(read)
     }

@@ -378,7 +378,8 @@ private func elements(_ names: String...) -> [ByteBuffer] { names.map { ByteBuff
     /// A put at an owner observes all that the owner holds, so that it hides nothing and is hidden by nothing of it.
     @Test func concurrentPutsOfLastWriterWinsStayUntilTheNextPutAndReadersSeeTheLatest() throws {
         let cluster = try TestCluster()
-        let tokens = [cluster.ask(1, put("k", "a", type: "lww")), cluster.ask(2, put("k", "b", type: "lww"))]
+        // With w=1 both are minted before either hears of the other.
+        let tokens = [(1, "a"), (2, "b")].map { cluster.ask($0, put("k", $1, type: "lww") { $0.w = .one }) }
         cluster.settle()
         #expect(tokens.allSatisfy { cluster.reply($0)?.isStored == true })
         let read = cluster.call(3, get("k", type: "lww") { $0.r = .all })
