@@ -145,13 +145,15 @@ import Testing
         #expect(LocalFiles.isDirectory(scratch.path + "/a/b/c"))
     }
 
-    @Test func whatALocalClusterCreatesBelongsToItsOwnerAlone() throws {
+    @Test func whatALocalClusterCreatesBelongsToItsOwnerAlone() async throws {
         let scratch = try Scratch()
         let root = scratch.path + "/cluster"
         _ = try LocalDirectory(root).lock()
         try LocalFiles.makeDirectory(root + "/n1/data")
         try LocalFiles.write("1", to: root + "/n1/pid")
-        _ = try Spawn(executable: "/bin/sh", arguments: ["-c", ":"], log: root + "/n1/log").start()
+        let pid = try Spawn(executable: "/bin/sh", arguments: ["-c", ":"], log: root + "/n1/log").start()
+        // Swift Testing's exit tests wait for any child, and never get past one that nobody reaps.
+        #expect(await eventually { LocalCluster.reap(pid) == 0 })
         let modes = ["", "/n1", "/n1/data", "/lock", "/n1/pid", "/n1/log"].map { name in
             var status = stat()
             return stat(root + name, &status) == 0 ? Int(status.st_mode & 0o777) : nil
