@@ -10,6 +10,7 @@ timeline:
   - {put: parcel, value: arrived, as: anna, on: n3, w: 1, expect: ok}
   - heal: network
   - await: all nodes are connected
+  - await: n3 is seen alive
   - {slow link: n1, to: n3, delay: 100ms}
   - {slow link: n2, to: n3, delay: 100ms}
   - {get: parcel, as: ben, on: n1, r: 2, expect: not found}
