@@ -6,8 +6,9 @@ import Testing
 @testable import CoterieSimulation
 
 @Suite struct SmallDiskTests {
-    /// In seed 13 a disk that had failed was called full.
-    @Test(arguments: [1, 2, 3, 4, 13] as [UInt64]) func garbageRefusesNoWriteAndFullDisksRecover(seed: UInt64) throws {
+    /// In seed 13 a failed disk must not be called full. In seed 1007 a failed checkpoint holds the garbage back.
+    @Test(arguments: [1, 2, 3, 4, 13, 1007] as [UInt64])
+    func garbageRefusesNoWriteAndFullDisksRecover(seed: UInt64) throws {
         var options = SimulationRun.Options()
         options.hasSmallDisks = true
         expectOKUnlessRefillIsAwaited(try SimulationRun(seed: seed, options: options).run())

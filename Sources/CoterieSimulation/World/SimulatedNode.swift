@@ -80,6 +80,8 @@ final class SimulatedNode {
 
     /// What the faults have made of the disk.
     @exclusivity(unchecked) var diskSlowness: Int64 = 1
+    /// When its disk last failed at work for another reason than lack of room.
+    @exclusivity(unchecked) var diskFailedAt: Int64?
     /// Whether its disk was lost or doubted and it does not serve again yet.
     @exclusivity(unchecked) var isIncomplete = false
     /// Whether its machine is gone for ever.

@@ -53,6 +53,7 @@ extension World {
         digest.mix(UInt64(bitPattern: now) ^ UInt64(node.index) << 56 ^ UInt64(lane.index) << 48 ^ id)
         if case .failed(let error) = completion.outcome {
             statistics.diskFailures += 1
+            if case .io = error { node.diskFailedAt = now }
             note("disk", node.index, "work \(id) failed: \(error)")
         } else {
             note("disk", node.index, "work \(id) of lane \(lane): \(steps) steps")

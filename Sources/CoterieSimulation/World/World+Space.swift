@@ -1,7 +1,7 @@
 // Disks of a size (`DiskPlan.size`).
 //
-// What must hold: **a node refuses no write for lack of room while its disk is mostly garbage or free.** That a full one recovers is
-// part of every run's liveness: when the faults end, the operator makes the disks larger and does nothing else.
+// What must hold: **a node refuses no write for lack of room while its disk works and is mostly garbage or free.** That a full one
+// recovers is part of every run's liveness: when the faults end, the operator makes the disks larger and does nothing else.
 
 import CoterieHistory
 import CoteriePrimitives
@@ -15,6 +15,8 @@ extension World {
         guard case .diskFull = failure, let size = node.disk.size, let live = node.engine?.statistics.liveBytes else {
             return
         }
+        // A disk that fails its checkpoints cannot give up its garbage until the next attempt.
+        if let failedAt = node.diskFailedAt, now - failedAt < TimeSpan.seconds(2).nanoseconds { return }
         // A quarter leaves room for the reserve, and for the merged siblings that may have been refused.
         guard live < size / 4 else { return }
         let text = "\(node.member.number) refuses writes with \(live) live bytes on a disk of \(size): \(failure)"
