@@ -212,7 +212,7 @@ import Testing
 
     @Test func theVerdictNamesTheQuickestThatMeetAndWhatIsQuicker() throws {
         let sentences = Verdict(results: results()).sentences
-        #expect(sentences[0].hasPrefix("R = 2, W = 2 is the quickest choice whose quorums always meet"))
+        #expect(sentences[0].hasPrefix("R = 2, W = 2 is the quickest choice whose quorums always overlap"))
         #expect(sentences[1].hasPrefix("R = 1, W = 1 is quicker"))
         #expect(sentences[1].contains("10.00 % of reads miss"))
     }

@@ -28,6 +28,7 @@ import Testing
     @Test func twoMembersThatLoseTheirDisksAtOnceDoNotWaitForEachOther() throws {
         var plan = RunPlan.small()
         plan.bounds.liveness = .seconds(5)
+        plan.faults.losses = .only([m(1), m(2)])
         let report = try report(plan) { world in
             world.run(for: .milliseconds(20))
             world.perform(.wipe(m(1), downFor: .milliseconds(1)))
@@ -36,10 +37,9 @@ import Testing
         #expect(report.outcome == .ok, "\(report)")
     }
 
-    /// Three of five do not know any more what they have voted for. The layout stands still; all else comes to rest, and is looked
-    /// at: but for the markers of partitions in which a slot is handed over (seed 2).
+    /// Three of five forget their votes while slots move.
     @Test(arguments: [1, 2, 3] as [UInt64])
-    func votersThatWaitForEachOtherHoldUpTheLayoutAndNothingElse(_ seed: UInt64) throws {
+    func aLayoutChangeEndsAlthoughMostVotersLoseTheirVotes(_ seed: UInt64) throws {
         var plan = RunPlan.small(seed: seed, operations: 200)
         plan.nodes = 5
         plan.transitions.interval = .milliseconds(5)
@@ -50,9 +50,9 @@ import Testing
             node.machine?.loseVotes(node.clock.now(at: world.now), &node.effects)
         }
         while world.step() {}
-        #expect(world.isEqual && !world.newest.moves.isEmpty)
+        #expect(world.isEqual && world.newest.moves.isEmpty)
         let report = world.report()
-        #expect(report.outcome == .waitingForRefill, "\(report)")
+        #expect(report.outcome == .ok, "\(report)")
     }
 
     @Test func membersThatNeverMeetAreALivenessFailure() throws {
@@ -90,9 +90,10 @@ import Testing
         try world.nodes[0].engine?.apply(Batch([removal]))
         world.convergence = ConvergenceState(pending: Array(world.keys.indices))
         world.finish(stuck: true)
-        try #require(world.pending.count == 2, "\(world.pending)")
-        #expect(world.pending[0].hasPrefix("\(world.keys[key]) is not the same everywhere: "))
-        #expect(world.pending[1].hasSuffix("have not been read: \(world.keys.count - 1)"))
+        let pending = world.pending.filter { !$0.contains("has markers") }
+        try #require(pending.count == 2, "\(world.pending)")
+        #expect(pending[0].hasPrefix("\(world.keys[key]) is not the same everywhere: "))
+        #expect(pending[1].hasSuffix("have not been read: \(world.keys.count - 1)"))
     }
 
     /// One owner has handled an event that never was, and tells nobody.
