@@ -154,9 +154,8 @@ import Testing
         let pid = try Spawn(executable: "/bin/sh", arguments: ["-c", ":"], log: root + "/n1/log").start()
         // Swift Testing's exit tests wait for any child, and never get past one that nobody reaps.
         #expect(await eventually { LocalCluster.reap(pid) == 0 })
-        let modes = ["", "/n1", "/n1/data", "/lock", "/n1/pid", "/n1/log"].map { name in
-            var status = stat()
-            return stat(root + name, &status) == 0 ? Int(status.st_mode & 0o777) : nil
+        let modes = try ["", "/n1", "/n1/data", "/lock", "/n1/pid", "/n1/log"].map { name in
+            try FileManager.default.attributesOfItem(atPath: root + name)[.posixPermissions] as? Int
         }
         #expect(modes == [0o700, 0o700, 0o700, 0o600, 0o600, 0o600])
     }
