@@ -112,6 +112,7 @@ extension World {
         for node in nodes {
             node.disk.faults = SimulatedDisk.Faults()
             enlarge(node.disk)
+            node.diskEnlargedAt = now
             if node.state == .down {
                 start(node)
             } else if node.needsRestart {

@@ -82,6 +82,8 @@ final class SimulatedNode {
     @exclusivity(unchecked) var diskSlowness: Int64 = 1
     /// When its disk last failed at work for another reason than lack of room.
     @exclusivity(unchecked) var diskFailedAt: Int64?
+    /// When the operator made its disk larger.
+    @exclusivity(unchecked) var diskEnlargedAt: Int64?
     /// Whether its disk was lost or doubted and it does not serve again yet.
     @exclusivity(unchecked) var isIncomplete = false
     /// Whether its machine is gone for ever.

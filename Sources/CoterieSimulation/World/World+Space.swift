@@ -12,11 +12,14 @@ import CoterieWire
 extension World {
     /// A node has said that it refuses writes.
     func checkRefusal(_ failure: StorageFailure, of node: SimulatedNode) {
-        guard case .diskFull = failure, let size = node.disk.size, let live = node.engine?.statistics.liveBytes else {
-            return
-        }
+        guard case .diskFull = failure, let first = plan.disk.size, let current = node.disk.size,
+            let live = node.engine?.statistics.liveBytes
+        else { return }
+        let delay = TimeSpan.seconds(2).nanoseconds
+        // A node learns that its disk has grown when it next measures the free space.
+        let size = node.diskEnlargedAt.map { now - $0 < delay } == true ? first : current
         // A disk that fails its checkpoints cannot give up its garbage until the next attempt.
-        if let failedAt = node.diskFailedAt, now - failedAt < TimeSpan.seconds(2).nanoseconds { return }
+        if let failedAt = node.diskFailedAt, now - failedAt < delay { return }
         // A quarter leaves room for the reserve, and for the merged siblings that may have been refused.
         guard live < size / 4 else { return }
         let text = "\(node.member.number) refuses writes with \(live) live bytes on a disk of \(size): \(failure)"
