@@ -109,15 +109,16 @@ let package = Package(
         // Shells: sockets, files, clocks.
         module("FileDisk", uses: ["Primitives", "Storage", "C_CCoterieSystem"], [nioCore]),
         module("Transport", uses: ["Primitives", "Ring", "Wire"], [nioCore, nioPosix, logging]),
+        module("RiakConventions", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
         module(
-            "HTTP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
+            "HTTP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "RiakConventions"],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"), deque,
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ]),
         module(
-            "Riak", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "HTTP"],
+            "Riak", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "RiakConventions"],
             [nioCore, nioPosix, logging, deque],
             exclude: ["riak.proto"]),
         module(
@@ -190,7 +191,7 @@ let package = Package(
             ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
         tests(
             "Riak",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "HTTP", "Riak", "FakeNode"],
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Riak", "FakeNode"],
             [nioCore, logging, embedded],
             resources: [.copy("OtherClients"), .copy("PythonClient"), .copy("Transcripts")]),
         tests(
@@ -198,7 +199,10 @@ let package = Package(
             [nioCore, logging, embedded],
             resources: [.copy("Transcripts")]),
         tests(
-            "HTTP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "HTTP", "FakeNode"],
+            "HTTP",
+            uses: [
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "RiakConventions", "HTTP", "FakeNode",
+            ],
             [nioCore, nioPosix, logging, .product(name: "HTTPTypes", package: "swift-http-types")],
             resources: [.copy("Transcripts")]),
         tests(

@@ -1,6 +1,7 @@
-import CoterieFakeNode
 import CoterieCausality
+import CoterieFakeNode
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieTypes
 import CoterieWire

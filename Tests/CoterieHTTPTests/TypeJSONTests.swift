@@ -1,5 +1,6 @@
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieTypes
 import HTTPTypes
 import NIOCore

@@ -102,6 +102,7 @@ enum Rules {
             ),
             ("CoterieTransport", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
             ("CoterieHTTP", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
+            ("CoterieRiak", ["CoterieHTTP"]),
         ]
         for (from, targets) in never {
             for to in targets where manifest.arrows[from]?.contains(to) == true { found.append("\(from) -> \(to)") }

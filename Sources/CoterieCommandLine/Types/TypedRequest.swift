@@ -220,7 +220,7 @@ struct TypedReport: Encodable {
 
 extension ByteBuffer {
     /// Text as it is; other bytes as base64 in the form of JSON.
-    var shownText: String { String(validating: readableBytesView, as: UTF8.self) ?? TypeJSON.json(self).line }
+    var shownText: String { String(validating: readableBytesView, as: UTF8.self) ?? JSONValue(bytes: self).line }
 
     /// As one line of a list: text with control characters is a JSON string.
     var shownLine: String {

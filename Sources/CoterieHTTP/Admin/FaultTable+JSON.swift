@@ -10,6 +10,7 @@
 //        "bandwidth": 125000}]}
 
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieTransport
 import HTTPTypes
 import NIOCore

@@ -3,6 +3,7 @@
 //     {"constant": 20}   {"constant": 20, "jitter": 5}   {"uniform": [1, 4]}   {"exponential": {"mean": 0.6}}
 //     {"pareto": {"scale": 0.235, "shape": 10}}   {"mixture": [{"weight": 9, "delay": …}, …]}   {"sum": [ …, … ]}
 
+import CoterieRiakConventions
 import CoterieTransport
 
 extension LinkDelay {

@@ -3,6 +3,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieTypes
 import CoterieWire
@@ -154,7 +155,7 @@ extension ReplicaReport {
     private func says(_ sibling: Sibling, _ type: AnyReplicatedType) -> String {
         if datatype == ReplicatedSiblings.name || datatype == LastWriterWins.name {
             guard let content = try? Content(decoding: sibling.payload) else { return "no content" }
-            return Self.short(TypeJSON.json(content.value)) + " (\(content.contentType))"
+            return Self.short(JSONValue(bytes: content.value)) + " (\(content.contentType))"
         }
         var alone = CausalObject()
         alone.write(dot: sibling.dot, payload: sibling.payload, observed: VersionVector())
@@ -167,12 +168,12 @@ extension ReplicaReport {
         case ReplicatedSiblings.name:
             return .array(
                 object.siblings.map { sibling in
-                    (try? Content(decoding: sibling.payload)).map { TypeJSON.json($0.value) } ?? .null
+                    (try? Content(decoding: sibling.payload)).map { JSONValue(bytes: $0.value) } ?? .null
                 })
         case LastWriterWins.name:
             guard let dot = shown(of: object, datatype) else { return nil }
             return object.siblings.first { $0.dot == dot }.flatMap { try? Content(decoding: $0.payload) }
-                .map { TypeJSON.json($0.value) }
+                .map { JSONValue(bytes: $0.value) }
         default:
             guard let bytes = try? type.value(of: object) else { return nil }
             return try? TypeJSON.value(bytes, of: datatype)

@@ -1,5 +1,7 @@
 // What the page does.
 
+import CoterieRiakConventions
+
 extension CartPage {
     /// Plain JavaScript. What comes from the store is shown as text, never as markup.
     static let script = #"""

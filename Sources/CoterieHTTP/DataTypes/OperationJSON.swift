@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieTypes
 import NIOCore
 

@@ -13,6 +13,7 @@
 // Every object may have a "context" beside it. A text is UTF-8; other bytes stand as {"base64": "…"}, in both directions.
 // A type that a program has added itself is the bytes that it defines: {"base64": "…"}.
 
+import CoterieRiakConventions
 import CoterieTypes
 import NIOCore
 
@@ -114,20 +115,10 @@ extension TypeJSON {
         throw TypeJSONError(place, #"is a text, or {"base64": "…"} for other bytes, not \#(value.shown)"#)
     }
 
-    /// Text where the bytes are text, else `{"base64": "…"}`.
-    public static func json(_ bytes: ByteBuffer) -> JSONValue {
-        if let text = String(validating: bytes.readableBytesView, as: UTF8.self) { return .string(text) }
-        return json(base64: bytes)
-    }
-
     /// Ends the name of a map's field that is written in base64: `/w==_counter;base64`. No type ends so.
     static let base64Mark = ";base64"
 
     static func base64Name(of field: Field) -> String {
         "\(Data(field.name.readableBytesView).base64EncodedString())_\(field.type)\(base64Mark)"
-    }
-
-    static func json(base64 bytes: ByteBuffer) -> JSONValue {
-        .object(["base64": .string(Data(bytes.readableBytesView).base64EncodedString())])
     }
 }

@@ -1,6 +1,7 @@
 // Values of replicated types as JSON: a counter is a number, a set a list, a map an object whose members name their types.
 
 import CoterieCausality
+import CoterieRiakConventions
 import CoterieTypes
 import NIOCore
 
@@ -14,12 +15,13 @@ extension TypeJSON {
         switch type {
         case ReplicatedCounter.name: return .integer(Int(try Int64(decoding: bytes, as: what)))
         case ReplicatedSet.name, GrowOnlySet.name:
-            return .array(try [ByteBuffer](decoding: bytes, as: what).map { json($0) })
+            return .array(try [ByteBuffer](decoding: bytes, as: what).map { JSONValue(bytes: $0) })
         case DistinctCount.name: return .integer(Int(clamping: try UInt64(decoding: bytes, as: what)))
         case ReplicatedMaximum.name, ReplicatedMinimum.name:
             return try Int64?(decoding: bytes, as: what).map { .integer(Int($0)) } ?? .null
         case ReplicatedFlag.name: return .bool(try Bool(decoding: bytes, as: what))
-        case ReplicatedRegister.name: return try ByteBuffer?(decoding: bytes, as: what).map { json($0) } ?? .null
+        case ReplicatedRegister.name:
+            return try ByteBuffer?(decoding: bytes, as: what).map { JSONValue(bytes: $0) } ?? .null
         case ReplicatedMap.name: return try map(MapValue(decoding: bytes, as: what))
         case BoundedCounter.name:
             let value = try BoundedCounterValue(decoding: bytes, as: what)
@@ -27,7 +29,7 @@ extension TypeJSON {
             return .object([
                 "amount": .integer(Int(value.amount)), "rights": .object(Dictionary(uniqueKeysWithValues: rights)),
             ])
-        default: return json(base64: bytes)
+        default: return JSONValue(base64: bytes)
         }
     }
 

@@ -1,6 +1,7 @@
 // The lists and objects of a request's JSON (RFC 8259). `JSONDecoder` is left the escapes and the fractions, but not these: of members with
 // one name it keeps one and says nothing; and what a value is can be asked of it only by errors, each of which takes time with its depth.
 
+import CoterieRiakConventions
 import NIOCore
 
 #if canImport(FoundationEssentials)

@@ -2,6 +2,7 @@
 // client gives to no other update, a UUID for example; the form of our own client, `3f9k/17@12`, is taken as it is.
 
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieTypes
 import HTTPTypes
 import NIOCore

@@ -1,6 +1,7 @@
 // The query parameters of a request on a key (Riak's names and texts) as the request's options.
 
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
 import HTTPTypes
@@ -93,10 +94,4 @@ struct RequestParameters: Sendable {
 
     /// A value as an error shows it: short, and on one line.
     private static func shown(_ text: String) -> String { printable(text) }
-}
-
-/// Text from outside as an error shows it: its first 64 characters, control characters replaced.
-func printable(_ text: some StringProtocol) -> String {
-    let shown = String(text.prefix(64).unicodeScalars.map { $0.value < 32 || $0.value == 127 ? "·" : Character($0) })
-    return text.count > 64 ? shown + "…" : shown
 }

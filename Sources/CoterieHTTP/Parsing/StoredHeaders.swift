@@ -1,5 +1,6 @@
 // The headers of a store that are kept with its value: type, charset, encoding, user metadata, indexes, links.
 
+import CoterieRiakConventions
 import CoterieTypes
 import CoterieWire
 import HTTPTypes

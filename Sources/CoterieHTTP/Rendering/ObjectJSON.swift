@@ -9,6 +9,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieTypes
 import CoterieWire
 import NIOCore

@@ -3,6 +3,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieTypes
 import HTTPTypes
 import NIOCore

@@ -2,6 +2,7 @@
 // every answer has.
 
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
 import HTTPTypes

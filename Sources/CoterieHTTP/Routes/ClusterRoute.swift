@@ -2,6 +2,7 @@
 // `/admin/lost`, `/admin/background`.
 
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieTypes
 import CoterieWire
@@ -213,7 +214,7 @@ extension Routes {
         else {
             throw Problem(
                 .notFound, ErrorCode.unknownBucketType.description,
-                "/buckets/BUCKET/counters/KEY means the bucket type \(Resource.typeOfOldCounters) with the type counter, "
+                "/buckets/BUCKET/counters/KEY means the bucket type \(RiakConventions.typeOfOldCounters) with the type counter, "
                     + "and this cluster has none; GET /admin/layout lists its bucket types")
         }
         return try typedBucketType(path.type)

@@ -1,5 +1,6 @@
 // GET, PUT and DELETE of `/admin/faults`. Where faults are not allowed there is no such path.
 
+import CoterieRiakConventions
 import CoterieRing
 import CoterieTransport
 import HTTPTypes

@@ -2,6 +2,7 @@
 // the cluster holds of the bucket, not with what they answer. A name that is not UTF-8 is listed as `{"base64":"…"}`.
 
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
 import HTTPTypes
@@ -95,9 +96,9 @@ extension Routes {
     }
 
     private static func entries(_ items: [ListedPage.Item], withTerms: Bool) -> [String: JSONValue] {
-        guard withTerms else { return ["keys": .array(items.map { TypeJSON.json($0.name) })] }
+        guard withTerms else { return ["keys": .array(items.map { JSONValue(bytes: $0.name) })] }
         let results: [JSONValue] = items.map {
-            .object([String(buffer: $0.term ?? ByteBuffer()): TypeJSON.json($0.name)])
+            .object([String(buffer: $0.term ?? ByteBuffer()): JSONValue(bytes: $0.name)])
         }
         return ["results": .array(results)]
     }
@@ -114,7 +115,7 @@ extension Routes {
         return Answer(.ok, body: body, contentType: "multipart/mixed;boundary=\(boundary)")
     }
 
-    private func names(_ items: [ListedPage.Item]) -> [JSONValue] { items.map { TypeJSON.json($0.name) } }
+    private func names(_ items: [ListedPage.Item]) -> [JSONValue] { items.map { JSONValue(bytes: $0.name) } }
 
     /// 0 and `infinity` are as long as a request may take at all.
     private func deadline(_ query: Query) throws(Problem) -> NIODeadline {

@@ -5,6 +5,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
 import HTTPTypes
@@ -32,8 +33,8 @@ extension Routes {
             }
             // Of a replicated type only what is not there can be said.
             if !object.siblings.isEmpty { _ = try contentType(path.type) }
-            var values = try StoredValues(object, kind: type.kind)
-            if let vtag = parameters.vtag, !values.values.isEmpty { values = try values.only(vtag) }
+            var values = try Self.values(of: object, type)
+            if let vtag = parameters.vtag, !values.values.isEmpty { values = try Self.sibling(vtag, of: values) }
             // Conditions count only where the request would succeed without them (RFC 9110, section 13.2.1).
             guard let valueTag = values.tag else { throw Self.notFound(object) }
             let accept = Accept(call.headers[.accept])
@@ -49,6 +50,22 @@ extension Routes {
                     "\(header) is not met: the entity tag is \"\(tag)\"")
             }
         }
+    }
+
+    /// The siblings that a client sees.
+    static func values(of object: CausalObject, _ type: BucketType) throws(Problem) -> StoredValues {
+        do {
+            return try StoredValues(object, kind: type.kind)
+        } catch {
+            throw Problem(.internalServerError, ErrorCode.corrupt.description, error.text)
+        }
+    }
+
+    private static func sibling(_ vtag: String, of values: StoredValues) throws(Problem) -> StoredValues {
+        if let sibling = values.only(vtag) { return sibling }
+        throw .notFound(
+            "not found: no sibling has the vtag \"\(printable(vtag))\"; there "
+                + (values.values.count == 1 ? "is " : "are ") + values.values.map(\.vtag).joined(separator: ", "))
     }
 
     /// The key as one JSON value, with the headers of any other form.

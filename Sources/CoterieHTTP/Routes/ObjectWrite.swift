@@ -6,6 +6,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieTypes
 import CoterieWire
@@ -37,7 +38,7 @@ extension Routes {
             case .stored(let context, let object):
                 var answer: Answer
                 if let object, parameters.returnBody != false {
-                    let values = try StoredValues(object, kind: type.kind)
+                    let values = try Self.values(of: object, type)
                     answer = try shown(values, call, path, objectKey, reply.receipt)
                 } else {
                     answer = Answer(.noContent)

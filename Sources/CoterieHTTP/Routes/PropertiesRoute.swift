@@ -1,5 +1,6 @@
 // GET, PUT and DELETE of a bucket's properties, GET and PUT of a bucket type's.
 
+import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
 import HTTPTypes
@@ -34,7 +35,9 @@ extension Routes {
         }
         let members = try Self.members(try await call.body(Self.bodyLimit))
         // As set, not as effective: a value stays set when the type comes to have the same one, or had it already.
-        let changed = try form.apply(members, to: await gateway.overrides(type: name, bucket: form.bucket))
+        let overrides = await gateway.overrides(type: name, bucket: form.bucket)
+        let changed: BucketProperties
+        do { changed = try form.apply(members, to: overrides) } catch { throw Problem.bad(error.text) }
         if let failure = await gateway.setProperties(changed, type: name, bucket: form.bucket) {
             throw Problem(failure, receipt: nil, kind: .write)
         }

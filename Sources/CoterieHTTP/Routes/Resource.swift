@@ -1,5 +1,6 @@
 // Which resource a path names, and which methods it has.
 
+import CoterieRiakConventions
 import CoterieRing
 import HTTPTypes
 import NIOCore
@@ -114,7 +115,8 @@ enum Resource: Hashable, Sendable {
         case "buckets" where words.count > 1:
             if words.count == 4, words[2] == "counters" {
                 let counters = BucketPath(
-                    type: ByteBuffer(string: Self.typeOfOldCounters), bucket: try name(1, "bucket"), form: .plain)
+                    type: ByteBuffer(string: RiakConventions.typeOfOldCounters), bucket: try name(1, "bucket"),
+                    form: .plain)
                 self = .oldCounter(counters, key: try name(3, "key"))
                 return
             }
@@ -123,9 +125,6 @@ enum Resource: Hashable, Sendable {
         default: throw Self.unknown
         }
     }
-
-    /// Where the counters live whose paths name no type: Riak kept them among other values, which no type here does.
-    static let typeOfOldCounters = "counters"
 
     /// What follows a bucket: `keys`, `keys/K`, `keys/K/preflist`, `datatypes`, `datatypes/K`, `index/NAME/TERM` or `props`.
     private static func within(

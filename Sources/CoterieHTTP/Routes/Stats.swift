@@ -2,15 +2,13 @@
 // says of itself, with the limits and defaults that hold at every door.
 
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
 import NIOCore
 
 /// The answer of `GET /stats`.
 struct Stats: Encodable, Sendable {
-    /// The release of Riak whose HTTP conventions this door keeps: clients switch features on by it.
-    static let riakVersion = "2.2.3"
-
     let figures: [String: JSONValue]
     let own: Own
 
@@ -41,7 +39,7 @@ extension Routes {
         let status = await gateway.status()
         let layout = gateway.layout
         var figures: [String: JSONValue] = [
-            "riak_kv_version": .string(Stats.riakVersion),
+            "riak_kv_version": .string(RiakConventions.version),
             "coterie_version": .string(status.version),
             "nodename": .string(status.node),
             "ring_num_partitions": .integer(layout.partitionCount),

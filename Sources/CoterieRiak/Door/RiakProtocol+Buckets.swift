@@ -1,7 +1,7 @@
 // Properties of buckets and types, and where a key lives.
 
-import CoterieHTTP
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
 import NIOCore
@@ -15,11 +15,11 @@ extension RiakProtocol {
         let type = try type(request.bucket.type)
         let bucket = isOfType ? nil : try request.bucket.named()
         let prefix = ObjectKey.bucketPrefix(type: request.bucket.type, bucket: bucket ?? ByteBuffer())
+        let form = PropertiesJSON(type: type, bucket: bucket)
         switch code {
         case .getBucket, .getBucketType:
             return .properties(bucket: prefix, of: type) { [isDurable = node.isDurable] known in
-                let members = RiakConventions.properties(
-                    known.effective, of: type, bucket: bucket, isDurable: isDurable)
+                let members = form.members(known.effective, isDurable: isDurable)
                 return .answer(code) { out in out.writeField(1) { RiakProperties.write(members, into: &$0) } }
             }
         case .resetBucket: return .set(nil, bucket: prefix) { (reply) throws(RiakError) in try Self.set(code, reply) }
@@ -28,7 +28,7 @@ extension RiakProtocol {
             return .properties(bucket: prefix, of: type) { (known) throws(RiakError) in
                 let changed: BucketProperties
                 do throws(RiakConventions.Refusal) {
-                    changed = try RiakConventions.setting(properties, over: known.overridden, of: type, bucket: bucket)
+                    changed = try form.apply(properties, to: known.overridden)
                 } catch {
                     throw .bad(error.text)
                 }

@@ -1,7 +1,7 @@
 // Lists of buckets and keys, and questions to secondary indexes: group after group, in as many frames as it takes.
 
-import CoterieHTTP
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
 import NIOCore

@@ -1,8 +1,8 @@
 // Reads, stores and deletes of stored values.
 
 import CoterieCausality
-import CoterieHTTP
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieTypes
 import CoterieWire
@@ -110,9 +110,9 @@ extension RiakProtocol {
     ) throws(RiakError) -> Step {
         var body = ByteBuffer()
         if more(&body) {
-            let values: [RiakConventions.Shown]
+            let values: [StoredValue]
             do throws(RiakConventions.Refusal) {
-                values = try RiakConventions.values(of: object, kind: type.kind)
+                values = try StoredValues(object, kind: type.kind).values
             } catch {
                 throw RiakError(.corrupt, error.text)
             }

@@ -1,8 +1,8 @@
 // Reads and updates of replicated types, and of counters as Riak had them before there were types.
 
 import CoterieCausality
-import CoterieHTTP
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieTypes
 import CoterieWire

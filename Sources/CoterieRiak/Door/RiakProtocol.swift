@@ -2,8 +2,8 @@
 // connection's client id: a test gives it a frame and a reply.
 
 import CoterieCausality
-import CoterieHTTP
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -1,8 +1,8 @@
 // What most requests have: a bucket with its type, quorums and the like, in the encodings that Riak chose.
 
 import CoterieCausality
-import CoterieHTTP
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
 import NIOCore

@@ -1,7 +1,7 @@
-// RpbBucketProps: a bucket's properties, by the names that the HTTP door has for them (`RiakConventions`).
+// RpbBucketProps: a bucket's properties, by the names that HTTP has for them (`PropertiesJSON`).
 
-import CoterieHTTP
 import CoteriePrimitives
+import CoterieRiakConventions
 import CoterieRing
 import NIOCore
 

@@ -1,5 +1,13 @@
 // Any JSON value, for what is not known beforehand: bucket properties, statistics, values of replicated types.
 
+import NIOCore
+
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
+
 /// A JSON value.
 public enum JSONValue: Codable, Hashable, Sendable {
     case null
@@ -42,8 +50,17 @@ public enum JSONValue: Codable, Hashable, Sendable {
         }
     }
 
+    /// Text where the bytes are UTF-8, else `{"base64": "…"}`.
+    package init(bytes: ByteBuffer) {
+        self = String(validating: bytes.readableBytesView, as: UTF8.self).map(Self.string) ?? Self(base64: bytes)
+    }
+
+    package init(base64 bytes: ByteBuffer) {
+        self = .object(["base64": .string(Data(bytes.readableBytesView).base64EncodedString())])
+    }
+
     /// As an error shows it.
-    var shown: String {
+    package var shown: String {
         switch self {
         case .null: "null"
         case .bool(let value): String(value)

@@ -5,24 +5,23 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieTypes
 import CoterieWire
-import HTTPTypes
 
 /// One sibling with its content.
-struct StoredValue: Sendable {
+package struct StoredValue: Sendable {
     let dot: Dot
-    let vtag: String
-    let content: Content
+    package let vtag: String
+    package let content: Content
 
-    var modified: WallTime? { content.written?.wall }
+    package var modified: WallTime? { content.written?.wall }
 }
 
 /// What an answer shows of an object.
-struct StoredValues: Sendable {
+package struct StoredValues: Sendable {
     /// All that a client may see, ascending by dot; one at most in a type of the kind `lww`.
-    let values: [StoredValue]
-    let context: VersionVector
+    package let values: [StoredValue]
+    package let context: VersionVector
 
-    init(_ object: CausalObject, kind: TypeKind) throws(Problem) {
+    package init(_ object: CausalObject, kind: TypeKind) throws(RiakConventions.Refusal) {
         context = object.context
         var values: [StoredValue] = []
         for sibling in object.siblings {
@@ -31,8 +30,7 @@ struct StoredValues: Sendable {
                 values.append(
                     StoredValue(dot: sibling.dot, vtag: CoterieWire.vtag(of: sibling.dot), content: content))
             } catch {
-                throw Problem(
-                    .internalServerError, ErrorCode.corrupt.description,
+                throw .bad(
                     "the sibling with the vtag \(CoterieWire.vtag(of: sibling.dot)) is not a stored value: \(error)")
             }
         }
@@ -47,7 +45,7 @@ struct StoredValues: Sendable {
     }
 
     /// The entity tag: the vtag of a single value, of several a function of the context; nil where there is none.
-    var tag: String? {
+    package var tag: String? {
         switch values.count {
         case 0: nil
         case 1: values[0].vtag
@@ -56,16 +54,11 @@ struct StoredValues: Sendable {
     }
 
     /// When the latest was written.
-    var modified: WallTime? { values.compactMap(\.modified).max() }
+    package var modified: WallTime? { values.compactMap(\.modified).max() }
 
-    /// Only the sibling with this vtag.
-    func only(_ vtag: String) throws(Problem) -> StoredValues {
-        guard let value = values.first(where: { $0.vtag == vtag }) else {
-            throw .notFound(
-                "not found: no sibling has the vtag \"\(printable(vtag))\"; there "
-                    + (values.count == 1 ? "is " : "are ") + values.map(\.vtag).joined(separator: ", "))
-        }
-        return StoredValues(values: [value], context: context)
+    /// Only the sibling with this vtag; nil where there is none.
+    package func only(_ vtag: String) -> StoredValues? {
+        values.first { $0.vtag == vtag }.map { StoredValues(values: [$0], context: context) }
     }
 
     private init(values: [StoredValue], context: VersionVector) {

@@ -1,19 +1,18 @@
-// What Riak's clients expect whatever door they come through. HTTP and protocol buffers differ in their bytes; the names
-// and rules of properties, and the texts of refusals, are said here once.
+// What Riak's clients expect over HTTP and over protocol buffers alike. The two protocols differ in their bytes; the rules for
+// indexes, quorums and properties, and the texts of refusals, are in this module once.
 
-import CoterieCausality
 import CoterieRing
 import CoterieTypes
 import CoterieWire
 import NIOCore
 
-/// Riak's conventions, for the door that speaks its binary protocol.
+/// Conventions that both of Riak's protocols keep.
 package enum RiakConventions {
-    /// The bucket type of counters whose requests name none.
-    package static let typeOfOldCounters = Resource.typeOfOldCounters
+    /// The bucket type of counters whose requests name none. Riak kept them among other values, which no type here does.
+    package static let typeOfOldCounters = "counters"
 
     /// The version of Riak as which a node presents itself: clients decide by it what there is.
-    package static let version = Stats.riakVersion
+    package static let version = "2.2.3"
 
     /// The functions that Riak's buckets name: how keys are hashed, and how links are followed.
     package static let functions: [String: JSONValue] = [
@@ -82,43 +81,7 @@ package enum RiakConventions {
     /// A text that properties cannot be set to, an entry that no index has, or a value that cannot be shown.
     package struct Refusal: Error {
         package let text: String
-    }
 
-    /// What a refusal says: Riak's line for quorums that were not met, then what the node says beyond it.
-    package static func text(of failure: Failure, _ receipt: Receipt, isWrite: Bool) -> String {
-        Problem(failure, receipt: receipt, kind: isWrite ? .write : .read).detail
-    }
-
-    /// A value as a read shows it.
-    package struct Shown {
-        package let content: Content
-        package let vtag: String
-    }
-
-    /// The values of an object that a client sees, in the order of their dots.
-    package static func values(of object: CausalObject, kind: TypeKind) throws(Refusal) -> [Shown] {
-        do throws(Problem) {
-            return try StoredValues(object, kind: kind).values.map { Shown(content: $0.content, vtag: $0.vtag) }
-        } catch {
-            throw Refusal(text: error.detail)
-        }
-    }
-
-    /// The effective properties of a bucket, or of a type where `bucket` is nil, by Riak's names.
-    package static func properties(
-        _ effective: BucketProperties, of type: BucketType, bucket: ByteBuffer?, isDurable: Bool
-    ) -> [String: JSONValue] {
-        PropertiesJSON(type: type, bucket: bucket).members(effective, isDurable: isDurable)
-    }
-
-    /// What was set for a bucket, with what a client sets now.
-    package static func setting(
-        _ members: [String: JSONValue], over overrides: BucketProperties, of type: BucketType, bucket: ByteBuffer?
-    ) throws(Refusal) -> BucketProperties {
-        do throws(Problem) {
-            return try PropertiesJSON(type: type, bucket: bucket).apply(members, to: overrides)
-        } catch {
-            throw Refusal(text: error.detail)
-        }
+        static func bad(_ text: String) -> Refusal { Refusal(text: text) }
     }
 }

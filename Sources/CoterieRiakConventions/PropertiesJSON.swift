@@ -10,16 +10,23 @@ import CoterieTypes
 import NIOCore
 
 /// A bucket's (or a type's) properties and where they hold.
-struct PropertiesJSON: Sendable {
+package struct PropertiesJSON: Sendable {
+    package typealias Refusal = RiakConventions.Refusal
+
     let type: BucketType
     /// nil for the properties of the type itself.
-    let bucket: ByteBuffer?
+    package let bucket: ByteBuffer?
+
+    package init(type: BucketType, bucket: ByteBuffer?) {
+        self.type = type
+        self.bucket = bucket
+    }
 
     // MARK: Out
 
     /// The effective properties; `isDurable` tells whether the node fsyncs before it acknowledges, which decides `dw`
     /// where nobody else does.
-    func members(_ effective: BucketProperties, isDurable: Bool) -> [String: JSONValue] {
+    package func members(_ effective: BucketProperties, isDurable: Bool) -> [String: JSONValue] {
         let all = BucketProperties.standard.merging(overrides: effective)
         var members: [String: JSONValue] = [
             "n_val": .integer(type.n),
@@ -41,7 +48,7 @@ struct PropertiesJSON: Sendable {
         members["sloppy_quorum"] = all.sloppy.map { .bool($0) }
         members["returnbody"] = all.returnBody.map { .bool($0) }
         members["timeout"] = all.timeout.map { .integer(Int($0.milliseconds)) }
-        if let bucket { members["name"] = TypeJSON.json(bucket) }
+        if let bucket { members["name"] = JSONValue(bytes: bucket) }
         return members
     }
 
@@ -56,7 +63,9 @@ struct PropertiesJSON: Sendable {
         "r, w, pr, pw, dw, node_confirms, basic_quorum, notfound_ok, sloppy_quorum, returnbody, timeout"
 
     /// Sets what `members` says over `overrides`; `"default"` or null takes an override away.
-    func apply(_ members: [String: JSONValue], to overrides: BucketProperties) throws(Problem) -> BucketProperties {
+    package func apply(_ members: [String: JSONValue], to overrides: BucketProperties) throws(Refusal)
+        -> BucketProperties
+    {
         var changed = overrides
         for (name, value) in members.sorted(by: { $0.key < $1.key }) {
             switch name {
@@ -84,7 +93,7 @@ struct PropertiesJSON: Sendable {
 
     private func isDefault(_ value: JSONValue) -> Bool { value == .null || value == .string("default") }
 
-    private func quorum(_ name: String, _ value: JSONValue) throws(Problem) -> Quorum? {
+    private func quorum(_ name: String, _ value: JSONValue) throws(Refusal) -> Quorum? {
         if isDefault(value) { return nil }
         switch value {
         case .integer(let count) where (0 ... LayoutLimits.replicas.upperBound).contains(count): return .count(count)
@@ -95,13 +104,13 @@ struct PropertiesJSON: Sendable {
         throw wrong(name, value, "an integer from 0 to \(type.n), or \"one\", \"quorum\", \"all\" or \"default\"")
     }
 
-    private func boolean(_ name: String, _ value: JSONValue) throws(Problem) -> Bool? {
+    private func boolean(_ name: String, _ value: JSONValue) throws(Refusal) -> Bool? {
         if isDefault(value) { return nil }
         guard case .bool(let flag) = value else { throw wrong(name, value, "true, false or \"default\"") }
         return flag
     }
 
-    private func timeout(_ name: String, _ value: JSONValue) throws(Problem) -> TimeSpan? {
+    private func timeout(_ name: String, _ value: JSONValue) throws(Refusal) -> TimeSpan? {
         if isDefault(value) { return nil }
         let allowed = LayoutLimits.timeout
         guard case .integer(let count) = value, count >= 1, Int64(count) <= allowed.upperBound.milliseconds else {
@@ -111,7 +120,7 @@ struct PropertiesJSON: Sendable {
     }
 
     /// What is fixed with the type, and what says nothing here.
-    private func checkFixed(_ name: String, _ value: JSONValue) throws(Problem) {
+    private func checkFixed(_ name: String, _ value: JSONValue) throws(Refusal) {
         switch name {
         case "n_val": try mustBe(name, value, [.integer(type.n)])
         case "type": try mustBe(name, value, [.string(type.kind.rawValue)])
@@ -123,7 +132,7 @@ struct PropertiesJSON: Sendable {
                 throw fixed(name, value, "has no data type: it keeps \(type.kind.rawValue) values")
             }
             try mustBe(name, value, [.string(type.kind.rawValue)])
-        case "name": try mustBe(name, value, [bucket.map { TypeJSON.json($0) } ?? .string(type.name)])
+        case "name": try mustBe(name, value, [bucket.map { JSONValue(bytes: $0) } ?? .string(type.name)])
         case "hll_precision": try mustBe(name, value, [.integer(DistinctCount.precision)])
         case "rw": _ = try quorum(name, value)
         case "precommit", "postcommit": try mustSay(nothing: .array([]), name, value)
@@ -141,24 +150,24 @@ struct PropertiesJSON: Sendable {
         }
     }
 
-    private func mustBe(_ name: String, _ value: JSONValue, _ allowed: [JSONValue]) throws(Problem) {
+    private func mustBe(_ name: String, _ value: JSONValue, _ allowed: [JSONValue]) throws(Refusal) {
         guard !allowed.contains(value) else { return }
         throw fixed(name, value, "has \(name) \(allowed.map(\.shown).joined(separator: " or "))")
     }
 
-    private func mustSay(nothing: JSONValue, _ name: String, _ value: JSONValue) throws(Problem) {
+    private func mustSay(nothing: JSONValue, _ name: String, _ value: JSONValue) throws(Refusal) {
         guard value != nothing, value != .null else { return }
         throw .bad(
             "bucket property \(name) has no meaning here: it can be sent as \(nothing.shown), not \(value.shown)")
     }
 
-    private func fixed(_ name: String, _ value: JSONValue, _ fact: String) -> Problem {
+    private func fixed(_ name: String, _ value: JSONValue, _ fact: String) -> Refusal {
         .bad(
             "bucket property \(name) cannot be set to \(value.shown): the bucket type \(type.name) \(fact), and that "
                 + "is fixed when the type is created; use a bucket type that is as you need it (GET /admin/layout)")
     }
 
-    private func wrong(_ name: String, _ value: JSONValue, _ allowed: String) -> Problem {
+    private func wrong(_ name: String, _ value: JSONValue, _ allowed: String) -> Refusal {
         .bad("bucket property \(name) must be \(allowed), not \(value.shown)")
     }
 }
