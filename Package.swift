@@ -19,10 +19,19 @@ let tracing: Target.Dependency = .product(name: "Tracing", package: "swift-distr
 let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", package: "swift-distributed-tracing")
 
 /// Everything else stands on these, and they seldom change. Unoptimised they take half of the tests' time: the debug build optimises them
-/// too, and keeps their assertions and the watch on overlapping accesses.
+/// too, and keeps their assertions and exclusivity checks.
 let footing: Set = ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"]
-let optimisedAndChecked = SwiftSetting.unsafeFlags(
-    ["-O", "-assert-config", "Debug", "-wmo", "-num-threads", "2", "-disable-batch-mode"], .when(configuration: .debug))
+/// These change often and are slow to optimise, so only a build that is made once does it (`make test ONCE=yes`).
+let simulated: Set = ["Replication", "Simulation"]
+let isBuiltOnce = Context.environment["COTERIE_OPTIMISE_FOR_TESTS"] != nil
+
+/// From tools version 6.2 on, SwiftPM lets other packages depend by version on one that has unsafe flags.
+func optimisation(of name: String) -> [SwiftSetting] {
+    guard footing.contains(name) || isBuiltOnce && simulated.contains(name) else { return [] }
+    let level = footing.contains(name) ? "-O" : "-Osize"
+    let flags = [level, "-assert-config", "Debug", "-wmo", "-num-threads", "2", "-disable-batch-mode"]
+    return [.unsafeFlags(flags, .when(configuration: .debug))]
+}
 
 /// A library target of ours. `uses` are our own modules, without the prefix.
 func module(
@@ -33,7 +42,7 @@ func module(
         dependencies: uses.map { .target(name: $0.hasPrefix("C_") ? String($0.dropFirst(2)) : "Coterie\($0)") }
             + external,
         exclude: exclude,
-        swiftSettings: strict + (footing.contains(name) ? [optimisedAndChecked] : []))
+        swiftSettings: strict + optimisation(of: name))
 }
 
 /// The tests of a module, beside the same name under `Tests`.
@@ -68,7 +77,6 @@ let package = Package(
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.0", traits: []),
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
-        .package(url: "https://github.com/ordo-one/TextTable", from: "0.0.2"),
     ],
     targets: [
         // C: system zlib, its checksum by the processor, prefetching, and system calls that Swift's Glibc does not expose.
@@ -153,7 +161,6 @@ let package = Package(
                 .product(name: "Yams", package: "Yams"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Histogram", package: "hdrhistogram-swift"),
-                .product(name: "TextTable", package: "TextTable"),
             ]),
         .executableTarget(name: "coterie", dependencies: ["CoterieCommandLine"], swiftSettings: strict),
 

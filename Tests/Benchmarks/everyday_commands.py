@@ -1,4 +1,4 @@
-"""What caches, sessions, counters and carts ask of small keys, pipelined. A curve of `make scale`, a load of `make profile`, and by itself:
+"""What caches, sessions, counters and carts ask of small keys, pipelined. A curve of `make scale`, a load of `make dist`, and by itself:
 
     everyday_commands.py [--rounds N] COTERIE...
 

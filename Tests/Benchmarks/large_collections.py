@@ -167,7 +167,7 @@ if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as scratch:
         with cluster(sys.argv[1], f"{scratch}/three", 3) as three:
             rows = by_size(three, sizes)
-        # By itself: a node that is killed leaves no counts for `make profile`.
+        # By itself: a node that is killed leaves no counts for `make dist`.
         with cluster(sys.argv[1], f"{scratch}/removals", 3) as three:
             rows += without_the_adder(options, three, max(sizes))
         with cluster(sys.argv[1], f"{scratch}/five", 5) as five:

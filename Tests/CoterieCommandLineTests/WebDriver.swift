@@ -21,7 +21,7 @@ struct BrowserError: Error, CustomStringConvertible {
 
 /// One session of a browser of its own.
 final class Browser: Sendable {
-    /// Where Chromium's driver lies; nil where it is not installed (`make deps` installs it).
+    /// Where Chromium's driver lies; nil where it is not installed (`make deps WITH=chromium-driver` installs it).
     static let driver = ["/usr/bin/chromedriver", "/usr/local/bin/chromedriver", "/opt/homebrew/bin/chromedriver"]
         .first { FileManager.default.isExecutableFile(atPath: $0) }
     /// Where a missing browser is a failure: a machine that is to run everything.
