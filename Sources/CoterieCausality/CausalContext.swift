@@ -1,8 +1,12 @@
 // What a client holds: the context of an object that it read, sent back with its next write (to say what that write
 // replaces) and with reads (as a floor). Opaque to clients, printable, versioned, checksummed.
 //
-//     bytes := version (1), vector, crc32 of all before it (4 bytes, big-endian)
+//     bytes := version (2), vector, key tag (8 bytes, big-endian), crc32 of all before it (4 bytes, big-endian)
+//            | version (1), vector, crc32
 //     text  := base64url of the bytes, without padding
+//
+// Counters run per partition, so the vector of one key can cover unread values of another. The key tag, a SipHash-2-4 of the encoded
+// key, catches that mistake. It is no secret and proves nothing. Version 1 names no key, and is accepted for every key.
 //
 // Contexts come from outside: nothing in here traps or reserves memory by what they claim.
 
@@ -20,34 +24,62 @@ public struct CausalContext: Hashable, Sendable {
 
         public init(maximumEntries: Int = 4096, maximumBytes: Int = 131_072) {
             precondition(maximumEntries >= 1, "a context needs room for an entry, not \(maximumEntries)")
-            precondition(maximumBytes >= 64, "a context of one entry takes up to 33 bytes, \(maximumBytes) is too few")
+            precondition(maximumBytes >= 64, "a context of one entry takes up to 41 bytes, \(maximumBytes) is too few")
             self.maximumEntries = maximumEntries
             self.maximumBytes = maximumBytes
         }
 
-        /// As much as a frame of the default size holds, so that every context that a node hands out is taken back. Owners limit the
-        /// entries that are new to a key.
-        public static let standard = Limits(maximumEntries: .max, maximumBytes: 64 << 20)
+        /// As much as a frame holds, so that every context that a node hands out is taken back. Owners limit the entries that are
+        /// new to a key.
+        public init(frameBytes: Int) { self.init(maximumEntries: .max, maximumBytes: frameBytes) }
+
+        /// For frames of the default size.
+        public static let standard = Limits(frameBytes: 64 << 20)
     }
 
-    /// The newest version of the format, and the one that is written.
-    public static let formatVersion: UInt8 = 1
+    /// The newest version of the format: that of a context with a key.
+    public static let formatVersion: UInt8 = 2
+    private static let keylessVersion: UInt8 = 1
 
-    public var vector: VersionVector
+    /// Unchecked: a request takes `vector(for:)`.
+    public let vector: VersionVector
+    private let keyTag: UInt64?
 
-    public init(_ vector: VersionVector = VersionVector()) { self.vector = vector }
+    /// A context to hand to a client.
+    public init(_ vector: VersionVector, of key: ObjectKey) {
+        self.vector = vector
+        keyTag = Self.tag(of: key)
+    }
+
+    /// A context that names no key, for recorded histories and entity tags.
+    public init(_ vector: VersionVector = VersionVector()) {
+        self.vector = vector
+        keyTag = nil
+    }
+
+    /// The vector, for a request of this key.
+    public func vector(for key: ObjectKey) throws(ContextError) -> VersionVector {
+        guard keyTag == nil || keyTag == Self.tag(of: key) else { throw .ofAnotherKey }
+        return vector
+    }
+
+    /// The hash key is fixed for ever: clients hold contexts across upgrades.
+    private static func tag(of key: ObjectKey) -> UInt64 {
+        key.bytes.withUnsafeReadableBytes { stableHash($0, key: HashKey(0x6b65_7920_7461_6720, 0)) }
+    }
 
     /// Nothing seen: what a client has that never read the key.
     public var isEmpty: Bool { vector.isEmpty }
 
     /// The binary form. Equal contexts have equal bytes.
     public func encoded() -> ByteBuffer {
-        let size = 1 + ByteWriter.size(vector)
+        let size = 1 + ByteWriter.size(vector) + (keyTag == nil ? 0 : 8)
         var buffer = ByteBuffer()
         buffer.reserveCapacity(size + 4)
         buffer.append(size) {
-            $0.byte(Self.formatVersion)
+            $0.byte(keyTag == nil ? Self.keylessVersion : Self.formatVersion)
             $0.vector(vector)
+            if let keyTag { $0.integer(keyTag) }
         }
         buffer.writeInteger(buffer.crc32())
         return buffer
@@ -62,7 +94,9 @@ public struct CausalContext: Hashable, Sendable {
         guard size <= limits.maximumBytes else { throw .tooLarge(bytes: size, limit: limits.maximumBytes) }
         guard size > 0 else { throw .truncated(bytes: 0) }
         let version = bytes.readableBytesView[bytes.readerIndex]
-        guard version == Self.formatVersion else { throw .unknownVersion(version, newest: Self.formatVersion) }
+        guard (1 ... Self.formatVersion).contains(version) else {
+            throw .unknownVersion(version, newest: Self.formatVersion)
+        }
         guard size >= 6 else { throw .truncated(bytes: size) }
         var body = bytes
         let checksum = bytes.getInteger(at: bytes.writerIndex - 4, as: UInt32.self) ?? 0
@@ -71,10 +105,7 @@ public struct CausalContext: Hashable, Sendable {
             throw Self.isCutOff(bytes) ? .truncated(bytes: size) : .badChecksum
         }
         do {
-            vector = try body.parse { (cursor) throws(EncodingFault) in
-                _ = try cursor.version(newest: Self.formatVersion)
-                return try cursor.vector()
-            }
+            (vector, keyTag) = try body.parse { (cursor) throws(EncodingFault) in try Self.fields(&cursor) }
         } catch {
             throw ContextError(error)
         }
@@ -100,6 +131,25 @@ public struct CausalContext: Hashable, Sendable {
         try self.init(decoding: bytes, limits: limits)
     }
 
+    /// Takes the binary or the printable form. The text of versions 1 to 3 begins with "A", which is no version byte.
+    public init(bytesOrText bytes: ByteBuffer, limits: Limits = .standard) throws(ContextError) {
+        if bytes.readableBytesView.first == UInt8(ascii: "A") {
+            try self.init(text: String(buffer: bytes), limits: limits)
+        } else {
+            try self.init(decoding: bytes, limits: limits)
+        }
+    }
+
+    /// All before the checksum.
+    private static func fields(_ cursor: inout ByteCursor) throws(EncodingFault) -> (VersionVector, UInt64?) {
+        let version = try cursor.version(newest: formatVersion)
+        let vector = try cursor.vector()
+        if version == keylessVersion { return (vector, nil) }
+        var tag: UInt64 = 0
+        for _ in 0 ..< 8 { tag = tag << 8 | UInt64(try cursor.byte(.payload)) }
+        return (vector, tag)
+    }
+
     private static func urlSafe(_ text: String) -> String {
         var bytes = text.utf8.map {
             $0 == UInt8(ascii: "+") ? UInt8(ascii: "-") : $0 == UInt8(ascii: "/") ? UInt8(ascii: "_") : $0
@@ -112,8 +162,7 @@ public struct CausalContext: Hashable, Sendable {
     private static func isCutOff(_ bytes: ByteBuffer) -> Bool {
         do {
             _ = try bytes.parse { (cursor) throws(EncodingFault) in
-                _ = try cursor.version(newest: formatVersion)
-                let vector = try cursor.vector()
+                let (vector, _) = try fields(&cursor)
                 if cursor.remaining < 4 { throw .truncated(.payload, offset: cursor.position) }
                 return vector
             }
@@ -145,6 +194,8 @@ public enum ContextError: Error, Hashable, Sendable {
     case tooManyEntries(Int, limit: Int)
     /// The checksum is right and the bytes are no context.
     case malformed(EncodingFault)
+    /// It was handed out for another key than that of the request.
+    case ofAnotherKey
 
     init(_ fault: EncodingFault) {
         self =
@@ -170,6 +221,8 @@ extension ContextError: CustomStringConvertible {
         case .tooLarge(let bytes, let limit): "causal context: \(bytes) bytes, the limit is \(limit)"
         case .tooManyEntries(let count, let limit): "causal context: \(count) entries, the limit is \(limit)"
         case .malformed(let fault): "causal context: \(fault)"
+        case .ofAnotherKey:
+            "causal context: it belongs to another key; read this key and send its context, or send none"
         }
     }
 }

@@ -89,15 +89,13 @@ public struct Bucket: Sendable {
         return try await store(object, .delete(context: vector, condition: condition), options)
     }
 
-    /// Takes back the printable form of a context of this key.
+    /// Takes back the printable form of a context of this key, and refuses that of another.
     public func context(_ text: String, for key: some ByteConvertible) throws(CoterieError) -> KeyContext {
+        let object = try objectKey(key)
         do {
-            let context = try CausalContext(text: text)
-            return KeyContext(key: try objectKey(key), vector: context.vector)
-        } catch let error as CoterieError {
-            throw error
+            return KeyContext(key: object, vector: try CausalContext(text: text).vector(for: object))
         } catch {
-            throw CoterieError(.malformedContext, "\(error)")
+            throw CoterieError(error == .ofAnotherKey ? .contextOfAnotherKey : .malformedContext, "\(error)")
         }
     }
 

@@ -20,9 +20,9 @@ public struct KeyContext: Hashable, Sendable, CustomStringConvertible {
     /// Nothing was seen: what a key has that was never written. A write with it replaces nothing.
     public var isEmpty: Bool { vector.isEmpty }
 
-    /// The printable form, for a form field, a cookie or another process: `Bucket.context(_:for:)` takes it back.
-    /// It does not name the key.
-    public var text: String { CausalContext(vector).text }
+    /// The printable form, for a form field, a cookie or another process: `Bucket.context(_:for:)` takes it back,
+    /// for this key alone. It holds a hash of the key.
+    public var text: String { CausalContext(vector, of: key).text }
 
     public var description: String { text }
 

@@ -19,10 +19,10 @@ package struct StoredValue: Sendable {
 package struct StoredValues: Sendable {
     /// All that a client may see, ascending by dot; one at most in a type of the kind `lww`.
     package let values: [StoredValue]
-    package let context: VersionVector
+    package let context: CausalContext
 
-    package init(_ object: CausalObject, kind: TypeKind) throws(RiakConventions.Refusal) {
-        context = object.context
+    package init(_ object: CausalObject, of key: ObjectKey, kind: TypeKind) throws(RiakConventions.Refusal) {
+        context = CausalContext(object.context, of: key)
         var values: [StoredValue] = []
         for sibling in object.siblings {
             do {
@@ -49,7 +49,7 @@ package struct StoredValues: Sendable {
         switch values.count {
         case 0: nil
         case 1: values[0].vtag
-        default: vtag(ofContext: context)
+        default: vtag(ofContext: context.vector)
         }
     }
 
@@ -61,7 +61,7 @@ package struct StoredValues: Sendable {
         values.first { $0.vtag == vtag }.map { StoredValues(values: [$0], context: context) }
     }
 
-    private init(values: [StoredValue], context: VersionVector) {
+    private init(values: [StoredValue], context: CausalContext) {
         self.values = values
         self.context = context
     }

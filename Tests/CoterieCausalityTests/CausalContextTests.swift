@@ -8,6 +8,7 @@ import Testing
 @Suite struct CausalContextTests {
     let one = CausalContext(vector(a(7)))
     let three = CausalContext(vector(a(1_000), replica(2, life: 0xfeed_beef_cafe_f00d, sub: 3)(9), c(1)))
+    let alice = ObjectKey(type: "default", bucket: "carts", key: "alice")
 
     func error(of text: String, limits: CausalContext.Limits = .standard) -> ContextError? {
         do {
@@ -26,6 +27,29 @@ import Testing
         #expect(one.text == "AQEBAAAAAAAAAAEABxdv8zw")
         #expect(three.text == "AQMBAAAAAAAAAAEA6AcC_u2-78r-8A0DCQMAAAAAAAAAAQABUSeOVg")
         #expect(try CausalContext(text: "AQEBAAAAAAAAAAEABxdv8zw") == one)
+    }
+
+    @Test func goldenVectorWithAKey() throws {
+        let context = CausalContext(one.vector, of: alice)
+        #expect(context.text == "AgEBAAAAAAAAAAEAB8uVjRrnG_27BpKH2g")
+        #expect(try CausalContext(text: "AgEBAAAAAAAAAAEAB8uVjRrnG_27BpKH2g").vector(for: alice) == one.vector)
+    }
+
+    @Test(arguments: [
+        ObjectKey(type: "default", bucket: "carts", key: "bob"),
+        ObjectKey(type: "default", bucket: "users", key: "alice"),
+        ObjectKey(type: "lww", bucket: "carts", key: "alice"),
+        ObjectKey(type: "default", bucket: "cart", key: "salice"),
+    ]) func aContextServesItsOwnKeyOnlyUnlessItIsOfVersionOne(other: ObjectKey) throws {
+        let given = CausalContext(three.vector, of: alice)
+        for form in [given.encoded(), ByteBuffer(string: given.text)] {
+            let context = try CausalContext(bytesOrText: form)
+            #expect(try context.vector(for: alice) == three.vector)
+            #expect(throws: ContextError.ofAnotherKey) { try context.vector(for: other) }
+        }
+        for form in [three.encoded(), ByteBuffer(string: three.text)] {
+            #expect(try CausalContext(bytesOrText: form).vector(for: other) == three.vector)
+        }
     }
 
     @Test(arguments: 0 ..< 50 as Range<UInt64>) func contextsComeBack(seed: UInt64) throws {
@@ -55,8 +79,8 @@ import Testing
         #expect(error(of: alias) != nil)
     }
 
-    @Test func aContextCutOffAnywhereIsRefused() throws {
-        let text = three.text
+    @Test(arguments: [false, true]) func aContextCutOffAnywhereIsRefused(hasKey: Bool) throws {
+        let text = hasKey ? CausalContext(three.vector, of: alice).text : three.text
         for length in 0 ..< text.count {
             let cut = error(of: String(text.prefix(length)))
             guard case .truncated = cut else {
@@ -72,12 +96,12 @@ import Testing
         #expect(error(of: "AQBY=iO-") == .badAlphabet(byte: 0x3d, offset: 4))
         #expect(error(of: "AQBY.iO-") == .badAlphabet(byte: 0x2e, offset: 4))
         #expect(error(of: "AQBYwiO_") == .badChecksum)
-        #expect(error(of: "AgBYwiO-") == .unknownVersion(2, newest: 1))
-        #expect(error(of: "AABYwiO-") == .unknownVersion(0, newest: 1))
+        #expect(error(of: "AwBYwiO-") == .unknownVersion(3, newest: 2))
+        #expect(error(of: "AABYwiO-") == .unknownVersion(0, newest: 2))
         for error in [
             ContextError.badAlphabet(byte: 0x3d, offset: 3), .badChecksum, .unknownVersion(9, newest: 1),
             .truncated(bytes: 3), .unordered(offset: 2), .tooLarge(bytes: 9, limit: 8), .tooManyEntries(5, limit: 4),
-            .malformed(.trailingBytes(3)),
+            .malformed(.trailingBytes(3)), .ofAnotherKey,
         ] {
             #expect(error.description.hasPrefix("causal context: "))
         }

@@ -80,6 +80,9 @@ import Testing
             #expect(try carts.context(context.text, for: "alice") == context)
             let error = #expect(throws: CoterieError.self) { try carts.context("rubbish!", for: "alice") }
             #expect(error?.code == .malformedContext)
+            let misplaced = #expect(throws: CoterieError.self) { try carts.context(context.text, for: "bob") }
+            #expect(misplaced?.code == .contextOfAnotherKey)
+            #expect(try carts.context("AQEBAAAAAAAAAAEABxdv8zw", for: "bob").isEmpty == false, "format 1 names no key")
         }
     }
 

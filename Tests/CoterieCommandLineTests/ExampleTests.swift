@@ -131,7 +131,7 @@ struct ExampleTests {
     private static func normalised(_ text: String) -> String {
         var text = text
         for (pattern, name) in [
-            (#"\bA[A-Z][A-Za-z0-9_-]{6,}"#, "CONTEXT"), (#"\b[0-9A-Za-z]{22}\b"#, "VTAG"),
+            (#"\bAg[A-Za-z0-9_-]{6,}"#, "CONTEXT"), (#"\b[0-9A-Za-z]{22}\b"#, "VTAG"),
             (#"\d{4}-\d\d-\d\dT[0-9:.]+Z"#, "TIME"), (#"after \d+\.\d+ s"#, "after SECONDS"),
             (#"(?m)^VTAG|(?<=  )VTAG {1,}"#, "VTAG "), (#" +"#, " "),
         ] {

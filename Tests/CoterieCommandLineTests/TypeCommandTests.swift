@@ -112,6 +112,10 @@ struct TypeCommandTests {
             let seen = try await Binary.run(words("get users online --type sets --print-context"), in: scratch)
             let context = seen.output.trimmingCharacters(in: .whitespacesAndNewlines)
             #expect(try await Binary.run(words("set add users online bob --node n2"), in: scratch).status == 0)
+            for command in ["set remove users away bob --context", "put b k v --context", "put b k v --if-unmodified"] {
+                let refused = try await Binary.run(words("\(command) \(context)"), in: scratch)
+                #expect(refused.status == 65, "\(command): the context is of another key")
+            }
             try await run(
                 [
                     Line(

@@ -50,10 +50,10 @@ private struct Owners {
     func answers(silent: [Int: String] = [:]) -> [ReplicaAnswer] {
         objects.enumerated().map { index, object in
             if let why = silent[index + 1] { return .silent(node: "n\(index + 1)", why: why) }
+            let key = ObjectKey(type: "things", bucket: "b", key: "k")
             var report = ReplicaReport(
-                node: "n\(index + 1)", epoch: 1, bucketType: "things", datatype: type.name,
-                key: ObjectKey(type: "things", bucket: "b", key: "k"), isOwner: true)
-            report.describe(object, as: type, layout)
+                node: "n\(index + 1)", epoch: 1, bucketType: "things", datatype: type.name, key: key, isOwner: true)
+            report.describe(object, of: key, as: type, layout)
             report.merges = merges[index]
             return .report(report)
         }

@@ -173,7 +173,7 @@ extension FakeNode {
         let answer = try await node.answer(.get, "/types/lww/buckets/b/keys/k")
         #expect(answer.status == .ok)
         #expect(String(buffer: answer.body) == "late, by dot")
-        #expect(answer.headers[.vclock] == CausalContext(object.context).text)
+        #expect(answer.headers[.vclock] == CausalContext(object.context, of: key).vclock)
     }
 
     @Test func metadataThatIsNoHeaderDoesNotBreakTheAnswer() async throws {

@@ -88,6 +88,27 @@ struct ConventionsTests {
         #expect(try Fields(try ask(.fetchTyped) { $0.text(3, "sets") }.body).all(3).isEmpty)
     }
 
+    @Test(arguments: [false, true]) func theContextOfAnotherKeyIsRefused(asText: Bool) throws {
+        _ = try put { _ in }
+        _ = try updateSet(1)
+        func sent(_ given: ByteBuffer?) throws -> ByteBuffer {
+            let bytes = try #require(given)
+            return asText ? ByteBuffer(string: try CausalContext(decoding: bytes).text) : bytes
+        }
+        let ofValue = try sent(try Fields(try ask(.get).body).all(2).first)
+        let ofSet = try sent(try Fields(try ask(.fetchTyped) { $0.text(3, "sets") }.body).all(1).first)
+        let before = client.node.fake.requests.count
+        let answers = [
+            try put { $0.writeField(3, bytes: ofSet) }, try ask(.delete) { $0.writeField(4, bytes: ofSet) },
+            try ask(.get) { $0.writeField(7, bytes: ofSet) }, try updateSet(2) { $0.writeField(4, bytes: ofValue) },
+        ]
+        for answer in answers {
+            #expect(try answer.code == 0 && Fields(answer.body).text(1)?.contains("belongs to another key") == true)
+        }
+        #expect(client.node.fake.requests.count == before)
+        #expect(try put { $0.writeField(3, bytes: ofValue) }.code == 12)
+    }
+
     @Test func aContentThatComesTwiceIsMerged() throws {
         _ = try put { $0.writeField(4) { $0.text(2, "text/plain") } }
         let content = try Fields(try ask(.get).body).message(1)

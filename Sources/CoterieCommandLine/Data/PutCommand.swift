@@ -67,7 +67,9 @@ struct PutCommand: AsyncParsableCommand {
         var options = flags.options
         options.returnBody = returnBody
         let condition: Condition? =
-            if ifAbsent { .absent } else { try ifUnmodified.map { .unmodified(try CausalText.vector($0)) } }
+            if ifAbsent { .absent } else {
+                try ifUnmodified.map { .unchanged(since: try handle.context($0, for: key)) }
+            }
         let stored = try await handle.put(
             key, content, context: try context.map { try handle.context($0, for: key) }, condition: condition,
             options: options)

@@ -1,6 +1,5 @@
 // What `put` and `delete` say.
 
-import CoterieCausality
 import CoterieClient
 import CoterieServer
 import CoterieWire
@@ -38,16 +37,5 @@ struct WriteOutput {
                 zip(values, stored.vtags ?? []).map { SiblingReport($0, vtag: $1) }
             },
             receipt: ReceiptReport(stored.receipt, isWrite: true, names: names))
-    }
-}
-
-/// Contexts from the command line.
-enum CausalText {
-    static func vector(_ text: String) throws -> VersionVector {
-        do {
-            return try CausalContext(text: text).vector
-        } catch {
-            throw CommandFailure(.badData, "\(error)")
-        }
     }
 }

@@ -126,9 +126,11 @@ public struct MergeReport: Codable, Hashable, Sendable {
 
 extension ReplicaReport {
     /// Tells of an object, as the type reads it.
-    public mutating func describe(_ object: CausalObject, as type: AnyReplicatedType, _ layout: Layout) {
+    public mutating func describe(
+        _ object: CausalObject, of key: ObjectKey, as type: AnyReplicatedType, _ layout: Layout
+    ) {
         context = object.context.lastDots.map { Seen(event: EventName($0, layout)) }
-        contextText = CausalContext(object.context).text
+        contextText = CausalContext(object.context, of: key).text
         let shown = Self.shown(of: object, datatype)
         liveCount = object.siblings.count
         live = object.siblings.prefix(Self.maxLive).map { sibling in

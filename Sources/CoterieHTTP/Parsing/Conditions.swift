@@ -1,7 +1,7 @@
 // Conditional headers (RFC 9110, section 13) and Riak's `X-Riak-If-Not-Modified`.
 //
 // A read evaluates them on its answer. A store or a delete passes one on as a `Condition`, so that it means the same at
-// every door. HTTP dates have whole seconds and writes have milliseconds: a date stands for the whole of its second.
+// every protocol. HTTP dates have whole seconds and writes have milliseconds: a date stands for the whole of its second.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -57,12 +57,12 @@ struct Conditions: Sendable {
     private let ifUnmodifiedSince: WallTime?
     private let ifNotModified: VersionVector?
 
-    init(_ headers: HTTPFields, limits: Limits) throws(Problem) {
+    init(_ headers: HTTPFields, key: ObjectKey, limits: Limits) throws(Problem) {
         ifMatch = headers[.ifMatch].map { EntityTags($0, isStrong: true) }
         ifNoneMatch = headers[.ifNoneMatch].map { EntityTags($0, isStrong: false) }
         ifModifiedSince = Self.date(headers, .ifModifiedSince)
         ifUnmodifiedSince = Self.date(headers, .ifUnmodifiedSince)
-        ifNotModified = try headers.context(.ifNotModified, limits: limits)
+        ifNotModified = try headers.context(.ifNotModified, of: key, limits: limits)
     }
 
     /// A header that is not a date is ignored (RFC 9110, sections 13.1.3 and 13.1.4).
@@ -128,18 +128,17 @@ extension WallTime {
 
 extension HTTPFields {
     /// The causal context in a header; nil where the header is absent or empty.
-    func context(_ name: HTTPField.Name, limits: Limits) throws(Problem) -> VersionVector? {
+    func context(_ name: HTTPField.Name, of key: ObjectKey, limits: Limits) throws(Problem) -> VersionVector? {
         guard let text = self[name]?.trimmed(), !text.isEmpty else { return nil }
-        return try VersionVector(context: text, from: name.rawName, limits: limits)
+        return try VersionVector(context: text, of: key, from: name.rawName, limits: limits)
     }
 }
 
 extension VersionVector {
-    /// The causal context that a client sent; `source` is where, for errors.
-    init(context text: String, from source: String, limits: Limits) throws(Problem) {
+    /// The causal context that a client sent for this key; `source` is where, for errors.
+    init(context text: String, of key: ObjectKey, from source: String, limits: Limits) throws(Problem) {
         do {
-            let allowed = CausalContext.Limits(maximumEntries: .max, maximumBytes: limits.maxFrameBytes)
-            self = try CausalContext(text: text, limits: allowed).vector
+            self = try CausalContext(text: text, limits: .init(frameBytes: limits.maxFrameBytes)).vector(for: key)
         } catch {
             let code: ErrorCode =
                 switch error {

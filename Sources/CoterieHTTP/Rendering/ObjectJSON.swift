@@ -1,6 +1,6 @@
 // A key as one JSON value: all siblings with their metadata, the context that resolves them, the receipt.
 //
-//     {"type":"default","bucket":"carts","key":"alice","context":"AQ…","siblings":[
+//     {"type":"default","bucket":"carts","key":"alice","context":"Ag…","siblings":[
 //       {"vtag":"…","contentType":"text/plain","lastModified":"2026-01-02T03:04:05.678Z",…,"value":"milk"}],
 //      "receipt":{"coordinator":"n1","epoch":1,…}}
 //
@@ -42,7 +42,7 @@ struct ObjectJSON: Encodable {
         type = String(buffer: key.type)
         (bucket, bucketBase64) = Self.textOrBase64(key.bucket)
         (self.key, keyBase64) = Self.textOrBase64(key.key)
-        context = CausalContext(values.context).text
+        context = values.context.text
         siblings = values.values.map(Value.init)
         self.receipt = ReceiptJSON(receipt, kind: kind, names: names)
     }

@@ -21,7 +21,7 @@ struct ObjectRendering: Sendable {
     func answer(_ values: StoredValues, accept: Accept) throws(Problem) -> Answer {
         try Self.check(values, accept: accept)
         var answer = values.values.count == 1 ? single(values.values[0]) : siblings(values.values, accept: accept)
-        answer.headers[.vclock] = CausalContext(values.context).vclock
+        answer.headers[.vclock] = values.context.vclock
         answer.headers[.vary] = "Accept"
         if let tag = values.tag { answer.headers[.eTag] = "\"\(tag)\"" }
         if let modified = values.modified { answer.headers[.lastModified] = HTTPDate.format(modified) }

@@ -48,27 +48,27 @@ extension Routes {
     func readTyped(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
         let (bucketType, type) = try typedBucketType(path.type)
         let includesContext = try RequestParameters.boolean(query, "include_context") ?? true
-        return try await readTyped(call, path, key, query, bucketType) { object throws(Problem) in
-            guard !object.siblings.isEmpty else { return Self.nothing(of: type, object) }
-            return try Self.shown(object, of: type, includesContext: includesContext)
+        return try await readTyped(call, path, key, query, bucketType) { object, objectKey throws(Problem) in
+            guard !object.siblings.isEmpty else { return Self.nothing(of: type, object, objectKey) }
+            return try Self.shown(object, objectKey, of: type, includesContext: includesContext)
         }
     }
 
     /// Reads the object, and shows it.
     private func readTyped(
         _ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query, _ bucketType: BucketType,
-        _ show: (CausalObject) throws(Problem) -> Answer
+        _ show: (CausalObject, ObjectKey) throws(Problem) -> Answer
     ) async throws -> Answer {
         let limits = gateway.limits
+        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
         var options = try RequestParameters(query, n: bucketType.n, limits: limits, isDelete: false).options
         options.returnBody = false
-        options.floor = try call.headers.context(.minContext, limits: limits)
-        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
+        options.floor = try call.headers.context(.minContext, of: objectKey, limits: limits)
         let reply = await gateway.perform(ClientRequest(key: objectKey, operation: .get, options: options))
         let names = ReceiptText(layout: gateway.layout)
         return try receipted(names.text(reply.receipt, kind: .read), call) { () throws(Problem) in
             switch reply.result {
-            case .object(let object): return try show(object)
+            case .object(let object): return try show(object, objectKey)
             case .failed(let failure): throw Problem(failure, receipt: reply.receipt, kind: .read)
             case .stored: throw Self.wrongReply("a read")
             }
@@ -77,14 +77,15 @@ extension Routes {
 
     /// `{"type":"set","value":["a"],"context":"…"}`.
     private static func shown(
-        _ object: CausalObject, of type: AnyReplicatedType, includesContext: Bool
+        _ object: CausalObject, _ key: ObjectKey, of type: AnyReplicatedType, includesContext: Bool
     ) throws(Problem) -> Answer {
+        let context = CausalContext(object.context, of: key).vclock
         var members: [String: JSONValue] = ["type": .string(type.name), "value": try value(of: object, type)]
         if includesContext, !typesWithoutContext.contains(type.name), !object.isEmpty {
-            members["context"] = .string(CausalContext(object.context).vclock)
+            members["context"] = .string(context)
         }
         var answer = Answer(.ok, json: members)
-        answer.headers[.vclock] = CausalContext(object.context).vclock
+        answer.headers[.vclock] = context
         return answer
     }
 
@@ -105,10 +106,10 @@ extension Routes {
     }
 
     /// 404, as Riak says it: never written, deleted, or all that was in it is removed.
-    private static func nothing(of type: AnyReplicatedType, _ object: CausalObject) -> Answer {
+    private static func nothing(of type: AnyReplicatedType, _ object: CausalObject, _ key: ObjectKey) -> Answer {
         var answer = Answer(.notFound, json: ["type": type.name, "error": "notfound"])
         answer.headers[.errorCode] = "not_found"
-        if object.isMarker { answer.headers[.vclock] = CausalContext(object.context).vclock }
+        if object.isMarker { answer.headers[.vclock] = CausalContext(object.context, of: key).vclock }
         return answer
     }
 
@@ -132,15 +133,16 @@ extension Routes {
         } catch {
             throw Problem.bad(error.description)
         }
-        var context = try call.headers.context(.vclock, limits: gateway.limits)
-        if let text = update.context, !text.isEmpty {
-            context = try VersionVector(context: text, from: "context", limits: gateway.limits)
-        }
         let name = key ?? ByteBuffer(string: drawName())
+        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: name)
+        var context = try call.headers.context(.vclock, of: objectKey, limits: gateway.limits)
+        if let text = update.context, !text.isEmpty {
+            context = try VersionVector(context: text, of: objectKey, from: "context", limits: gateway.limits)
+        }
         var answer = try await self.update(
             call, path, name, query, bucketType, update.operation, context
-        ) { object throws(Problem) in
-            try Self.shown(object, of: type, includesContext: includesContext)
+        ) { object, objectKey throws(Problem) in
+            try Self.shown(object, objectKey, of: type, includesContext: includesContext)
         }
         if key == nil {
             answer.status = .created
@@ -174,14 +176,14 @@ extension Routes {
     /// Performs an operation, and shows the object where the client wants it.
     private func update(
         _ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query, _ bucketType: BucketType,
-        _ operation: ByteBuffer, _ context: VersionVector?, _ show: (CausalObject) throws(Problem) -> Answer
+        _ operation: ByteBuffer, _ context: VersionVector?, _ show: (CausalObject, ObjectKey) throws(Problem) -> Answer
     ) async throws -> Answer {
         let parameters = try RequestParameters(query, n: bucketType.n, limits: gateway.limits, isDelete: false)
-        guard try Conditions(call.headers, limits: gateway.limits).ofWrite() == nil else {
+        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
+        guard try Conditions(call.headers, key: objectKey, limits: gateway.limits).ofWrite() == nil else {
             throw Problem.bad("an update of a data type takes no condition: it acts on what its context has seen")
         }
         let id = try call.headers.operationID()
-        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
         var context = context
         // An update with an id may be a retry, whose first attempt has removed the element.
         if context == nil, id == nil, let removal = BlindRemoval(operation, type: bucketType.kind.rawValue) {
@@ -197,8 +199,9 @@ extension Routes {
             case .object: throw Self.wrongReply("an update")
             case .stored(let context, let object):
                 let wanted = parameters.returnBody == false ? nil : object
-                var answer = try wanted.map { object throws(Problem) in try show(object) } ?? Answer(.noContent)
-                answer.headers[.minContext] = CausalContext(reply.receipt.floor(context)).text
+                var answer =
+                    try wanted.map { object throws(Problem) in try show(object, objectKey) } ?? Answer(.noContent)
+                answer.headers[.minContext] = CausalContext(reply.receipt.floor(context), of: objectKey).text
                 return answer
             }
         }
@@ -223,8 +226,8 @@ extension Routes {
     /// A plain integer.
     func readCounter(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
         let (bucketType, type) = try counterType(path)
-        return try await readTyped(call, path, key, query, bucketType) { object throws(Problem) in
-            if object.siblings.isEmpty { throw Self.notFound(object) }
+        return try await readTyped(call, path, key, query, bucketType) { object, objectKey throws(Problem) in
+            if object.siblings.isEmpty { throw Self.notFound(object, objectKey) }
             return Answer(.ok, text: try Self.value(of: object, type).line)
         }
     }
@@ -240,7 +243,7 @@ extension Routes {
         var query = query
         if returnsValue { query.set("returnbody", "true") }
         let operation = CounterOperation.add(amount).canonicalBytes()
-        return try await update(call, path, key, query, bucketType, operation, nil) { object throws(Problem) in
+        return try await update(call, path, key, query, bucketType, operation, nil) { object, _ throws(Problem) in
             Answer(.ok, text: try Self.value(of: object, type).line)
         }
     }

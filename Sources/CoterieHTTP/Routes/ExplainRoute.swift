@@ -24,7 +24,7 @@ extension Routes {
             bucketType: bucketType.name, datatype: kind, key: key,
             isOwner: layout.isOwner(gateway.member, of: layout.group(for: key, n: bucketType.n)))
         switch view.object {
-        case .success(let object): report.describe(object, as: type, layout)
+        case .success(let object): report.describe(object, of: key, as: type, layout)
         case .failure(let failure): report.failure = "\(failure.code): \(failure.message)"
         }
         report.merges = view.merges.map { MergeReport($0, layout) }

@@ -15,12 +15,12 @@ extension Routes {
     func read(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
         let type = try bucketType(path.type)
         let limits = gateway.limits
+        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
         let parameters = try RequestParameters(query, n: type.n, limits: limits, isDelete: false)
-        let conditions = try Conditions(call.headers, limits: limits)
+        let conditions = try Conditions(call.headers, key: objectKey, limits: limits)
         var options = parameters.options
         options.returnBody = false
-        options.floor = try call.headers.context(.minContext, limits: limits)
-        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
+        options.floor = try call.headers.context(.minContext, of: objectKey, limits: limits)
         let reply = await gateway.perform(ClientRequest(key: objectKey, operation: .get, options: options))
         let names = ReceiptText(layout: gateway.layout)
         let receipt = await receiptText(reply.receipt, .read, path, parameters)
@@ -33,10 +33,10 @@ extension Routes {
             }
             // Of a replicated type only what is not there can be said.
             if !object.siblings.isEmpty { _ = try contentType(path.type) }
-            var values = try Self.values(of: object, type)
+            var values = try Self.values(of: object, objectKey, type)
             if let vtag = parameters.vtag, !values.values.isEmpty { values = try Self.sibling(vtag, of: values) }
             // Conditions count only where the request would succeed without them (RFC 9110, section 13.2.1).
-            guard let valueTag = values.tag else { throw Self.notFound(object) }
+            guard let valueTag = values.tag else { throw Self.notFound(object, objectKey) }
             let accept = Accept(call.headers[.accept])
             if !accept.prefersEnvelope { try ObjectRendering.check(values, accept: accept) }
             let tag = accept.prefersEnvelope ? valueTag + ObjectJSON.tagSuffix : valueTag
@@ -53,9 +53,9 @@ extension Routes {
     }
 
     /// The siblings that a client sees.
-    static func values(of object: CausalObject, _ type: BucketType) throws(Problem) -> StoredValues {
+    static func values(of object: CausalObject, _ key: ObjectKey, _ type: BucketType) throws(Problem) -> StoredValues {
         do {
-            return try StoredValues(object, kind: type.kind)
+            return try StoredValues(object, of: key, kind: type.kind)
         } catch {
             throw Problem(.internalServerError, ErrorCode.corrupt.description, error.text)
         }
@@ -75,7 +75,7 @@ extension Routes {
     ) -> Answer {
         let envelope = ObjectJSON(values, key: key, receipt: receipt, kind: kind, names: names)
         var answer = Answer(status, json: envelope, contentType: ObjectJSON.mediaType)
-        answer.headers[.vclock] = CausalContext(values.context).vclock
+        answer.headers[.vclock] = values.context.vclock
         answer.headers[.vary] = "Accept"
         if let tag = values.tag { answer.headers[.eTag] = "\"\(tag)\(ObjectJSON.tagSuffix)\"" }
         if let modified = values.modified { answer.headers[.lastModified] = HTTPDate.format(modified) }
@@ -84,7 +84,7 @@ extension Routes {
 
     private static func notModified(_ values: StoredValues, tag: String) -> Answer {
         var answer = Answer(.notModified)
-        answer.headers[.vclock] = CausalContext(values.context).vclock
+        answer.headers[.vclock] = values.context.vclock
         answer.headers[.vary] = "Accept"
         answer.headers[.eTag] = "\"\(tag)\""
         if let modified = values.modified { answer.headers[.lastModified] = HTTPDate.format(modified) }
@@ -92,12 +92,12 @@ extension Routes {
     }
 
     /// 404; where a delete is still known, with its context, so that a store can follow it causally.
-    static func notFound(_ object: CausalObject) -> Problem {
+    static func notFound(_ object: CausalObject, _ key: ObjectKey) -> Problem {
         var problem = Problem.notFound()
         if object.isMarker {
-            let text = CausalContext(object.context).text
-            problem.deletedContext = text
-            problem.headers[.vclock] = CausalContext(object.context).vclock
+            let context = CausalContext(object.context, of: key)
+            problem.deletedContext = context.text
+            problem.headers[.vclock] = context.vclock
             problem.headers[.deleted] = "true"
         }
         return problem

@@ -20,13 +20,13 @@ extension Routes {
         let limits = gateway.limits
         let stored = try StoredHeaders(call.headers, bucket: path.bucket, hasInvalidUTF8: call.hasInvalidUTF8)
         let parameters = try RequestParameters(query, n: type.n, limits: limits, isDelete: false)
-        let context = try call.headers.context(.vclock, limits: limits)
-        let condition = try Conditions(call.headers, limits: limits).ofWrite()
+        let name = key ?? ByteBuffer(string: drawName())
+        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: name)
+        let context = try call.headers.context(.vclock, of: objectKey, limits: limits)
+        let condition = try Conditions(call.headers, key: objectKey, limits: limits).ofWrite()
         let value = try await call.body(
             Call.BodyLimit(bytes: limits.maxValueBytes, what: "the value", name: "limits.maxValueBytes"))
 
-        let name = key ?? ByteBuffer(string: drawName())
-        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: name)
         let operation = Operation.put(stored.content(value), context: context, condition: condition)
         let reply = await gateway.perform(
             ClientRequest(key: objectKey, operation: operation, options: parameters.options))
@@ -38,12 +38,12 @@ extension Routes {
             case .stored(let context, let object):
                 var answer: Answer
                 if let object, parameters.returnBody != false {
-                    let values = try Self.values(of: object, type)
+                    let values = try Self.values(of: object, objectKey, type)
                     answer = try shown(values, call, path, objectKey, reply.receipt)
                 } else {
                     answer = Answer(.noContent)
                 }
-                answer.headers[.minContext] = CausalContext(reply.receipt.floor(context)).text
+                answer.headers[.minContext] = CausalContext(reply.receipt.floor(context), of: objectKey).text
                 if key == nil {
                     answer.status = .created
                     answer.headers[.location] = path.path(key: name.readableBytesView)
@@ -75,11 +75,11 @@ extension Routes {
         let type = try bucketType(path.type)
         let limits = gateway.limits
         let parameters = try RequestParameters(query, n: type.n, limits: limits, isDelete: true)
-        let context = try call.headers.context(.vclock, limits: limits)
-        let condition = try Conditions(call.headers, limits: limits).ofWrite()
+        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
+        let context = try call.headers.context(.vclock, of: objectKey, limits: limits)
+        let condition = try Conditions(call.headers, key: objectKey, limits: limits).ofWrite()
         var options = parameters.options
         options.returnBody = false
-        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
         var reply = await gateway.perform(
             ClientRequest(key: objectKey, operation: .delete(context: context, condition: condition), options: options))
         if context == nil, call.headers.contains(.ifMatch), reply.result.failure?.code == .preconditionFailed {
@@ -91,11 +91,11 @@ extension Routes {
         return try receipted(receipt, call) { () throws(Problem) in
             switch reply.result {
             case .failed(let failure): throw Self.refused(failure, reply.receipt, condition)
-            case .object(let object) where object.siblings.isEmpty: throw Self.notFound(object)
+            case .object(let object) where object.siblings.isEmpty: throw Self.notFound(object, objectKey)
             case .object: throw Self.wrongReply("a delete")
             case .stored(let context, _):
                 var answer = Answer(.noContent)
-                answer.headers[.minContext] = CausalContext(reply.receipt.floor(context)).text
+                answer.headers[.minContext] = CausalContext(reply.receipt.floor(context), of: objectKey).text
                 return answer
             }
         }

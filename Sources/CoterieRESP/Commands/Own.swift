@@ -51,7 +51,8 @@ extension RESPClient {
     func getWithContext(_ arguments: Arguments) throws(RESPError) -> Step {
         read(arguments[1]) { (found) throws(RESPError) in
             let value = try Self.string(found.content)
-            return .answer(.array([.bulkOrNull(value), .string(CausalContext(found.context).text)]))
+            let context = CausalContext(found.context, of: Self.key(arguments[1]))
+            return .answer(.array([.bulkOrNull(value), .string(context.text)]))
         }
     }
 
@@ -61,7 +62,7 @@ extension RESPClient {
         guard arguments.count == 5, arguments.word(3) == "CONTEXT" else { throw .syntax }
         let context: VersionVector
         do throws(ContextError) {
-            context = try CausalContext(text: arguments.text(4)).vector
+            context = try CausalContext(text: arguments.text(4)).vector(for: Self.key(arguments[1]))
         } catch {
             throw .bad("CONTEXT: \(error)")
         }
@@ -97,7 +98,8 @@ extension RESPClient {
             let found = try Found(reply, on: self.node)
             let layout = self.node.layout
             let n = layout.bucketType(named: Self.place)?.n ?? 0
-            let group = layout.group(for: Self.key(arguments[1]), n: n)
+            let key = Self.key(arguments[1])
+            let group = layout.group(for: key, n: n)
             let owners = layout.preferenceList(for: group).primaries.map { layout.member($0)?.name ?? "\($0)" }
             let events = object.siblings.map { sibling in
                 let text = PayloadSummary(of: sibling, type: RedisUnion.name).text ?? "cannot be read"
@@ -110,7 +112,7 @@ extension RESPClient {
                     .string("ends"), found.until.map { .integer($0.milliseconds) } ?? .null,
                     .string("partition"), .integer(Int64(group.partition.rawValue)),
                     .string("owners"), .array(owners.map { .string($0) }), .string("events"), .array(events),
-                    .string("context"), .string(CausalContext(object.context).text),
+                    .string("context"), .string(CausalContext(object.context, of: key).text),
                 ]))
         }
     }

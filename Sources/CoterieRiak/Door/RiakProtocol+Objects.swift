@@ -11,14 +11,14 @@ import NIOCore
 extension RiakProtocol {
     func get(_ request: GetRequest) throws(RiakError) -> Step {
         let type = try type(request.bucket.type)
-        let known = try context(request.known)
-        let question = ClientRequest(
-            key: try request.bucket.key(request.key), operation: .get, options: request.options.resolved(for: type))
+        let key = try request.bucket.key(request.key)
+        let known = try context(request.known, of: key)
+        let question = ClientRequest(key: key, operation: .get, options: request.options.resolved(for: type))
         return .ask(question) { (reply) throws(RiakError) in
             let object = try Self.object(of: reply, type)
             // Of a replicated type only what is not there can be said.
             if !object.siblings.isEmpty { try Self.check(type) }
-            return try Self.answer(.get, object, type, withValues: !request.options.given.head) { out in
+            return try Self.answer(.get, object, key, type, withValues: !request.options.given.head) { out in
                 // Of a key that is not there only a delete that is still known is told, and only to who asks.
                 if object.siblings.isEmpty { return request.wantsDeleted && object.isMarker }
                 guard let known, known == object.context else { return true }
@@ -36,19 +36,18 @@ extension RiakProtocol {
         } catch {
             throw .bad(error.text)
         }
-        let context = try context(request.vclock)
         let generated = request.key == nil ? ByteBuffer(string: drawName()) : nil
+        let key = try request.bucket.key(request.key ?? generated)
+        let context = try context(request.vclock, of: key)
         let operation = Operation.put(content, context: context, condition: request.condition(context))
-        let question = ClientRequest(
-            key: try request.bucket.key(request.key ?? generated), operation: operation,
-            options: request.options.resolved(for: type))
+        let question = ClientRequest(key: key, operation: operation, options: request.options.resolved(for: type))
         return .ask(question) { (reply) throws(RiakError) in
             switch reply.result {
             case .failed(let failure): throw Self.error(failure, reply.receipt, isWrite: true, n: type.n)
             case .object: throw RiakError(.internalError, "a store was answered as a read")
             case .stored(_, let object):
                 let shown = request.options.given.returnBody ? object ?? CausalObject() : CausalObject()
-                return try Self.answer(.put, shown, type, withValues: !request.returnsHead) { out in
+                return try Self.answer(.put, shown, key, type, withValues: !request.returnsHead) { out in
                     if let generated { out.writeField(3, bytes: generated) }
                     return !shown.isEmpty
                 }
@@ -58,9 +57,10 @@ extension RiakProtocol {
 
     func delete(_ request: DeleteRequest) throws(RiakError) -> Step {
         let type = try type(request.bucket.type)
-        let context = try context(request.vclock)
+        let key = try request.bucket.key(request.key)
+        let context = try context(request.vclock, of: key)
         let question = ClientRequest(
-            key: try request.bucket.key(request.key), operation: .delete(context: context, condition: nil),
+            key: key, operation: .delete(context: context, condition: nil),
             options: request.options.resolved(for: type))
         return .ask(question) { (reply) throws(RiakError) in
             // A key that was not there is as good as deleted.
@@ -71,10 +71,16 @@ extension RiakProtocol {
         }
     }
 
-    /// What a client says it has seen; an empty one is none, as in Riak.
-    func context(_ bytes: ByteBuffer?) throws(RiakError) -> VersionVector? {
+    /// What a client says it has seen of the key; an empty context is none, as in Riak. It may be the text that HTTP gave:
+    /// Riak's Python client keeps a data type's context as it came, whichever protocol sends it next.
+    func context(_ bytes: ByteBuffer?, of key: ObjectKey) throws(RiakError) -> VersionVector? {
         guard let bytes, bytes.readableBytes > 0 else { return nil }
-        return try VersionVector(vclock: bytes, limits: node.limits)
+        do throws(ContextError) {
+            let limits = CausalContext.Limits(frameBytes: node.limits.maxFrameBytes)
+            return try CausalContext(bytesOrText: bytes, limits: limits).vector(for: key)
+        } catch {
+            throw .bad("vclock: \(error)")
+        }
     }
 
     /// A bucket type whose keys are stored values.
@@ -105,23 +111,23 @@ extension RiakProtocol {
     /// RpbGetResp or RpbPutResp: the contents, the context, and what `more` adds, which also says whether the object is
     /// shown at all.
     private static func answer(
-        _ code: RequestCode, _ object: CausalObject, _ type: BucketType, withValues: Bool,
+        _ code: RequestCode, _ object: CausalObject, _ key: ObjectKey, _ type: BucketType, withValues: Bool,
         _ more: (inout ByteBuffer) -> Bool
     ) throws(RiakError) -> Step {
         var body = ByteBuffer()
         if more(&body) {
-            let values: [StoredValue]
+            let stored: StoredValues
             do throws(RiakConventions.Refusal) {
-                values = try StoredValues(object, kind: type.kind).values
+                stored = try StoredValues(object, of: key, kind: type.kind)
             } catch {
                 throw RiakError(.corrupt, error.text)
             }
-            for value in values {
+            for value in stored.values {
                 body.writeField(1, expecting: value.content.bytes + 64) {
                     value.content.writeRiak(vtag: value.vtag, withValue: withValues, into: &$0)
                 }
             }
-            body.writeField(2, bytes: CausalContext(object.context).encoded())
+            body.writeField(2, bytes: stored.context.encoded())
         }
         return .answer(code) { $0.writeImmutableBuffer(body) }
     }

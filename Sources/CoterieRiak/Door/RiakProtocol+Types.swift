@@ -11,16 +11,15 @@ import NIOCore
 extension RiakProtocol {
     func fetch(_ request: FetchRequest) throws(RiakError) -> Step {
         let (bucketType, type) = try typedBucketType(request.bucket.type)
-        let question = ClientRequest(
-            key: try request.bucket.key(request.key), operation: .get,
-            options: request.options.resolved(for: bucketType))
+        let key = try request.bucket.key(request.key)
+        let question = ClientRequest(key: key, operation: .get, options: request.options.resolved(for: bucketType))
         return .ask(question) { (reply) throws(RiakError) in
             let object = try Self.object(of: reply, bucketType)
             var value = ByteBuffer(capacity: Step.usualBytes)
             if !object.siblings.isEmpty { try Self.write(object, type, field: 1, into: &value) }
             return .answer(.fetchTyped) {
                 if request.includesContext, !object.isEmpty {
-                    $0.writeField(1, bytes: CausalContext(object.context).encoded())
+                    $0.writeField(1, bytes: CausalContext(object.context, of: key).encoded())
                 }
                 $0.writePresent(2, varint: UInt64(type.rawValue))
                 if !object.siblings.isEmpty { $0.writeField(3, bytes: value) }
@@ -39,9 +38,9 @@ extension RiakProtocol {
         }
         let generated = request.key == nil ? ByteBuffer(string: drawName()) : nil
         let key = try request.bucket.key(request.key ?? generated)
-        let context = try context(request.context)
+        let context = try context(request.context, of: key)
         let then: @Sendable (ClientReply) throws(RiakError) -> Step = { (reply) throws(RiakError) in
-            try Self.updated(reply, request, bucketType, type, generated)
+            try Self.updated(reply, request, key, bucketType, type, generated)
         }
         let (encoded, options) = (operation.encoded, request.options.resolved(for: bucketType))
         let update: @Sendable (VersionVector?) -> Step = { context in
@@ -58,7 +57,7 @@ extension RiakProtocol {
 
     /// DtUpdateResp.
     private static func updated(
-        _ reply: ClientReply, _ request: UpdateRequest, _ bucketType: BucketType, _ type: RiakType,
+        _ reply: ClientReply, _ request: UpdateRequest, _ key: ObjectKey, _ bucketType: BucketType, _ type: RiakType,
         _ generated: ByteBuffer?
     ) throws(RiakError) -> Step {
         switch reply.result {
@@ -68,7 +67,9 @@ extension RiakProtocol {
             var body = ByteBuffer()
             if let generated { body.writeField(1, bytes: generated) }
             if request.options.given.returnBody, let object {
-                if request.includesContext { body.writeField(2, bytes: CausalContext(object.context).encoded()) }
+                if request.includesContext {
+                    body.writeField(2, bytes: CausalContext(object.context, of: key).encoded())
+                }
                 try write(object, type, field: 3, into: &body)
             }
             return .answer(.updateTyped) { $0.writeImmutableBuffer(body) }

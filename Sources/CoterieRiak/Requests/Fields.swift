@@ -1,6 +1,5 @@
 // What most requests have: a bucket with its type, quorums and the like, in the encodings that Riak chose.
 
-import CoterieCausality
 import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieRing
@@ -109,23 +108,5 @@ struct RiakBucket: Hashable, Sendable {
         guard let key else { throw .bad("the field key is missing") }
         guard key.readableBytes > 0 else { throw .bad("Key cannot be zero-length") }
         return ObjectKey(type: type, bucket: bucket, key: key)
-    }
-}
-
-extension VersionVector {
-    /// The context that a client sends back as a vclock: the bytes, or the base64 text that HTTP gave it. Riak's Python
-    /// client keeps a data type's context as it came, whichever protocol sends it next.
-    init(vclock bytes: ByteBuffer, limits: Limits) throws(RiakError) {
-        do throws(ContextError) {
-            let allowed = CausalContext.Limits(maximumEntries: .max, maximumBytes: limits.maxFrameBytes)
-            // The format version, 1, is "A" in base64.
-            if bytes.readableBytesView.first == UInt8(ascii: "A") {
-                self = try CausalContext(text: String(buffer: bytes), limits: allowed).vector
-            } else {
-                self = try CausalContext(decoding: bytes, limits: allowed).vector
-            }
-        } catch {
-            throw .bad("vclock: \(error)")
-        }
     }
 }
