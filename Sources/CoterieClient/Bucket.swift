@@ -74,6 +74,7 @@ public struct Bucket: Sendable {
                 "the value of \(object) has \(content.value.readableBytes) bytes, the limit is \(limits.maxValueBytes)")
         }
         let vector = try context?.vector(for: object)
+        let condition = try condition?.checked(for: object)
         return try await store(object, .put(content, context: vector, condition: condition), options)
     }
 
@@ -86,6 +87,7 @@ public struct Bucket: Sendable {
     ) async throws(CoterieError) -> Stored {
         let object = try objectKey(key)
         let vector = try context?.vector(for: object)
+        let condition = try condition?.checked(for: object)
         return try await store(object, .delete(context: vector, condition: condition), options)
     }
 

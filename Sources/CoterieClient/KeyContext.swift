@@ -40,5 +40,13 @@ public struct KeyContext: Hashable, Sendable, CustomStringConvertible {
 extension Condition {
     /// The key is exactly as it was when this context was read. Checked by a quorum read just before the write; not
     /// atomic against writes at the same time, which become siblings.
-    public static func unchanged(since context: KeyContext) -> Condition { .unmodified(context.vector) }
+    public static func unchanged(since context: KeyContext) -> Condition {
+        .unmodified(context.vector, of: context.key)
+    }
+
+    /// The condition, for a request of that key. One that holds the context of another key is refused.
+    func checked(for key: ObjectKey) throws(CoterieError) -> Condition {
+        guard case .unmodified(let vector, let own?) = self else { return self }
+        return .unmodified(try KeyContext(key: own, vector: vector).vector(for: key))
+    }
 }

@@ -249,7 +249,7 @@ struct LawWorld<T: Lawful> {
         } catch {
             switch error {
             case .behind: return .behind
-            case .refused, .demands: return .refused
+            case .refused, .unmet, .demands: return .refused
             case .malformed, .unknownType: throw LawFailure(.operation, "\(show(operation)): \(error)")
             }
         }

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
+import CoterieTypes
 
 /// The answer to one client request. One reference, as a `ClientRequest` is.
 public struct ClientReply: Hashable, Sendable {
@@ -68,6 +69,8 @@ public struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
     public var code: ErrorCode
     public var message: String
     public var outcome: Outcome
+    /// Set where a write was refused because its condition does not hold. Code decides by this, never by `message`.
+    public var unmet: UnmetCondition?
     /// Between nodes: the size of the stored object, if it exceeds the request's allowance; otherwise 0.
     package var storedBytes: UInt32 = 0
 
@@ -78,10 +81,11 @@ public struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
         case unknown = 2
     }
 
-    public init(_ code: ErrorCode, _ message: String, outcome: Outcome = .notApplied) {
+    public init(_ code: ErrorCode, _ message: String, outcome: Outcome = .notApplied, unmet: UnmetCondition? = nil) {
         self.code = code
         self.message = message
         self.outcome = outcome
+        self.unmet = unmet
     }
 
     public var description: String { "\(code): \(message)" }

@@ -118,8 +118,9 @@ public enum Condition: Hashable, Sendable {
     case absent
     /// There is a value (HTTP: `If-Match: *`).
     case present
-    /// The object's context is exactly this (Riak: `if_not_modified`).
-    case unmodified(VersionVector)
+    /// The object's context is exactly this (Riak: `if_not_modified`). `of` is the key that the context was read from: the Swift
+    /// client checks it, and does not send it.
+    indirect case unmodified(VersionVector, of: ObjectKey? = nil)
     /// There is a value, and each sibling has one of these vtags; or one of these is that of the context that several siblings
     /// have (HTTP: `If-Match`).
     case anyVtag([String])

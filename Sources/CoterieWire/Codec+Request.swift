@@ -218,7 +218,7 @@ extension Condition {
         switch self {
         case .absent: out.writePresent(1, bool: true)
         case .present: out.writePresent(2, bool: true)
-        case .unmodified(let vector): out.writeField(3, vector: vector)
+        case .unmodified(let vector, _): out.writeField(3, vector: vector)
         case .anyVtag(let vtags): out.writeField(4) { Self.encode(vtags, into: &$0) }
         case .noVtag(let vtags): out.writeField(5) { Self.encode(vtags, into: &$0) }
         case .unmodifiedSince(let time): out.writePresent(6, zigzag: time.milliseconds)

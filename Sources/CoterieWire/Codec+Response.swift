@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 extension Response {
@@ -92,6 +93,7 @@ extension Failure {
         out.writeField(1, varint: UInt64(code.rawValue))
         out.writeField(2, string: message)
         out.writeField(3, varint: UInt64(outcome.rawValue))
+        out.writeField(4, varint: UInt64(unmet?.rawValue ?? 0))
         out.writeField(14, varint: UInt64(storedBytes))
     }
 
@@ -103,6 +105,7 @@ extension Failure {
             case 1: code = try reader.errorCode()
             case 2: message = try reader.string()
             case 3: outcome = UInt8(exactly: try reader.varint()).flatMap(Outcome.init(rawValue:)) ?? .unknown
+            case 4: unmet = UInt8(exactly: try reader.varint()).flatMap(UnmetCondition.init(rawValue:))
             case 14: storedBytes = try reader.integer()
             default: try reader.skip()
             }

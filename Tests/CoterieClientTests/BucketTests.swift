@@ -58,11 +58,13 @@ import Testing
             let carts = client.bucket("carts")
             let alice = try await carts.put("alice", "milk").context
             let before = try await toys.counts()
-            for attempt in 0 ..< 3 {
+            for attempt in 0 ..< 5 {
                 let error = await #expect(throws: CoterieError.self) {
                     switch attempt {
                     case 0: try await carts.put("bob", "eggs", context: alice)
                     case 1: try await client.bucket("other").delete("alice", context: alice)
+                    case 2: try await carts.put("bob", "eggs", condition: .unchanged(since: alice))
+                    case 3: try await carts.delete("bob", condition: .unchanged(since: alice))
                     default: _ = try await carts.get("bob", atLeast: alice)
                     }
                 }

@@ -316,6 +316,9 @@ extension FakeNode {
             }
             return .success(event?.run.last)
         } catch {
+            if case .unmet(let unmet, let why) = error {
+                return .failure(Refusal(reply: failed(.operationRefused, why, unmet: unmet)))
+            }
             let isRefused = if case .refused = error { true } else { false }
             return .failure(Refusal(reply: failed(isRefused ? .operationRefused : .badOperation, "\(error)")))
         }
@@ -356,9 +359,10 @@ extension FakeNode {
             responders: responders, duration: .microseconds(412))
     }
 
-    private func failed(_ code: ErrorCode, _ message: String) -> ClientReply {
+    private func failed(_ code: ErrorCode, _ message: String, unmet: UnmetCondition? = nil) -> ClientReply {
         ClientReply(
-            result: .failed(Failure(code, message)), receipt: Receipt(coordinator: member, epoch: layout.epoch))
+            result: .failed(Failure(code, message, unmet: unmet)),
+            receipt: Receipt(coordinator: member, epoch: layout.epoch))
     }
 
     private static func write(
@@ -383,7 +387,7 @@ extension FakeNode {
         switch condition {
         case .absent: return object.siblings.isEmpty
         case .present: return !object.siblings.isEmpty
-        case .unmodified(let context): return object.context == context
+        case .unmodified(let context, _): return object.context == context
         case .anyVtag(let wanted): return !tags.isEmpty && tags.allSatisfy(wanted.contains)
         case .noVtag(let unwanted): return !tags.contains { unwanted.contains($0) }
         case .unmodifiedSince(let time): return times.allSatisfy { $0 <= time }

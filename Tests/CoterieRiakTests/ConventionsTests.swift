@@ -4,6 +4,7 @@ import CoterieCausality
 import CoterieFakeNode
 import CoteriePrimitives
 import CoterieRing
+import CoterieTypes
 import CoterieWire
 import NIOCore
 import Synchronization
@@ -75,8 +76,9 @@ struct ConventionsTests {
         #expect(try updateSet(1) { $0.writePresent(14, varint: code) }.code == 83 && lastOptions?.nodeConfirms == count)
     }
 
-    @Test(arguments: ["modified", "match_found", "notfound"]) func aFailedConditionIsOneWord(word: String) throws {
-        client.node.fake.state.withLock { $0.nextFailure = Failure(.preconditionFailed, "\(word): and why") }
+    @Test(arguments: [(UnmetCondition.modified, "modified"), (.present, "match_found"), (.absent, "notfound")])
+    func aFailedConditionIsOneWord(unmet: UnmetCondition, word: String) throws {
+        client.node.fake.state.withLock { $0.nextFailure = Failure(.preconditionFailed, "any text", unmet: unmet) }
         #expect(try Fields(try put { $0.writePresent(9, bool: true) }.body).text(1) == word)
     }
 

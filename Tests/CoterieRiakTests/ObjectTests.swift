@@ -3,6 +3,7 @@
 import CoterieFakeNode
 import CoteriePrimitives
 import CoterieRing
+import CoterieTypes
 import CoterieWire
 import NIOCore
 import Synchronization
@@ -72,7 +73,7 @@ struct ObjectTests {
         let client = try Conversation()
         _ = try client.ask(.put, put("milk"))
         client.node.fake.state.withLock {
-            $0.nextFailure = Failure(.preconditionFailed, "match_found: there is a value already")
+            $0.nextFailure = Failure(.preconditionFailed, "match_found: there is a value already", unmet: .present)
         }
         let refused = try client.ask(.put) {
             put("bread")(&$0)

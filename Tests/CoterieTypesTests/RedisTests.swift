@@ -34,7 +34,7 @@ import Testing
         #expect(try content(a) == .sortedSet([RedisScore("n", 1), RedisScore("m", 5)]))
         try a.perform(scores(7, [.greater, .present]))
         #expect(try content(a) == .sortedSet([RedisScore("n", 1), RedisScore("m", 7)]))
-        #expect(throws: TypeFault.refused(RedisUnion.Refusal.changed)) {
+        #expect(throws: TypeFault.unmet(.modified, RedisUnion.Refusal.changed)) {
             try a.perform(.guarded(.unchanged, .remove), seen: seen)
         }
         try a.perform(.guarded(.unchanged, .remove), seen: a.object.context)

@@ -161,7 +161,9 @@ struct RandomMessages {
         switch generator.below(3) {
         case 0: .object(object())
         case 1: .stored(context: vector(), object: maybe { $0.object() })
-        default: .failed(Failure(errorCode(), text(), outcome: flag() ? .unknown : .notApplied))
+        default:
+            .failed(
+                Failure(errorCode(), text(), outcome: flag() ? .unknown : .notApplied, unmet: flag() ? .modified : nil))
         }
     }
 

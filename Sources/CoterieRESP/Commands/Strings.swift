@@ -86,8 +86,8 @@ extension RESPClient {
 
     /// Whether the owner refused a write because of what was there, or was not.
     static func isUnmet(_ reply: ClientReply) -> Bool {
-        guard let failure = reply.result.failure, failure.code == .operationRefused else { return false }
-        return failure.message == RedisUnion.Refusal.present || failure.message == RedisUnion.Refusal.absent
+        let unmet = reply.result.failure?.unmet
+        return unmet == .present || unmet == .absent
     }
 
     func setnx(_ arguments: Arguments) throws(RESPError) -> Step {

@@ -267,9 +267,7 @@ extension RESPClient {
             }
             let request = self.writing(name, operation, seen: found.context)
             return .write(request) { (reply) throws(RESPError) in
-                if let failure = reply.result.failure, failure.message == RedisUnion.Refusal.changed,
-                    NIODeadline.now() < deadline
-                {
+                if reply.result.failure?.unmet == .modified, NIODeadline.now() < deadline {
                     return self.replace(name, selection, until: deadline, decide)
                 }
                 try Self.checkWritten(reply)

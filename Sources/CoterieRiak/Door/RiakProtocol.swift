@@ -139,11 +139,22 @@ struct RiakProtocol {
         let text = RiakConventions.text(of: failure, receipt, isWrite: isWrite)
         switch failure.code {
         case .nMismatch, .badQuorum: return RiakError(failure.code, "{n_val_violation,\(n)}: \(text)")
-        // Clients compare the whole message with `modified`, `match_found` or `notfound`, which the node's text begins with.
-        case .preconditionFailed: return RiakError(failure.code, String(failure.message.prefix { $0 != ":" }))
+        case .preconditionFailed: return RiakError(failure.code, failure.unmet?.riakWord ?? text)
         default:
             let outcome = failure.outcome == .unknown ? " (outcome unknown)" : ""
             return RiakError(failure.code, text + outcome)
+        }
+    }
+}
+
+extension UnmetCondition {
+    /// Riak's clients compare the whole error message with these words.
+    fileprivate var riakWord: String {
+        switch self {
+        case .present: "match_found"
+        case .absent: "notfound"
+        case .modified: "modified"
+        case .notModified: "not modified"
         }
     }
 }

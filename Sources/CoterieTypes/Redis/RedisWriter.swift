@@ -80,7 +80,7 @@ struct RedisWriter {
             if rule.contains(.unchanged), let observed = occasion.observed, !observed.descends(context),
                 !(rule.contains(.present) && hasAll(takenBy: operation))
             {
-                throw .refused(RedisUnion.Refusal.changed)
+                throw .unmet(.modified, RedisUnion.Refusal.changed)
             }
             switch operation {
             case .setFields(let pairs): try set(try allowed(pairs, rule, in: .hash), in: .hash)
@@ -180,8 +180,8 @@ struct RedisWriter {
         _ value: ByteBuffer, _ lifetime: RedisOperation.Lifetime, _ condition: RedisOperation.Condition
     ) throws(TypeFault) {
         switch condition {
-        case .absent where state.family != nil: throw .refused(RedisUnion.Refusal.present)
-        case .present where state.family == nil: throw .refused(RedisUnion.Refusal.absent)
+        case .absent where state.family != nil: throw .unmet(.present, RedisUnion.Refusal.present)
+        case .present where state.family == nil: throw .unmet(.absent, RedisUnion.Refusal.absent)
         default: break
         }
         var until: WallTime?
@@ -293,7 +293,7 @@ struct RedisWriter {
     }
 
     private mutating func setLifetime(_ until: WallTime?) throws(TypeFault) {
-        guard state.family != nil else { throw .refused(RedisUnion.Refusal.absent) }
+        guard state.family != nil else { throw .unmet(.absent, RedisUnion.Refusal.absent) }
         let ttl = RedisTTL(state)
         take {
             switch $0.entry {

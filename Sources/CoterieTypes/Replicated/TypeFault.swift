@@ -9,6 +9,8 @@ public enum TypeFault: Error, Hashable, Sendable {
     case malformed(String)
     /// The type does not allow the operation here and now: why, and what is allowed.
     case refused(String)
+    /// The operation has a condition, and it does not hold: how it failed, and the same for people.
+    case unmet(UnmetCondition, String)
     /// The operation acts on what its client saw, and this replica has not seen all of that: it must first take in an
     /// object that covers this context. (A part cannot be removed where it has not arrived: INV 8.)
     case behind(VersionVector)
@@ -16,6 +18,16 @@ public enum TypeFault: Error, Hashable, Sendable {
     case demands(String, [TypeDemand])
     /// No type of this name is registered; the names that are.
     case unknownType(String, known: [String])
+}
+
+/// How the condition of a write failed. The numbers travel between nodes, and are never reused.
+public enum UnmetCondition: UInt8, Hashable, Sendable, CaseIterable {
+    /// There is a value that the condition excludes.
+    case present = 1
+    case absent = 2
+    /// The key was written since the state that the condition names.
+    case modified = 3
+    case notModified = 4
 }
 
 /// An operation that a replica is asked for, so that another can perform its own.
@@ -34,7 +46,7 @@ public struct TypeDemand: Hashable, Sendable {
 extension TypeFault: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .malformed(let what), .refused(let what), .demands(let what, _): what
+        case .malformed(let what), .refused(let what), .unmet(_, let what), .demands(let what, _): what
         case .behind(let context): "the replica has not yet seen all that the client saw: \(context)"
         case .unknownType(let name, let known):
             "there is no type \"\(name)\"; known are: \(known.joined(separator: ", "))"
