@@ -6,32 +6,42 @@ import CoterieTypes
 import CoterieWire
 
 extension Condition {
-    /// Nil where it holds; else why not, in words that Riak's clients look for.
-    func unmet(by found: CausalObject) -> String? {
+    /// Nil where it holds; else why not.
+    func unmet(by found: CausalObject) -> Failure? {
         let vtags = found.siblings.map { vtag(of: $0.dot) }
         switch self {
         case .absent:
-            return found.siblings.isEmpty ? nil : "match_found: there is a value already"
+            return found.siblings.isEmpty ? nil : refusal(.present, "match_found: there is a value already")
         case .present:
-            return found.siblings.isEmpty ? "notfound: there is no value" : nil
-        case .unmodified(let context):
-            if found.siblings.isEmpty { return "notfound: there is no value" }
-            return found.context == context ? nil : "modified: the object's context is another one now"
+            return found.siblings.isEmpty ? refusal(.absent, "notfound: there is no value") : nil
+        case .unmodified(let context, _):
+            if found.siblings.isEmpty { return refusal(.absent, "notfound: there is no value") }
+            return found.context == context
+                ? nil : refusal(.modified, "modified: the object's context is another one now")
         case .anyVtag(let wanted):
             // Who names only some of the siblings has not seen the others, and would replace them.
             let isMet = !vtags.isEmpty && vtags.allSatisfy(wanted.contains)
             return isMet || (vtags.count > 1 && wanted.contains(vtag(ofContext: found.context)))
-                ? nil : "modified: not all siblings have a vtag that was asked for; there are: \(Self.list(vtags))"
+                ? nil
+                : refusal(
+                    .modified,
+                    "modified: not all siblings have a vtag that was asked for; there are: \(Self.list(vtags))")
         case .noVtag(let unwanted):
             return vtags.contains { unwanted.contains($0) }
-                ? "match_found: a sibling has a vtag that was excluded; there are: \(Self.list(vtags))" : nil
+                ? refusal(
+                    .present, "match_found: a sibling has a vtag that was excluded; there are: \(Self.list(vtags))")
+                : nil
         case .unmodifiedSince(let time):
             return Self.latest(found).map { $0 > time } == true
-                ? "modified: there is a value written after the time given" : nil
+                ? refusal(.modified, "modified: there is a value written after the time given") : nil
         case .modifiedSince(let time):
             return Self.latest(found).map { $0 <= time } == true
-                ? "not modified: no value was written after the time given" : nil
+                ? refusal(.notModified, "not modified: no value was written after the time given") : nil
         }
+    }
+
+    private func refusal(_ unmet: UnmetCondition, _ message: String) -> Failure {
+        Failure(.preconditionFailed, message, unmet: unmet)
     }
 
     /// Whether a write that brings no context replaces what it was compared with: a condition on a value that is

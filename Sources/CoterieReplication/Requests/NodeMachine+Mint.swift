@@ -158,6 +158,7 @@ extension NodeMachine {
             case .behind(let observed): return .behind(observed)
             case .demands(let why, let demands): return .demands(why, demands)
             case .refused(let why): throw Failure(.operationRefused, why)
+            case .unmet(let unmet, let why): throw Failure(.operationRefused, why, unmet: unmet)
             case .malformed, .unknownType: throw Failure(.badOperation, "\(error)")
             }
         }

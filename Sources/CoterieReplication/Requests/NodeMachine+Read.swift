@@ -250,7 +250,7 @@ extension NodeMachine {
         case .get: preconditionFailure("a get is not followed by a write")
         case .put(let content, let context, let condition):
             if let unmet = condition?.unmet(by: found) {
-                fail(coordination, machine, Failure(.preconditionFailed, unmet), now, &effects)
+                fail(coordination, machine, unmet, now, &effects)
                 end(slot, coordination)
                 return
             }
@@ -258,7 +258,7 @@ extension NodeMachine {
             coordination.request.operation = .put(content, context: observed, condition: nil)
         case .delete(let context, let condition):
             if let unmet = condition?.unmet(by: found) {
-                fail(coordination, machine, Failure(.preconditionFailed, unmet), now, &effects)
+                fail(coordination, machine, unmet, now, &effects)
                 end(slot, coordination)
                 return
             }

@@ -137,7 +137,7 @@ private struct ExpiryWorkload {
         switch reply?.result {
         case .stored(let context, _)?: story.context.merge(context)
         // The `DEL` came first.
-        case .failed(let failure)? where story.story == .deleted && failure.message == RedisUnion.Refusal.absent: break
+        case .failed(let failure)? where story.story == .deleted && failure.unmet == .absent: break
         default: story.isVoid = true
         }
         if let latest = story.steps.first?.acknowledgedBy, trueTime > latest { story.isVoid = true }
