@@ -8,6 +8,7 @@
 # make lab          quorums measured on five real nodes: lab-results/report.html (LAB_FLAGS)
 # make clean        removes build products, never a cluster's data
 #
+# make dev          the development tools, .build/release/coterie-dev
 # make check        lint, imports, house rules and links
 # make lint         swift-format and ruff, changing nothing
 # make format       formats the Swift sources
@@ -45,7 +46,7 @@ PRODUCTS := $(or $(SCRATCH),.build)
 # SwiftPM runs one build in a folder at a time. In another folder, the debug build can run beside the release build.
 DEBUG_SCRATCH ?= $(PRODUCTS)
 COTERIE := $(PRODUCTS)/release/coterie
-DEV := $(COTERIE) storage
+DEV := $(COTERIE)-dev
 SCRIPTS := Tests/Scripts
 NEED := $(SCRIPTS)/packages need
 ON_CLUSTER := $(SCRIPTS)/on-cluster $(COTERIE)
@@ -104,6 +105,9 @@ $(PRODUCTS)/jemalloc.o: $(JEMALLOC)
 
 release: toolchain $(ALLOCATOR)
 	$(COMPILE) --scratch-path $(PRODUCTS) $(RELEASE) --product coterie
+
+dev: release
+	$(COMPILE) --scratch-path $(PRODUCTS) $(RELEASE) --product coterie-dev
 
 dist: toolchain $(ALLOCATOR)
 	@$(NEED) redis-tools redis-server python3
@@ -179,7 +183,7 @@ endef
 test:
 	@$(SCRIPTS)/packages offer zlib1g-dev libjemalloc-dev curl redis-tools
 	@$(MAKE) --no-print-directory test-build
-	$(call all-tests,$(DEBUG_SCRATCH)/debug/coterie storage,100)
+	$(call all-tests,$(DEBUG_SCRATCH)/debug/coterie-dev,100)
 	@$(MAKE) --no-print-directory sim
 
 sim: release
@@ -188,7 +192,7 @@ sim: release
 	@$(COTERIE) sim laws --from $(FROM)
 	@$(SCRIPTS)/swarms $(COTERIE) $(FROM)
 
-soak: release test-build
+soak: dev test-build
 	$(call all-tests,$(DEV),1000,COTERIE_SEEDS=200)
 	@$(SCRIPTS)/swarms $(COTERIE) $(FROM) $(MINUTES)
 	@$(COTERIE) demo --keys 100000 --seconds 60
@@ -224,7 +228,7 @@ CONNECTIONS ?= 10000
 connections: release test-build
 	COTERIE_BINARY="$(abspath $(COTERIE))" COTERIE_CONNECTIONS=$(CONNECTIONS) $(TEST) --filter HostileClientTests
 
-trouble: release
+trouble: dev
 	@$(ON_CLUSTER) --nodes 5 --allow-faults -- $(DEV) trouble
 
 restarts: release
@@ -232,7 +236,7 @@ restarts: release
 	@python3 Tests/Benchmarks/restarts.py --coterie $(COTERIE) $(RESTARTS_FLAGS)
 
 # What remains must be constant: the open segment, and those that wait for a checkpoint.
-deletes: release
+deletes: dev
 	@$(ON_CLUSTER) --nodes 3 --durability os --storage-segment-bytes 8MiB --storage-checkpoint-bytes 8MiB \
 	    --replication-round-interval 1s --replication-markers-remembered 1000000 -- $(DEV) deletes --keys 1000000 --most 40000000
 
@@ -246,20 +250,20 @@ scale: release
 	@$(NEED) redis-tools redis-server gcc python3
 	@python3 Tests/Benchmarks/scale.py --coterie $(COTERIE) $(SCALE_FLAGS)
 
-parts: release
+parts: dev
 	@$(NEED) valgrind python3
-	@python3 Tests/Benchmarks/parts.py --coterie $(COTERIE) $(PARTS_FLAGS)
+	@python3 Tests/Benchmarks/parts.py --program $(DEV) $(PARTS_FLAGS)
 
 KEYS ?= 100000
 KILL ?= --kill
-rebalance: release
+rebalance: dev
 	@$(ON_CLUSTER) --nodes 5 --durability os -- $(DEV) rebalance --keys $(KEYS) --calm 60 $(KILL) $(REBALANCE_FLAGS)
 
 # Three nodes with three replicas have no fallbacks, so anti-entropy alone repairs.
 PRESENT ?= 100000
 CHANGED ?= 100000
-catch-up: release
+catch-up: dev
 	@$(ON_CLUSTER) --nodes 3 --durability os -- $(DEV) catch-up --present $(PRESENT) --changed $(CHANGED)
 
-collections: release
+collections: dev
 	@$(ON_CLUSTER) --nodes 3 -- $(DEV) collections

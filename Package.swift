@@ -11,6 +11,9 @@ let strict: [SwiftSetting] = [
 
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
+let http1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
+let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
+let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let embedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let containers: Target.Dependency = .product(name: "BasicContainers", package: "swift-collections")
@@ -60,6 +63,7 @@ let package = Package(
     platforms: [.macOS(.v15)],
     products: [
         .executable(name: "coterie", targets: ["coterie"]),
+        .executable(name: "coterie-dev", targets: ["CoterieDev"]),
         .library(name: "CoterieClient", targets: ["CoterieClient"]),
         .library(name: "CoterieTypes", targets: ["CoterieTypes"]),
         .library(name: "CoterieLaws", targets: ["CoterieLaws"]),
@@ -148,21 +152,44 @@ let package = Package(
                 nioCore, nioPosix, logging, tracing, deque,
                 .product(name: "Metrics", package: "swift-metrics"),
             ]),
+
+        // The command line, by audience.
         module(
-            "CommandLine",
+            "CommandSupport", uses: ["Primitives", "Ring", "Wire", "FileDisk", "HTTP", "Server"],
+            [nioCore, nioPosix, http1, argumentParser]),
+        module(
+            "DataCommands",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "HTTP", "Server", "Client", "CommandSupport"],
+            [nioCore, argumentParser]),
+        module(
+            "OperatingCommands",
+            uses: [
+                "Primitives", "Types", "Ring", "FileDisk", "Transport", "HTTP", "Server", "Client", "CommandSupport",
+                "DataCommands", "C_CCoterieSystem",
+            ], [nioCore, http1, logging, argumentParser]),
+        module(
+            "ExperimentCommands",
             uses: [
                 "Primitives", "Causality", "Types", "Laws", "Ring", "Wire", "Replication", "ClientMachine", "History",
-                "Simulation", "Lab", "Storage", "RESP", "Riak",
-                "FileDisk", "Transport", "HTTP", "Server", "Client",
-                "C_CCoterieSystem",
+                "Simulation", "Lab", "FileDisk", "Transport", "HTTP", "Riak", "RESP", "Server", "Client",
+                "CommandSupport", "DataCommands", "OperatingCommands", "C_CCoterieSystem",
             ],
-            [
-                nioCore, nioPosix, logging, deque, .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "Yams", package: "Yams"),
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "Histogram", package: "hdrhistogram-swift"),
-            ]),
-        .executableTarget(name: "coterie", dependencies: ["CoterieCommandLine"], swiftSettings: strict),
+            [nioCore, nioPosix, http1, deque, argumentParser, histogram, .product(name: "Yams", package: "Yams")]),
+        module(
+            "CommandLine",
+            uses: ["Server", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands"],
+            [argumentParser]),
+        .executableTarget(
+            name: "coterie", dependencies: ["CoterieCommandSupport", "CoterieCommandLine", argumentParser],
+            swiftSettings: strict),
+        .executableTarget(
+            name: "CoterieDev",
+            dependencies: [
+                "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRing", "CoterieWire", "CoterieStorage",
+                "CoterieReplication", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport", "CoterieHTTP",
+                "CoterieRiak", "CoterieRESP", "CoterieServer", "CoterieClient", "CoterieCommandSupport",
+                "CoterieOperatingCommands", "CoterieExperimentCommands", nioCore, nioPosix, argumentParser, histogram,
+            ], swiftSettings: strict),
 
         // How many seeds the random tests take.
         .target(name: "CoterieSeeds", path: "Tests/CoterieSeeds", swiftSettings: strict),
@@ -232,7 +259,7 @@ let package = Package(
             "CommandLine",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "History", "HTTP", "RESP", "Server", "Client",
-                "CommandLine", "Lab", "Simulation",
+                "Lab", "Simulation", "CommandSupport", "OperatingCommands", "ExperimentCommands", "CommandLine",
             ],
             [
                 nioCore, nioPosix, logging, tracing, inMemoryTracing, .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -241,7 +268,8 @@ let package = Package(
         tests(
             "DataCommand",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Wire", "Lab", "HTTP", "Server", "Client", "CommandLine",
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Lab", "HTTP", "Server", "Client", "CommandSupport",
+                "DataCommands", "OperatingCommands", "ExperimentCommands",
             ],
             [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
         tests(
@@ -256,7 +284,7 @@ let package = Package(
         tests(
             "Scenario",
             uses: [
-                "Primitives", "Ring", "Wire", "Replication", "History", "Simulation", "Server", "CommandLine", "Seeds",
+                "Primitives", "Ring", "Wire", "Replication", "History", "Simulation", "ExperimentCommands", "Seeds",
             ]),
         tests("Purity", uses: []),
     ]

@@ -1,16 +1,10 @@
 // The one command of the one binary.
 
 import ArgumentParser
+import CoterieDataCommands
+import CoterieExperimentCommands
+import CoterieOperatingCommands
 import CoterieServer
-import Foundation
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#elseif canImport(Darwin)
-    import Darwin
-#endif
 
 /// `coterie`.
 public struct CoterieCommand: AsyncParsableCommand {
@@ -36,62 +30,8 @@ public struct CoterieCommand: AsyncParsableCommand {
         version: CoterieVersion.current,
         subcommands: [ReferenceCommand.self],
         groupedSubcommands: [
-            CommandGroup(name: "Run a cluster", subcommands: [LocalCommand.self, ServeCommand.self]),
-            CommandGroup(
-                name: "Data",
-                subcommands: [
-                    PutCommand.self, GetCommand.self, DeleteCommand.self, CounterCommand.self, SetCommand.self,
-                    MapCommand.self, FlagCommand.self, RegisterCommand.self, MaxCommand.self, MinCommand.self,
-                    GrowOnlySetCommand.self, DistinctCountCommand.self, BoundedCounterCommand.self,
-                ]),
-            CommandGroup(
-                name: "Operate",
-                subcommands: [ClusterCommand.self, TypeCommand.self, RingCommand.self, ExplainCommand.self]),
-            CommandGroup(
-                name: "Experiment",
-                subcommands: [
-                    DemoCommand.self, CartCommand.self, BenchCommand.self, CheckCommand.self, HistoryCommand.self,
-                    LabCommand.self, SimCommand.self, ScenarioCommand.self, StorageCommand.self,
-                ]),
+            OperatingCommands.running, DataCommands.group, OperatingCommands.operating, ExperimentCommands.group,
         ])
 
     public init() {}
-
-    /// Parses the process's arguments, runs the command and ends the process with its exit code.
-    public static func runToExit() async -> Never {
-        // A reader that went away is an error of a write, not the end of the process.
-        signal(SIGPIPE, SIG_IGN)
-        do {
-            var command = try parseAsRoot()
-            if var asynchronous = command as? any AsyncParsableCommand {
-                try await asynchronous.run()
-            } else {
-                try command.run()
-            }
-            try Output.checkStandard()
-            Foundation.exit(ExitStatus.ok.rawValue)
-        } catch let failure as CommandFailure {
-            if !failure.message.isEmpty {
-                Output.error.line("\(Output.error.styled("coterie:", .bold, .red)) \(failure.message)")
-            }
-            Foundation.exit(failure.status.rawValue)
-        } catch is Interrupted {
-            Foundation.exit(ExitStatus.interrupted.rawValue)
-        } catch {
-            guard exitCode(for: error) != .success else { exit(withError: error) }
-            let lines = [fullMessage(for: error), formOfValue(refusedBy: error) ?? ""].filter { !$0.isEmpty }
-            for line in lines { Output.error.line(line) }
-            Foundation.exit(exitCode(for: error).rawValue)
-        }
-    }
-
-    /// How a value is written that the parser has refused, where it does not say so itself.
-    static func formOfValue(refusedBy error: any Error) -> String? {
-        let refusal = message(for: error)
-        guard refusal.contains("is invalid for") else { return nil }
-        return [
-            ("<time>", "A time is a whole number with a unit, such as 500ms, 10s, 2m or 1h."),
-            ("<size>", "A size is a whole number, alone or with a unit, such as 64KiB, 10MiB or 1GiB."),
-        ].first { refusal.contains($0.0) }?.1
-    }
 }

@@ -1,5 +1,7 @@
-// The binary: all of it is in CoterieCommandLine.
+// The binary: its commands are listed in CoterieCommandLine.
 
+import ArgumentParser
 import CoterieCommandLine
+import CoterieCommandSupport
 
 await CoterieCommand.runToExit()

@@ -25,11 +25,11 @@ MEASURES = ("instructions", *CALLS)
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--coterie", required=True, help="the optimised binary")
+    parser.add_argument("--program", required=True, help="the optimised coterie-dev")
     parser.add_argument("--renew", action="store_true", help="write what is counted into the budget")
     parser.add_argument("--json", action="store_true", help="one JSON object, for scripts")
     options = parser.parse_args()
-    counted = count(options.coterie)
+    counted = count(options.program)
     budget = json.loads(BUDGET.read_text()) if BUDGET.exists() else {}
     if options.json:
         print(json.dumps(counted))
@@ -63,7 +63,7 @@ def count(coterie):
     """Each part's measures for one operation."""
     with tempfile.TemporaryDirectory() as scratch:
         binary = for_valgrind(coterie, scratch)
-        listed = subprocess.run([binary, "storage", "parts", "--list"], check=True, capture_output=True, text=True)
+        listed = subprocess.run([binary, "parts", "--list"], check=True, capture_output=True, text=True)
         parts = [line.split("\t") for line in listed.stdout.splitlines()]
         # What comes before the loop is in both runs, and so in neither figure.
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
@@ -83,7 +83,7 @@ def profile(binary, name, times, path):
     """Instructions of the loop, and `CALLS` of the whole run."""
     command = [
         "valgrind", "--tool=callgrind", "--collect-atstart=no", "--toggle-collect=*measuredPart*",
-        "--compress-strings=no", f"--callgrind-out-file={path}", binary, "storage", "parts", "--only", name,
+        "--compress-strings=no", f"--callgrind-out-file={path}", binary, "parts", "--only", name,
         "--times", str(times),
     ]  # fmt: skip
     # Dictionaries are seeded alike, so that two runs do the same.

@@ -3,7 +3,7 @@
 import CoterieHTTP
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieOperatingCommands
 
 @Suite struct ArrivalsTests {
     private let start = ContinuousClock().now

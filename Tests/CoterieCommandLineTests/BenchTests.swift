@@ -6,7 +6,9 @@ import Foundation
 import NIOCore
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieExperimentCommands
+@testable import CoterieOperatingCommands
 
 @Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
 struct BenchTests {

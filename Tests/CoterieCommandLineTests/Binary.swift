@@ -4,7 +4,7 @@ import CoteriePrimitives
 import Foundation
 import Synchronization
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
 
 #if canImport(Glibc)
     import Glibc

@@ -8,7 +8,8 @@ import NIOCore
 import NIOPosix
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 /// Listens on loopback and answers each connection with fixed bytes once it has heard something.
 final class FixedAnswer: Sendable {

@@ -3,7 +3,7 @@
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieOperatingCommands
 
 @Suite(
     .serialized, .enabled(if: Binary.path != nil, "the binary was not built"),

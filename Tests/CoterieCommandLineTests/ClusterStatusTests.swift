@@ -6,7 +6,8 @@ import CoterieRing
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite struct ClusterStatusTests {
     private let output = Output(descriptor: 1, isTerminal: false, environment: [:])

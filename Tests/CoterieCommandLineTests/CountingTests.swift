@@ -8,7 +8,8 @@ import Foundation
 import Synchronization
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
 struct CountingTests {

@@ -6,7 +6,8 @@ import CoterieServer
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite struct DiscoveryTests {
     private func options(_ arguments: [String]) throws -> ClusterOptions { try ClusterOptions.parse(arguments) }

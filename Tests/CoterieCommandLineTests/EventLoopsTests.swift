@@ -7,7 +7,8 @@ import NIOCore
 import NIOPosix
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
 struct EventLoopsTests {

@@ -6,7 +6,7 @@ import CoterieServer
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieOperatingCommands
 
 /// One command of a page, and what the page says that it prints.
 private struct Example {

@@ -10,7 +10,9 @@ import Foundation
 import NIOCore
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieExperimentCommands
+@testable import CoterieOperatingCommands
 
 #if canImport(Glibc)
     import Glibc

@@ -5,7 +5,7 @@ import CoteriePrimitives
 import CoterieRing
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieOperatingCommands
 
 @Suite(.enabled(if: Binary.path != nil, "the binary was not built"))
 struct HandoverCrashTests {

@@ -4,6 +4,7 @@ import ArgumentParser
 import Testing
 
 @testable import CoterieCommandLine
+@testable import CoterieCommandSupport
 
 @Suite struct HelpTests {
     private static func all(_ command: any ParsableCommand.Type) -> [any ParsableCommand.Type] {

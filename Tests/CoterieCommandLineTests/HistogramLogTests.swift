@@ -3,7 +3,7 @@
 import CoterieLab
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieExperimentCommands
 
 @Suite struct HistogramLogTests {
     /// The library's own examples: values below 2,048 have a place each, above them 1,024 for each doubling.

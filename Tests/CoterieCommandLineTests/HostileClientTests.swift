@@ -11,7 +11,8 @@ import NIOCore
 import NIOPosix
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 /// A node of its own, with ports for everything.
 private struct Target {

@@ -6,7 +6,7 @@ import NIOCore
 import NIOHTTP1
 import Synchronization
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
 
 /// Keys with entries in an index, and what the cluster tells of them.
 final class IndexWatch: Sendable {

@@ -4,8 +4,6 @@ import CoterieLab
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
-
 @Suite(.enabled(if: Binary.path != nil, "the binary was not built")) struct LabTests {
     private func lab(_ words: String, in scratch: Scratch) async throws -> Ran {
         try await Binary.run(["lab"] + words.split(separator: " ").map(String.init), in: scratch)

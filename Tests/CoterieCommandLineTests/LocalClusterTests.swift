@@ -8,7 +8,8 @@ import Foundation
 import NIOCore
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 #if canImport(Glibc)
     import Glibc

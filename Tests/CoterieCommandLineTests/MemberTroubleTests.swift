@@ -5,7 +5,8 @@ import CoterieRing
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite(.serialized, .enabled(if: Binary.path != nil)) struct MemberTroubleTests {
     @discardableResult

@@ -5,7 +5,7 @@ import NIOCore
 import NIOPosix
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieExperimentCommands
 
 @Suite struct OpenLoopTests {
     /// Asks at a timer that is always overdue, until something is read or it has asked a thousand times.

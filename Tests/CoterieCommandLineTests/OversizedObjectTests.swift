@@ -6,7 +6,8 @@ import NIOCore
 import NIOHTTP1
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite(.enabled(if: Binary.path != nil, "the binary was not built"))
 struct OversizedObjectTests {

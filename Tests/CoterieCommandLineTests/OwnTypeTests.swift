@@ -14,7 +14,8 @@ import Logging
 import NIOCore
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 /// The longest text that was offered; of equally long ones the first by its bytes.
 private enum LongestText: ReplicatedType {

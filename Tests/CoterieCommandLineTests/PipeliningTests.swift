@@ -7,7 +7,8 @@ import NIOPosix
 import Synchronization
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieExperimentCommands
 
 @Suite struct PipeliningTests {
     /// What both ends have seen.

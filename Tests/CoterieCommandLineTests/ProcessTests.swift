@@ -5,7 +5,8 @@ import CoterieServer
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 #if canImport(Glibc)
     import Glibc

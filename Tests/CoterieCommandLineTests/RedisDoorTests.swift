@@ -6,7 +6,8 @@ import CoterieRing
 import NIOCore
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
 struct RedisDoorTests {

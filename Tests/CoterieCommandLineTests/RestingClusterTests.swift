@@ -6,7 +6,8 @@ import CoterieServer
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite struct RestingClusterTests {
     /// The cluster of three that was never started; something lies among the data of n1.

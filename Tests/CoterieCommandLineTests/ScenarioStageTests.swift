@@ -5,7 +5,9 @@ import CoterieServer
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieExperimentCommands
+@testable import CoterieOperatingCommands
 
 #if canImport(Glibc)
     import Glibc

@@ -2,7 +2,8 @@
 
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 extension Scratch {
     /// The one that `coterie local up` has made here.

@@ -3,7 +3,7 @@
 import CoteriePrimitives
 import Foundation
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
 
 /// A folder that goes when the test ends.
 final class Scratch: Sendable {

@@ -3,7 +3,8 @@
 import CoterieSimulation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieExperimentCommands
 
 @Suite struct SeedLineTests {
     private func line() throws -> SeedLine {

@@ -4,8 +4,6 @@ import CoterieServer
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
-
 @Suite(.enabled(if: Binary.path != nil, "the binary is not built")) struct SimTests {
     private struct Failure: Decodable {
         let seed: UInt64

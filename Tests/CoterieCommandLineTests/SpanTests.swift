@@ -11,7 +11,8 @@ import NIOHTTP1
 import Testing
 import Tracing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 @testable import CoterieServer
 
 @Suite(.serialized) struct SpanTests {

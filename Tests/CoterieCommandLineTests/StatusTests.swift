@@ -5,7 +5,8 @@ import CoterieServer
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite struct LocalStatusTests {
     private func status(_ name: String, count: Int, uptime: Int64 = 5_000) -> NodeStatus {

@@ -8,7 +8,8 @@ import NIOCore
 import NIOHTTP1
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite(.serialized) struct StoredDataTests {
     private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()

@@ -5,7 +5,8 @@ import Foundation
 import Logging
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 @Suite struct ColumnsTests {
     private let plain = Output(descriptor: 1, isTerminal: false, environment: [:])

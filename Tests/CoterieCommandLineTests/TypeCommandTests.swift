@@ -4,8 +4,6 @@ import CoteriePrimitives
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
-
 @Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
 struct TypeCommandTests {
     /// One command and what it does.

@@ -5,7 +5,8 @@ import CoterieLab
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieExperimentCommands
 
 @Suite struct UsersFilesTests {
     private let scratch: Scratch

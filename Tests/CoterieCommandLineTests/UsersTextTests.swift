@@ -5,8 +5,10 @@ import Foundation
 import Logging
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieExperimentCommands
 @testable import CoterieLab
+@testable import CoterieOperatingCommands
 
 @Suite struct UsersTextTests {
     private static let name = "a\u{1B}[31m\nb\u{9B}c\u{202E}d\u{2028}e\u{7F}"

@@ -6,7 +6,8 @@ import Foundation
 import NIOCore
 import NIOHTTP1
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieOperatingCommands
 
 #if canImport(Glibc)
     import Glibc

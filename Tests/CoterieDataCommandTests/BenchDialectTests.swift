@@ -6,7 +6,8 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieExperimentCommands
 
 @Suite struct BenchDialectTests {
     @Test(arguments: [1, 2, 7, 1_000]) func redisAnswersAreReadInPiecesOfAnySize(_ size: Int) throws {

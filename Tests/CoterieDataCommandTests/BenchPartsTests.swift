@@ -7,7 +7,8 @@ import CoterieWire
 import Foundation
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieExperimentCommands
 
 @Suite struct BenchPartsTests {
     @Test func zipfianRanksComeAsOftenAsTheLawSays() {

@@ -6,7 +6,8 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
+@testable import CoterieDataCommands
 
 @Suite struct DataTextTests {
     @Test func aPreviewIsOneShortLine() {

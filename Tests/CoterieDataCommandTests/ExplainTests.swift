@@ -6,8 +6,9 @@ import Foundation
 import NIOCore
 import Testing
 
-@testable import CoterieCommandLine
+@testable import CoterieCommandSupport
 @testable import CoterieHTTP
+@testable import CoterieOperatingCommands
 
 /// Three owners of one key, as `/admin/explain` would tell of them.
 private struct Owners {

@@ -1,6 +1,6 @@
 // What a person reads who wrote a scenario wrongly: the place, the name, what is allowed.
 
-import CoterieCommandLine
+import CoterieExperimentCommands
 import CoterieSimulation
 import Testing
 

@@ -1,6 +1,6 @@
 // What the tests of scenarios share: where the files are, and playing one.
 
-import CoterieCommandLine
+import CoterieExperimentCommands
 import CoterieHistory
 import CoterieSimulation
 import Foundation

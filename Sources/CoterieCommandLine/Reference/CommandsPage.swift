@@ -1,6 +1,8 @@
 // The manual's page of commands, made from the description of itself that the argument parser gives as JSON.
 
 import ArgumentParser
+import CoterieCommandSupport
+import CoterieDataCommands
 import Foundation
 
 /// docs/reference/commands.md.

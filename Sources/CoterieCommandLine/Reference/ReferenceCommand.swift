@@ -1,6 +1,7 @@
 // `coterie reference`: writes the manual's pages of settings and commands. A test keeps the committed pages equal to them.
 
 import ArgumentParser
+import CoterieCommandSupport
 
 struct ReferenceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,0 +1,86 @@
+// What `put`, `get` and `delete` have in common on the command line.
+
+import ArgumentParser
+import CoterieCommandSupport
+import CoteriePrimitives
+import CoterieRing
+import CoterieServer
+import CoterieWire
+
+/// The quorums and the patience of one request.
+package struct RequestFlags: ParsableArguments {
+    @Option(
+        name: .customLong("type"),
+        help: ArgumentHelp(
+            "The bucket type (default: default, or the one for the command's data type, such as counters).",
+            valueName: "type"))
+    var givenType: String?
+
+    package var type: String { givenType ?? "default" }
+
+    @Option(help: ArgumentHelp("Replicas that must answer a read: a number, one, quorum or all.", valueName: "quorum"))
+    var r: QuorumFlag?
+
+    @Option(help: ArgumentHelp("Replicas that must acknowledge a write.", valueName: "quorum"))
+    var w: QuorumFlag?
+
+    @Option(help: ArgumentHelp("Primaries that must answer a read.", valueName: "quorum"))
+    var pr: QuorumFlag?
+
+    @Option(help: ArgumentHelp("Primaries that must acknowledge a write.", valueName: "quorum"))
+    var pw: QuorumFlag?
+
+    @Option(help: ArgumentHelp("Owners that must have fsynced a write.", valueName: "quorum"))
+    var dw: QuorumFlag?
+
+    @Option(help: ArgumentHelp("Fail unless the bucket type has this many replicas.", valueName: "count"))
+    package var n: Int?
+
+    @Option(name: .long, help: ArgumentHelp("Distinct machines that must take part.", valueName: "count"))
+    var nodeConfirms: Int?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("The timeout: 500ms, 2s, 1m (default: 10s).", valueName: "time"))
+    package var timeout: TimeFlag?
+
+    @Flag(
+        name: .long, inversion: .prefixedNo, help: "Whether fallbacks count for unavailable owners (a sloppy quorum).")
+    var sloppy: Bool?
+
+    @Flag(name: .long, help: "Show the quorum requested and met, and which nodes answered.")
+    var receipt = false
+
+    @Flag(name: .long, help: "Print one JSON object.")
+    var json = false
+
+    package init() {}
+
+    package func validate() throws {
+        for (name, value) in [("n", n), ("node-confirms", nodeConfirms)] {
+            if let value, !LayoutLimits.replicas.contains(value) {
+                throw ValidationError(
+                    "--\(name) \(value): allowed are \(LayoutLimits.replicas.lowerBound) to "
+                        + "\(LayoutLimits.replicas.upperBound)")
+            }
+        }
+        if let timeout, timeout.span <= .zero || timeout.span > Limits().maxTimeout {
+            throw ValidationError(
+                "--timeout: allowed is more than 0, up to \(SettingText.text(of: Limits().maxTimeout))")
+        }
+    }
+
+    package var options: RequestOptions {
+        var options = RequestOptions()
+        options.r = r?.quorum
+        options.w = w?.quorum
+        options.pr = pr?.quorum
+        options.pw = pw?.quorum
+        options.dw = dw?.quorum
+        options.n = n
+        options.nodeConfirms = nodeConfirms
+        options.timeout = timeout?.span
+        options.sloppy = sloppy
+        return options
+    }
+}

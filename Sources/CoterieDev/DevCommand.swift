@@ -1,0 +1,24 @@
+// `coterie-dev`: the tools that make targets and tests use, and users do not.
+
+import ArgumentParser
+import CoterieCommandSupport
+import CoterieOperatingCommands
+
+struct DevCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "coterie-dev", abstract: "Tools for developing Coterie.",
+        groupedSubcommands: [
+            CommandGroup(name: "Profiling", subcommands: [PartsCommand.self]),
+            CommandGroup(name: "Crash test", subcommands: [CrashWriterCommand.self, CrashVerifyCommand.self]),
+            CommandGroup(
+                name: "Local cluster",
+                subcommands: [
+                    DeletesCommand.self, TroubleCommand.self, RebalanceCommand.self, CatchUpCommand.self,
+                    CollectionsCommand.self, OperatingCommands.serve,
+                ]),
+        ])
+}
+
+@main enum Dev {
+    static func main() async { await DevCommand.runToExit() }
+}

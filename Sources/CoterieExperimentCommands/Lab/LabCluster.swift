@@ -1,0 +1,139 @@
+// The cluster of a measurement: processes in a temporary directory, whose messages to each other may be made to take as long as those
+// of a production system.
+
+import CoterieClient
+import CoterieLab
+import CoterieOperatingCommands
+import CoteriePrimitives
+import CoterieRing
+import CoterieServer
+import CoterieTransport
+import NIOCore
+import NIOPosix
+
+/// Runs measurements on one cluster, each with a client of its own.
+struct LabCluster: Sendable {
+    let stage: DemoStage
+    let group: MultiThreadedEventLoopGroup
+    /// Of every message between nodes.
+    var delay: LinkDelay?
+    var faults: LabFaults?
+
+    private static let warming = TimeSpan.seconds(1)
+
+    /// Starts the nodes.
+    func start() async throws {
+        let cluster = stage.cluster
+        try await LocalStartup(cluster: cluster, output: .nowhere).start(cluster.members)
+        guard let delay else { return }
+        for member in cluster.members {
+            try await ClusterFaults(cluster: cluster).change(at: member) { table in
+                for other in cluster.members where other.name != member.name {
+                    table[FaultyLinkName(.to, .member(other.name))] = LinkFault(delay: delay)
+                }
+            }
+        }
+    }
+
+    /// Loads a fresh bucket and measures one setting on it. Ended early where the task is cancelled: what was measured until
+    /// then is returned.
+    func measure(_ setting: QuorumSetting, _ plan: LabPlan, bucket: String) async throws -> LabRecord {
+        let loop = group.next()
+        let seeds = stage.cluster.members.map(\.peer)
+        let clients = try await loop.submit {
+            (0 ..< 2).map { _ in
+                let client = LoopClient(seeds: seeds, settings: plan.clientSettings, eventLoop: loop)
+                client.start()
+                return client
+            }
+        }.get()
+        let worker = LabWorker(plan, setting, bucket: bucket, client: clients[0], reader: clients[1])
+        let result: Result<LabRecord, any Error>
+        do {
+            result = .success(try await measure(plan, worker, on: loop))
+        } catch {
+            result = .failure(error)
+        }
+        for client in clients { try await Self.close(client, on: loop) }
+        return try result.get()
+    }
+
+    private func measure(_ plan: LabPlan, _ worker: LabWorker, on loop: any EventLoop) async throws -> LabRecord {
+        _ = try await Self.outcome(of: worker, on: loop) { $0.load() }.get()
+        // What is asked first takes longer: connections are made, memory is fetched.
+        _ = try await Self.outcome(of: worker, on: loop) { $0.measure(for: Self.warming) }.get()
+        try Task.checkCancellation()
+        let before = await LabCounters(of: stage.cluster)
+        let play = try faults.map { try LabFaultPlay($0, on: stage.cluster, delay: delay, seed: plan.seed) }
+        let begin = ContinuousClock().now
+        let breaking = play.map { play in Task { try await play.run() } }
+        let measured = await Self.outcome(of: worker, on: loop) { $0.measure(for: plan.duration) }
+        breaking?.cancel()
+        let broken = await breaking?.result
+        await play?.close()
+        var record = try measured.get()
+        record.cost = await LabCounters(of: stage.cluster).cost(since: before, requests: record.requests)
+        record.faults = play?.noted(since: begin) ?? []
+        // Whoever is told to end does not wait until all is healed.
+        guard !Task.isCancelled else { return record }
+        if case .failure(let error) = broken, !(error is CancellationError) { throw error }
+        try await play?.heal()
+        if plan.keepsHistory || play != nil {
+            let end = try await Self.outcome(of: worker, on: loop) { $0.conclude() }.get()
+            (record.lost, record.history) = (end.lost, end.history)
+        }
+        return record
+    }
+
+    @inline(never)
+    private static func outcome(
+        of worker: LabWorker, on loop: any EventLoop,
+        _ phase: @escaping @Sendable (LabWorker) -> EventLoopFuture<LabRecord>
+    ) async -> Result<LabRecord, any Error> {
+        let running = loop.flatSubmit { phase(worker) }
+        return await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in running.whenComplete { continuation.resume(returning: $0) }
+            }
+        } onCancel: {
+            loop.execute { worker.stop() }
+        }
+    }
+
+    @inline(never)
+    private static func close(_ client: LoopClient, on loop: any EventLoop) async throws {
+        try await loop.flatSubmit {
+            let closed = loop.makePromise(of: Void.self)
+            client.close { closed.succeed() }
+            client.abort()
+            return closed.futureResult
+        }.get()
+    }
+
+    /// Ends all processes and removes their data.
+    func clear() async {
+        await stage.clear(keep: false)
+        try? await group.shutdownGracefully()
+    }
+}
+
+extension LinkDelay {
+    /// The same latency for the faults of links; nil for measured samples, which they do not know.
+    init?(_ latency: LatencyDistribution) {
+        switch latency {
+        case .constant(let value): self = .constant(value)
+        case .uniform(let from, let to): self = .uniform(from: from, to: to)
+        case .exponential(let mean): self = .exponential(mean: mean)
+        case .pareto(let scale, let shape): self = .pareto(scale: scale, shape: shape)
+        case .samples: return nil
+        case .sum(let one, let other):
+            guard let one = LinkDelay(one), let other = LinkDelay(other) else { return nil }
+            self = .sum(one, other)
+        case .mixture(let parts):
+            let delays = parts.compactMap { part in
+                LinkDelay(part.latency).map { LinkDelay.Part(weight: part.weight, delay: $0) }
+            }
+            guard delays.count == parts.count else { return nil }
+            self = .mixture(delays)
+        }
+    }
+}

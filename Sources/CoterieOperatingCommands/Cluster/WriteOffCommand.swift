@@ -1,0 +1,85 @@
+// `coterie cluster write-off`: records that are lost, and that no other owner can bring back.
+
+import ArgumentParser
+import CoterieCommandSupport
+import CoterieHTTP
+import CoterieServer
+import NIOCore
+import NIOHTTP1
+
+struct ClusterWriteOffCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "write-off", abstract: "List unrecoverable records, and optionally accept their loss.",
+        discussion: """
+            An unreadable record is restored from the other owners automatically. That fails if it was the only copy \
+            or two owners lost it: the key then returns errors, and can block tombstone collection. With \
+            --accept-loss what the other owners have takes its place, or nothing; all of them must answer. Writes and \
+            deletes that only the lost records had are then gone for ever. A node lists what it has found since its \
+            start, by reads and by its scrub.
+
+            Examples:
+              coterie cluster write-off                  what is lost, and where
+              coterie cluster write-off --accept-loss
+              coterie cluster write-off --node n3 --accept-loss
+            """)
+
+    @OptionGroup var cluster: ClusterOptions
+    @Flag(help: "Accept the loss of data that only these records had.") var acceptLoss = false
+    @Flag(help: "Print one JSON array.") var json = false
+
+    private struct Row: Encodable {
+        let node: String
+        let record: LostRecord
+        var isWrittenOff = false
+        /// Why it is not.
+        var refusal: String?
+    }
+
+    func run() async throws {
+        let known = try cluster.find()
+        var rows: [Row] = []
+        var silent: [String] = []
+        for (name, node) in try await known.chosenOrAll() {
+            guard let lost = try? await AdminClient(cluster: node).get("/admin/lost", as: [LostRecord].self).answer
+            else {
+                silent.append(name)
+                continue
+            }
+            for record in lost {
+                var row = Row(node: name, record: record)
+                if acceptLoss { try await writeOff(&row, at: node) }
+                rows.append(row)
+            }
+        }
+        if json { Output.standard.line(try JSONText.of(rows)) } else { show(rows, allHaveAnswered: silent.isEmpty) }
+        guard silent.isEmpty else {
+            throw CommandFailure(.unreachable, "no answer of \(silent.joined(separator: ", "))")
+        }
+        guard rows.allSatisfy({ $0.refusal == nil }) else { throw CommandFailure(.failed, "not all is written off") }
+    }
+
+    private func writeOff(_ row: inout Row, at node: KnownCluster) async throws {
+        do {
+            // Longer than the node waits for the other owners.
+            let client = AdminClient(cluster: node, timeout: .seconds(30))
+            _ = try await client.send(.DELETE, row.record.path, as: LostRecord.self)
+            row.isWrittenOff = true
+        } catch let refused as RefusedChange {
+            row.refusal = refused.failure.message
+        }
+    }
+
+    private func show(_ rows: [Row], allHaveAnswered: Bool) {
+        guard !rows.isEmpty else {
+            if allHaveAnswered { Output.standard.line("no record is known to be lost") }
+            return
+        }
+        var columns = Columns([("NODE", .left), ("TYPE", .left), ("BUCKET", .left), ("KEY", .left), ("STATE", .left)])
+        for row in rows {
+            let state = row.isWrittenOff ? "written off" : row.refusal.map { "stays lost: \($0)" } ?? "lost"
+            columns.add([row.node, row.record.type, row.record.bucket, row.record.key, state])
+        }
+        for line in columns.lines(on: .standard) { Output.standard.line(line) }
+        if !acceptLoss { Output.standard.line("\nto give up what only these records had, for ever, add --accept-loss") }
+    }
+}
