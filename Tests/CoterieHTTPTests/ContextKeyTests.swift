@@ -60,7 +60,7 @@ import Testing
 
     @Test func aContextOfFormatOneStillReplacesWhatItSaw() async throws {
         node.putConcurrently("b", "k", "old")
-        let headers = json + [.vclock: "AQEBASNFZ4mrze8AAZzNHVU="]
+        let headers: HTTPFields = json + [.vclock: "AQEBASNFZ4mrze8AAZzNHVU="]
         #expect(try await node.answer(.put, "/buckets/b/keys/k", headers, body: "new").status == .noContent)
         #expect(String(buffer: try await node.answer(.get, "/buckets/b/keys/k").body) == "new")
     }
