@@ -94,6 +94,14 @@ import Testing
     ])
     func whatIsNoDateIsNotRead(text: String) { #expect(HTTPDate.parse(text) == nil) }
 
+    @Test func everyMillisecondIsShownExactly() {
+        for millisecond in Int64(0) ..< 1000 {
+            let time = WallTime(milliseconds: 1_767_311_999_000 + millisecond)
+            #expect(HTTPDate.iso8601(time) == "2026-01-01T23:59:59.\(String(1000 + millisecond).dropFirst())Z")
+            #expect(HTTPDate.format(time) == "Thu, 01 Jan 2026 23:59:59 GMT")
+        }
+    }
+
     @Test func everySecondComesBackFromItsText() {
         for seed in UInt64(0) ..< 2000 {
             var generator = SeededGenerator(seed: seed)
