@@ -8,10 +8,9 @@ import NIOCore
 
 /// The long messages of one connection, oldest first.
 struct LongMessages {
-    private var waiting: [MessagePieces] = []
+    private var waiting: [(pieces: MessagePieces, bytes: Int)] = []
     /// Memory that they hold: each keeps all its bytes until its last piece has left.
     private(set) var bytes = 0
-    private var sizes: [Int] = []
 
     /// Others wait for one piece at most.
     private static let pieceBytes = 1 << 20
@@ -23,16 +22,14 @@ struct LongMessages {
     /// False, and nothing taken, where too much waits.
     mutating func add(_ pieces: MessagePieces, maxBacklogBytes: Int) -> Bool {
         guard isEmpty || bytes + pieces.remainingBytes <= Self.backlogs * maxBacklogBytes else { return false }
-        waiting.append(pieces)
-        sizes.append(pieces.remainingBytes)
+        waiting.append((pieces, pieces.remainingBytes))
         bytes += pieces.remainingBytes
         return true
     }
 
     mutating func writeNextPiece(into out: inout ByteBuffer, maxFrameBytes: Int) {
-        waiting[0].writeNext(into: &out, frameBytes: min(Self.pieceBytes, maxFrameBytes))
-        guard waiting[0].remainingBytes == 0 else { return }
-        waiting.removeFirst()
-        bytes -= sizes.removeFirst()
+        waiting[0].pieces.writeNext(into: &out, frameBytes: min(Self.pieceBytes, maxFrameBytes))
+        guard waiting[0].pieces.remainingBytes == 0 else { return }
+        bytes -= waiting.removeFirst().bytes
     }
 }
