@@ -121,26 +121,29 @@ let package = Package(
         // Shells: sockets, files, clocks.
         module("FileDisk", uses: ["Primitives", "Storage", "C_CCoterieSystem"], [nioCore]),
         module("Transport", uses: ["Primitives", "Ring", "Wire"], [nioCore, nioPosix, logging]),
+        module("Gateway", uses: ["Primitives", "Types", "Ring", "Wire", "Transport"], [nioCore, logging, deque]),
         module("RiakConventions", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
         module(
-            "HTTP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "RiakConventions"],
+            "HTTP",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "RiakConventions"],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"), deque,
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ]),
         module(
-            "Riak", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "RiakConventions"],
+            "Riak",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "RiakConventions"],
             [nioCore, nioPosix, logging, deque],
             exclude: ["riak.proto"]),
         module(
-            "RESP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
+            "RESP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway"],
             [nioCore, nioPosix, logging, deque]),
         module(
             "Server",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication", "Lab",
-                "FileDisk", "Transport", "HTTP", "Riak", "RESP", "C_CCoterieSystem",
+                "FileDisk", "Transport", "Gateway", "HTTP", "Riak", "RESP", "C_CCoterieSystem",
             ],
             [
                 nioCore, nioPosix, logging, tracing, deque,
@@ -216,20 +219,22 @@ let package = Package(
         tests(
             "Transport", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
             [nioCore, nioPosix, logging, embedded]),
-        // A node in memory, for the tests of doors.
+        tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
+        // A node in memory, for the tests of the protocols.
         .target(
             name: "CoterieFakeNode",
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRing", "CoterieWire",
-                "CoterieTransport", "CoterieHTTP", "CoterieSeeds", nioCore,
+                "CoterieTransport", "CoterieGateway", "CoterieHTTP", "CoterieSeeds", nioCore,
             ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
         tests(
             "Riak",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Riak", "FakeNode"],
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "Riak", "FakeNode"],
             [nioCore, logging, embedded],
             resources: [.copy("OtherClients"), .copy("PythonClient"), .copy("Transcripts")]),
         tests(
-            "RESP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "RESP", "FakeNode"],
+            "RESP",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "RESP", "FakeNode"],
             [nioCore, logging, embedded],
             resources: [.copy("Transcripts")]),
         tests(

@@ -15,7 +15,7 @@ package struct PropertiesJSON: Sendable {
 
     let type: BucketType
     /// nil for the properties of the type itself.
-    package let bucket: ByteBuffer?
+    let bucket: ByteBuffer?
 
     package init(type: BucketType, bucket: ByteBuffer?) {
         self.type = type

@@ -14,7 +14,7 @@ import NIOCore
 import NIOPosix
 import Synchronization
 
-/// One node: its store, its place in the cluster, its doors.
+/// One node: its store, its place in the cluster, its listeners.
 ///
 /// ```swift
 /// let node = try CoterieNode(settings: settings, logger: Logger(label: "coterie"))
@@ -103,14 +103,14 @@ public final class CoterieNode: Sendable {
             commitDelay: settings.replication.durability == .fsync ? settings.commitDelay : .zero,
             spans: RequestSpans(settings.activeTracer, node: member.name), logger: logger)
         core.whenDismissed = { [self] in Task { await self.stop() } }
-        let doors = BinaryDoors(before: core, settings: settings, logger: logger)
+        let listeners = BinaryListeners(core: core, settings: settings, logger: logger)
         do {
-            try await serve(core, network, doors)
+            try await serve(core, network, listeners)
         } catch {
-            await shutDown(core, network, doors, lanes, group)
+            await shutDown(core, network, listeners, lanes, group)
             throw error
         }
-        await shutDown(core, network, doors, lanes, group)
+        await shutDown(core, network, listeners, lanes, group)
     }
 
     /// The newest layout that is known here, and this node in it.
@@ -158,28 +158,28 @@ public final class CoterieNode: Sendable {
         }
     }
 
-    private func serve(_ core: NodeCore, _ network: Network, _ doors: BinaryDoors) async throws {
+    private func serve(_ core: NodeCore, _ network: Network, _ listeners: BinaryListeners) async throws {
         let member = core.member
         do {
             _ = try await network.eventLoop.flatSubmit { network.start(receiver: core) }.get()
         } catch let error as ListenError {
             throw NodeStartError.peerPort(error)
         }
-        let gateway = Gateway(settings: settings, core: core, network: network)
+        let gateway = HTTPGateway(settings: settings, core: core, network: network)
         let host = settings.listenHost ?? member.http.host
-        try await doors.open(host: host)
+        try await listeners.open(host: host)
         let announcer = LayoutAnnouncer(network)
         network.eventLoop.execute { announcer.begin() }
         defer { network.eventLoop.execute { announcer.end() } }
-        let door = HTTPDoor(
+        let http = HTTPListener(
             gateway: gateway, bind: Endpoint(host: host, port: member.http.port), settings: settings.http,
             tracer: settings.activeTracer, logger: logger)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             let (listening, isListening) = AsyncStream<Void>.makeStream()
             tasks.addTask {
                 do {
-                    try await door.run { _ in isListening.finish() }
-                } catch let error as HTTPDoorError {
+                    try await http.run { _ in isListening.finish() }
+                } catch let error as HTTPListenError {
                     throw NodeStartError.httpPort(error)
                 }
             }
@@ -190,7 +190,7 @@ public final class CoterieNode: Sendable {
                     core.start { [self] in announce(core) }
                 }
                 for await _ in stopping { break }
-                await doors.close()
+                await listeners.close()
                 await withCheckedContinuation { stopped in
                     core.eventLoop.execute { core.stop { stopped.resume() } }
                 }
@@ -215,17 +215,17 @@ public final class CoterieNode: Sendable {
     }
 
     private func shutDown(
-        _ core: NodeCore, _ network: Network, _ doors: BinaryDoors, _ lanes: DiskLanes,
+        _ core: NodeCore, _ network: Network, _ listeners: BinaryListeners, _ lanes: DiskLanes,
         _ group: MultiThreadedEventLoopGroup
     ) async {
-        await doors.close()
+        await listeners.close()
         try? await network.eventLoop.flatSubmit {
             core.cancelTimers()
             return network.shutdown()
         }.get()
         await lanes.stop()
         try? await group.shutdownGracefully()
-        await doors.shutDown()
+        await listeners.shutDown()
     }
 
     /// The layout that this store was created with or has learnt; it must be of this cluster.

@@ -30,7 +30,7 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     case locked(String)
     case store(StorageOpenError)
     case peerPort(ListenError)
-    case httpPort(HTTPDoorError)
+    case httpPort(HTTPListenError)
     case riakPort(ListenError)
     case respPort(ListenError)
     /// The store could not be written at the start.

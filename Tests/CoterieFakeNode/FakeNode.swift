@@ -1,7 +1,8 @@
 // A node in memory with the real semantics of causal objects, one copy of each key, and as many of its replicas
-// "reachable" as a test says: enough to reach every answer of the door without a cluster.
+// "reachable" as a test says: enough to reach every answer of a protocol without a cluster.
 
 import CoterieCausality
+import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
@@ -11,7 +12,7 @@ import CoterieWire
 import NIOCore
 import Synchronization
 
-package final class FakeNode: NodeGateway {
+package final class FakeNode: AdminGateway {
     package struct State {
         package var objects: [ObjectKey: CausalObject] = [:]
         package var overrides: [ByteBuffer: BucketProperties] = [:]
@@ -32,6 +33,8 @@ package final class FakeNode: NodeGateway {
         package var background = BackgroundRateDescription(operationsPerSecond: 50_000, bytesPerSecond: 64 << 20)
         /// Requests wait until this is called.
         package var gate: Gate?
+        /// What the node predicts.
+        package var freshness: FreshnessReport?
 
         package init() {}
     }
@@ -105,16 +108,30 @@ package final class FakeNode: NodeGateway {
 
     package var requests: [ClientRequest] { state.withLock { $0.requests } }
 
-    package func perform(_ request: ClientRequest) async -> ClientReply {
+    package var info: NodeInfo {
+        NodeInfo(
+            member: member, name: "n1", version: "0.0.0", limits: limits, types: types,
+            isDurable: state.withLock { $0.durability == "fsync" })
+    }
+
+    package var now: WallTime { state.withLock { WallTime(milliseconds: $0.clock) } }
+    package var isClockAgreed: Bool { true }
+
+    package func perform(
+        _ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) -> Bool {
         let gate = state.withLock { state in
             state.requests.append(request)
             return state.gate
         }
-        await gate?.wait()
-        return state.withLock { answer(request, &$0) }
+        Task {
+            await gate?.wait()
+            done(state.withLock { answer(request, &$0) })
+        }
+        return false
     }
 
-    /// The same, for a door that does not wait.
+    /// The same at once, for tests without threads.
     package func performNow(_ request: ClientRequest) -> ClientReply {
         state.withLock { state in
             state.requests.append(request)
@@ -122,7 +139,11 @@ package final class FakeNode: NodeGateway {
         }
     }
 
-    package func list(_ page: ListPage, until deadline: NIODeadline) async -> ListedPage.Status { listNow(page) }
+    package func list(
+        _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void
+    ) {
+        Task { done(listNow(page)) }
+    }
 
     /// All of a group at once.
     package func listNow(_ page: ListPage) -> ListedPage.Status {
@@ -154,34 +175,26 @@ package final class FakeNode: NodeGateway {
         objects.filter { ObjectKey.bucketPrefix(type: $0.key.type, bucket: $0.key.bucket) == bucket }
     }
 
-    package func properties(type: ByteBuffer, bucket: ByteBuffer?) async -> Result<BucketProperties, Failure> {
-        guard let known = layout.bucketType(named: type) else {
-            return .failure(Failure(.unknownBucketType, "no bucket type \(String(buffer: type))"))
+    package func properties(
+        bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void
+    ) {
+        let ofType = ObjectKey.bucketPrefix(type: ByteBuffer(string: type.name), bucket: ByteBuffer())
+        let overrides = state.withLock { $0.overrides }
+        let effective = [ofType, bucket].compactMap { overrides[$0] }.reduce(type.properties) {
+            $0.merging(overrides: $1)
         }
-        return state.withLock { state in
-            var effective = known.properties
-            if let own = state.overrides[Self.name(type, nil)] { effective = effective.merging(overrides: own) }
-            if bucket != nil, let own = state.overrides[Self.name(type, bucket)] {
-                effective = effective.merging(overrides: own)
-            }
-            return .success(effective)
-        }
+        done((effective, overrides[bucket] ?? BucketProperties()))
     }
 
-    package func overrides(type: ByteBuffer, bucket: ByteBuffer?) async -> BucketProperties {
-        state.withLock { $0.overrides[Self.name(type, bucket)] ?? BucketProperties() }
-    }
-
-    package func setProperties(_ properties: BucketProperties?, type: ByteBuffer, bucket: ByteBuffer?) async -> Failure?
-    {
-        state.withLock { state in
-            if let failure = state.nextFailure {
-                state.nextFailure = nil
-                return failure
-            }
-            state.overrides[Self.name(type, bucket)] = properties
-            return nil
+    package func setProperties(
+        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) {
+        let result: ClientResult = state.withLock { state in
+            if let failure = state.nextFailure.take() { return .failed(failure) }
+            state.overrides[bucket] = properties
+            return .stored(context: VersionVector(), object: nil)
         }
+        done(ClientReply(result: result, receipt: Receipt(coordinator: member, epoch: layout.epoch)))
     }
 
     package func stagedChanges() async -> [StagedChange] {
@@ -238,16 +251,14 @@ package final class FakeNode: NodeGateway {
             storage: ["keys": 1])
     }
 
+    package func freshness(n: Int) async -> FreshnessReport? { state.withLock { $0.freshness } }
+
     package var faults: (any FaultInjection)? { allowsFaults ? FakeFaults(node: self) : nil }
 
     private struct FakeFaults: FaultInjection {
         let node: FakeNode
         func table() async -> FaultTable { node.state.withLock { $0.faults } }
         func set(_ table: FaultTable) async { node.state.withLock { $0.faults = table } }
-    }
-
-    private static func name(_ type: ByteBuffer, _ bucket: ByteBuffer?) -> ByteBuffer {
-        ObjectKey.bucketPrefix(type: type, bucket: bucket ?? ByteBuffer())
     }
 }
 

@@ -8,7 +8,7 @@ import Testing
     private func exchange(
         _ line: String, _ headers: [String], node: FakeNode = FakeNode(), hosts: [String] = ["db.example.com"]
     ) async throws -> RawAnswer {
-        var settings = HTTPDoor.Settings()
+        var settings = HTTPListener.Settings()
         settings.allowedHosts = hosts
         settings.allowedOrigins = ["https://app.example.com"]
         return try await withDoor(node, settings: settings) { port in

@@ -77,7 +77,7 @@ import Testing
 
     @Test func bodiesThatTakeTooMuchTogetherAreRefusedUntilOthersAreDone() async throws {
         let node = FakeNode()
-        var settings = HTTPDoor.Settings()
+        var settings = HTTPListener.Settings()
         settings.maxBodyBytes = 1000
         let body = ByteBuffer(repeating: 120, count: 600)
         try await withDoor(node, settings: settings) { port in
@@ -157,7 +157,7 @@ import Testing
     @Test(arguments: ["PUT /buckets/b/keys/k", "GET /ping"])
     func aBodyThatDoesNotComeInTimeEndsTheConnection(line: String) async throws {
         let node = FakeNode()
-        var settings = HTTPDoor.Settings()
+        var settings = HTTPListener.Settings()
         settings.bodyTimeout = .milliseconds(60)
         try await withDoor(node, settings: settings) { port in
             try await RawConnection.with(port: port) { connection in
@@ -186,7 +186,7 @@ import Testing
     }
 
     @Test func aHeadThatDoesNotComeInTimeEndsTheConnection() async throws {
-        var settings = HTTPDoor.Settings()
+        var settings = HTTPListener.Settings()
         settings.idleTimeout = .milliseconds(200)
         try await withDoor(FakeNode(), settings: settings) { port in
             try await RawConnection.with(port: port) { connection in
@@ -200,7 +200,7 @@ import Testing
 
     @Test func headersHaveALimitThatManyLinksFitInto() async throws {
         let node = FakeNode()
-        var settings = HTTPDoor.Settings()
+        var settings = HTTPListener.Settings()
         settings.maxHeaderBytes = 64 << 10
         try await withDoor(node, settings: settings) { port in
             try await RawConnection.with(port: port) { connection in
@@ -230,7 +230,7 @@ import Testing
         let gate = Gate()
         node.state.withLock { $0.gate = gate }
         let (ports, port) = AsyncStream<Int>.makeStream()
-        let door = HTTPDoor(
+        let door = HTTPListener(
             gateway: node, bind: Endpoint(host: "127.0.0.1", port: 0),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let running = Task { try await door.run { port.yield($0.port) } }
@@ -252,7 +252,7 @@ import Testing
         let node = FakeNode()
         let gate = Gate()
         node.state.withLock { $0.gate = gate }
-        var settings = HTTPDoor.Settings()
+        var settings = HTTPListener.Settings()
         settings.stopTimeout = .milliseconds(50)
         try await withDoor(node, settings: settings) { port in
             // Left open: it ends with the door.
@@ -270,10 +270,10 @@ import Testing
 
     @Test func aPortThatIsTakenIsAClearError() async throws {
         try await withDoor(FakeNode()) { port in
-            let second = HTTPDoor(
+            let second = HTTPListener(
                 gateway: FakeNode(), bind: Endpoint(host: "127.0.0.1", port: port),
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-            let error = await #expect(throws: HTTPDoorError.self) { try await second.run() }
+            let error = await #expect(throws: HTTPListenError.self) { try await second.run() }
             #expect(error?.reason == .addressInUse)
             #expect(error?.description == "cannot serve HTTP at 127.0.0.1:\(port): another process listens there")
         }

@@ -202,7 +202,7 @@ private struct JSONWriter {
 
     @Test func noBytesStopTheDoor() async throws {
         let node = FakeNode()
-        var settings = HTTPDoor.Settings()
+        var settings = HTTPListener.Settings()
         settings.idleTimeout = .milliseconds(200)
         settings.bodyTimeout = .milliseconds(200)
         settings.lingerTimeout = .milliseconds(10)

@@ -153,12 +153,12 @@ extension String {
 
 /// Runs a door before `node` on a free port while `body` runs.
 func withDoor<Result: Sendable>(
-    _ node: FakeNode, settings: HTTPDoor.Settings = HTTPDoor.Settings(),
+    _ node: FakeNode, settings: HTTPListener.Settings = HTTPListener.Settings(),
     _ body: (_ port: Int) async throws -> Result
 ) async throws -> Result {
     let (ports, port) = AsyncStream<Int>.makeStream()
     let names = NameSource()
-    let door = HTTPDoor(
+    let door = HTTPListener(
         gateway: node, bind: Endpoint(host: "127.0.0.1", port: 0), settings: settings,
         group: MultiThreadedEventLoopGroup.singleton, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
         drawName: { names.next() })

@@ -102,6 +102,7 @@ enum Rules {
             ),
             ("CoterieTransport", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
             ("CoterieHTTP", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
+            ("CoterieGateway", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
             ("CoterieRiak", ["CoterieHTTP"]),
         ]
         for (from, targets) in never {

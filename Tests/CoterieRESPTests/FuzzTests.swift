@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test func damagedBytesEndTheirOwnConnectionAtMost() throws {
-        let node = NodeBehindDoor()
+        let node = ScriptedGateway()
         for seed in Fuzz.seeds(2_000) {
             let client = try Conversation(node) { $0.maxPipelined = 3 }
             var random = SeededGenerator(seed: seed)

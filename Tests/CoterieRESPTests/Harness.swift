@@ -1,6 +1,7 @@
-// A client's connection to the door, without sockets: bytes in, bytes out.
+// A client's connection, without sockets: bytes in, bytes out.
 
 import CoterieFakeNode
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRing
 import CoterieTransport
@@ -14,8 +15,8 @@ import Testing
 
 @testable import CoterieRESP
 
-/// The node behind the door. Its answers can be held back, and given in any order.
-final class NodeBehindDoor: RESPNode {
+/// A node for one connection. Its answers can be held back, and given in any order.
+final class ScriptedGateway: NodeGateway {
     let fake: FakeNode
     /// Answers leave in a later turn, as a node's do.
     private let waiting = Mutex<[@Sendable () -> Void]>([])
@@ -37,14 +38,12 @@ final class NodeBehindDoor: RESPNode {
 
     init(limits: Limits = Limits()) { fake = FakeNode(limits: limits) }
 
-    var name: String { "n1" }
-    var version: String { "0.0.0" }
+    var info: NodeInfo { fake.info }
     var layout: Layout { fake.layout }
-    var limits: Limits { fake.limits }
     var isClockAgreed: Bool { state.withLock { $0.isClockAgreed } }
     var now: WallTime { state.withLock { WallTime(milliseconds: $0.time) } }
 
-    func perform(_ request: ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void)
+    func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void)
         -> Bool
     {
         fake.state.withLock { $0.clock = now.milliseconds }
@@ -97,6 +96,16 @@ final class NodeBehindDoor: RESPNode {
         waiting.withLock { $0.append { done(status) } }
     }
 
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
+        fake.properties(bucket: bucket, of: type, done)
+    }
+
+    func setProperties(
+        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) {
+        fake.setProperties(properties, bucket: bucket, done)
+    }
+
     func change(_ change: (inout State) -> Void) { state.withLock { change(&$0) } }
     func pass(milliseconds: Int64) { change { $0.time += milliseconds } }
 
@@ -114,30 +123,31 @@ final class NodeBehindDoor: RESPNode {
 
 /// One connection.
 final class Conversation {
-    let node: NodeBehindDoor
+    let node: ScriptedGateway
     let channel: EmbeddedChannel
     let client: RESPClient
     private let roster: Roster
 
     /// - Parameter other: a connection of the same event loop.
     init(
-        _ node: NodeBehindDoor = NodeBehindDoor(), beside other: Conversation? = nil, held: ByteBudget? = nil,
-        _ change: (inout RESPDoor.Settings) -> Void = { _ in }
+        _ node: ScriptedGateway = ScriptedGateway(), beside other: Conversation? = nil, held: ByteBudget? = nil,
+        _ change: (inout RESPListener.Settings) -> Void = { _ in }
     ) throws {
         self.node = node
         let loop = other?.channel.embeddedEventLoop ?? EmbeddedEventLoop()
-        roster = other?.roster ?? Roster(before: node, on: loop)
-        var settings = RESPDoor.Settings()
+        roster = other?.roster ?? Roster(node: node, on: loop)
+        var settings = RESPListener.Settings()
         change(&settings)
         // What is drawn is always the first.
         client = RESPClient(
-            node: node, door: DoorFigures { 0 }, rankings: Rankings(limit: settings.rankingBytes), id: 7,
+            node: node, statistics: ListenerStatistics { 0 }, rankings: Rankings(limit: settings.rankingBytes), id: 7,
             address: "127.0.0.1:1"
         ) { _ in 0 }
         channel = EmbeddedChannel(
-            handler: RESPSession(
+            handler: RESPHandler(
                 client, roster: roster, settings: settings, held: held ?? ByteBudget(limit: node.limits.maxHeldBytes),
-                logger: Logger(label: "test")),
+                logger: Logger(label: "test")
+            ).session,
             loop: loop)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }

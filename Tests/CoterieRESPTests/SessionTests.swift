@@ -65,7 +65,7 @@ import Testing
     @Test func keysThatAreTooManyForOneAnswerCanBeCountedAndScanned() throws {
         var limits = Limits()
         limits.maxHeldBytes = 10_000
-        let client = try Conversation(NodeBehindDoor(limits: limits))
+        let client = try Conversation(ScriptedGateway(limits: limits))
         for number in 0 ..< 100 { _ = try client.say("SET k\(number) v\r\n") }
         #expect(try client.say("KEYS *\r\n").hasPrefix("-ERR too many keys for one answer: use SCAN"))
         #expect(try client.say("KEYS k1*\r\n").hasPrefix("*11\r\n"))
@@ -112,7 +112,7 @@ import Testing
     @Test func manyValuesThatAreTooLongTogetherAreRefused() throws {
         var limits = Limits()
         limits.maxHeldBytes = 1 << 20
-        let client = try Conversation(NodeBehindDoor(limits: limits))
+        let client = try Conversation(ScriptedGateway(limits: limits))
         _ = try client.say(Conversation.command(["SET", "a", String(repeating: "x", count: 100_000)]))
         #expect(try client.say("MGET a a a\r\n").hasPrefix("*3\r\n$100000\r\n"))
         let many = try client.say(Conversation.command(["MGET"] + Array(repeating: "a", count: 500)))

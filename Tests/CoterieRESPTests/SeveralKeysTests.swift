@@ -21,7 +21,7 @@ import Testing
     func setsOfUnlikeSizes(command: String, answer: String) throws {
         var limits = Limits()
         limits.maxHeldBytes = 1 << 20
-        let talk = try Conversation(NodeBehindDoor(limits: limits))
+        let talk = try Conversation(ScriptedGateway(limits: limits))
         _ = try talk.say(Conversation.command(["SADD", "many"] + (0 ..< 100).map { "m\($0)" }))
         _ = try talk.say("SADD few m7 x\r\nSET text 1\r\n")
         #expect(try talk.say(command + "\r\n").hasPrefix(answer))

@@ -66,15 +66,27 @@ struct ConnectionTests {
         #expect(client.node.fake.requests.count == 2)
     }
 
-    @Test func aKeyIsFreeOnceItIsAnsweredAndWhatHasNoneIsAlone() {
-        let keys = ["a", "b"].map { ObjectKey(type: "t", bucket: "b", key: $0) }
-        var queue = AnswerQueue()
-        queue.answer(queue.begin(nil), ByteBuffer())
-        #expect(!queue.admits(keys[0]))
-        _ = queue.next()
-        let tickets = keys.map { queue.begin($0) }
-        queue.answer(tickets[1], ByteBuffer())
-        #expect([keys[0], keys[1], nil].map(queue.admits) == [false, true, false])
+    @Test func aStreamKeepsItsPlaceAndWaitsForAClientThatDoesNotRead() throws {
+        let client = try Conversation()
+        let keys = (0 ..< 20).map { "k\($0)" }
+        for key in keys { client.node.fake.putConcurrently("b", key, "v") }
+        func setWritable(_ isWritable: Bool) {
+            client.channel.isWritable = isWritable
+            client.channel.pipeline.fireChannelWritabilityChanged()
+        }
+        // The channel fills up after the first page.
+        let channel = NIOLoopBound(client.channel, eventLoop: client.channel.eventLoop)
+        client.node.whenListing.withLock { $0 = { channel.value.isWritable = false } }
+        var burst = get("k0")
+        burst.writeImmutableBuffer(.request(.listKeys) { $0.text(1, "b") })
+        burst.writeImmutableBuffer(.request(.ping))
+        let early = try client.say(burst)
+        #expect(early.map(\.code) == [10, 18])
+        setWritable(true)
+        let late = try client.heard()
+        #expect(late.last?.code == 2 && late.dropLast().allSatisfy { $0.code == 18 })
+        let listed = try (early.dropFirst() + late.dropLast()).flatMap { try Fields($0.body).texts(1) }
+        #expect(listed.sorted() == keys.sorted())
     }
 
     @Test func aFrameThatIsTooLongIsAnsweredAndEndsTheConnection() throws {

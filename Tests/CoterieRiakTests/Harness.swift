@@ -1,7 +1,8 @@
-// A client's connection to the door, without sockets: bytes in, bytes out.
+// A client's connection, without sockets: bytes in, bytes out.
 
 import CoterieCausality
 import CoterieFakeNode
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRing
 import CoterieTransport
@@ -14,20 +15,23 @@ import Testing
 
 @testable import CoterieRiak
 
-/// The node behind the door. Its answers can be held back, and given in any order.
-final class NodeBehindDoor: RiakNode {
+/// A node for one connection. Its answers can be held back, and given in any order.
+final class ScriptedGateway: NodeGateway {
     let fake = FakeNode()
     private let held = Mutex<[@Sendable () -> Void]?>(nil)
     /// Called with the next request.
     let whenAsked = Mutex<(@Sendable () -> Void)?>(nil)
-    private let overrides = Mutex<[ByteBuffer: BucketProperties]>([:])
+    /// Called with the next page of a listing.
+    let whenListing = Mutex<(@Sendable () -> Void)?>(nil)
 
-    var name: String { "n1" }
+    var info: NodeInfo { fake.info }
     var layout: Layout { fake.layout }
-    var limits: Limits { fake.limits }
-    var isDurable: Bool { true }
+    var now: WallTime { fake.now }
+    var isClockAgreed: Bool { true }
 
-    func ask(_ request: ClientRequest, from client: ClientFlow, _ done: @escaping @Sendable (ClientReply) -> Void) {
+    func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void)
+        -> Bool
+    {
         whenAsked.withLock { $0.take() }?()
         let reply = fake.performNow(request)
         let isHeld = held.withLock { held in
@@ -35,6 +39,7 @@ final class NodeBehindDoor: RiakNode {
             return held != nil
         }
         if !isHeld { done(reply) }
+        return false
     }
 
     func hold() { held.withLock { $0 = [] } }
@@ -50,31 +55,29 @@ final class NodeBehindDoor: RiakNode {
 
     func list(
         _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void
-    ) { done(fake.listNow(page)) }
+    ) {
+        whenListing.withLock { $0.take() }?()
+        done(fake.listNow(page))
+    }
 
     func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
-        let overridden = overrides.withLock { $0[bucket] ?? BucketProperties() }
-        done((type.properties.merging(overrides: overridden), overridden))
+        fake.properties(bucket: bucket, of: type, done)
     }
 
     func setProperties(
         _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
     ) {
-        overrides.withLock { $0[bucket] = properties }
-        done(
-            ClientReply(
-                result: .stored(context: .init(), object: nil),
-                receipt: Receipt(coordinator: fake.member, epoch: layout.epoch)))
+        fake.setProperties(properties, bucket: bucket, done)
     }
 }
 
 /// One connection.
 final class Conversation {
-    let node = NodeBehindDoor()
+    let node = ScriptedGateway()
     let channel: EmbeddedChannel
 
-    init(_ change: (inout RiakDoor.Settings) -> Void = { _ in }) throws {
-        var settings = RiakDoor.Settings()
+    init(_ change: (inout RiakListener.Settings) -> Void = { _ in }) throws {
+        var settings = RiakListener.Settings()
         change(&settings)
         let names = Mutex(0)
         let conversation = RiakProtocol(
@@ -86,9 +89,11 @@ final class Conversation {
                 }
             })
         let loop = EmbeddedEventLoop()
-        let session = RiakSession(
-            conversation, settings: settings, held: ByteBudget(limit: node.limits.maxHeldBytes),
-            resting: YieldQueue(on: loop), logger: Logger(label: "test"))
+        let session = RiakHandler(
+            conversation, roster: Roster(node: node, on: loop), settings: settings,
+            held: ByteBudget(limit: node.limits.maxHeldBytes),
+            logger: Logger(label: "test")
+        ).session
         channel = EmbeddedChannel(handler: session, loop: loop)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
     }

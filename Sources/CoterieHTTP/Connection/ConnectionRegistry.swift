@@ -1,9 +1,9 @@
-// The door's open connections, so that they can be asked to end: each finishes the request it is in and closes.
+// The listener's open connections, so that they can be asked to end: each finishes the request it is in and closes.
 
 import NIOCore
 import Synchronization
 
-/// The connections of one door. Any thread.
+/// The connections of one listener. Any thread.
 final class ConnectionRegistry: Sendable {
     private struct State {
         var listener: (any Channel)?
@@ -17,10 +17,10 @@ final class ConnectionRegistry: Sendable {
 
     init(limit: Int) { self.limit = limit }
 
-    /// Whether the door takes no new requests.
+    /// Whether the listener takes no new requests.
     var isStopping: Bool { state.withLock { $0.isStopping } }
 
-    /// Remembers the listening channel; closes it at once where the door is stopping.
+    /// Remembers the listening channel; closes it at once where the listener is stopping.
     func listen(on channel: any Channel) {
         let isStopping = state.withLock { state in
             state.listener = channel
@@ -29,7 +29,7 @@ final class ConnectionRegistry: Sendable {
         if isStopping { channel.close(promise: nil) }
     }
 
-    /// Remembers a connection; asks it to end at once where the door is stopping.
+    /// Remembers a connection; asks it to end at once where the listener is stopping.
     /// - Returns: false if there is no room for it.
     func add(_ channel: any Channel) -> Bool {
         let (hasRoom, isStopping) = state.withLock { state in

@@ -1,6 +1,7 @@
 // A request as the routes see it, and the answering of all of them: which resource, which method, and the headers that
 // every answer has.
 
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieRing
@@ -35,9 +36,9 @@ struct Call: Sendable {
     }
 }
 
-/// All of the door but its sockets: takes calls, gives answers.
+/// The HTTP API without its sockets: takes calls, gives answers.
 struct Routes: Sendable {
-    let gateway: any NodeGateway
+    let gateway: any AdminGateway
     /// Draws a name of 22 base62 characters: a generated key, a boundary.
     let drawName: @Sendable () -> String
     var sites = TrustedSites()
@@ -59,7 +60,7 @@ struct Routes: Sendable {
             answer.headers[.xContentTypeOptions] = "nosniff"
         }
         if !answer.headers.contains(.receipt) {
-            answer.headers[.receipt] = ReceiptText(layout: gateway.layout).local(gateway.member)
+            answer.headers[.receipt] = ReceiptText(layout: gateway.layout).local(gateway.info.member)
         }
         return answer
     }

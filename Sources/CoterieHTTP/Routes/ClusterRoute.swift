@@ -1,6 +1,7 @@
 // Changes of the cluster: `/admin/staged`, `/admin/plan`, `/admin/commit`, `/admin/abort`, `/admin/types`, `/admin/recover`,
 // `/admin/lost`, `/admin/background`.
 
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieRing
@@ -55,7 +56,7 @@ extension Routes {
         let status = await gateway.status()
         let absent = AbsentMembers(status)
         let plan = try plan(staged, query, absent)
-        let slots = plan.before.owners.count { $0 == gateway.member }
+        let slots = plan.before.owners.count { $0 == gateway.info.member }
         let sizes = status.storage["live_bytes"].flatMap { bytes in
             status.background.map { PlanSizes(bytesPerSlot: bytes / max(slots, 1), bytesPerSecond: $0.bytesPerSecond) }
         }
@@ -94,11 +95,11 @@ extension Routes {
 
     func createType(_ call: Call) async throws -> Answer {
         let wanted = try await body(of: call, as: BucketTypeDescription.self)
-        guard gateway.types.names.contains(wanted.type) else {
+        guard gateway.info.types.names.contains(wanted.type) else {
             throw Problem.bad(
                 "there is no type \"\(printable(wanted.type))\""
-                    + NearestName.suggestion(for: wanted.type, among: gateway.types.names)
-                    + " (there are \(gateway.types.names.joined(separator: ", ")))")
+                    + NearestName.suggestion(for: wanted.type, among: gateway.info.types.names)
+                    + " (there are \(gateway.info.types.names.joined(separator: ", ")))")
         }
         let layout = gateway.layout
         let type = BucketType(

@@ -1,6 +1,7 @@
 // GET, POST and DELETE of a key of a replicated type, with Riak's conventions for data types.
 
 import CoterieCausality
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieRing
@@ -25,7 +26,7 @@ extension Routes {
                     + "values, which are at …/keys/KEY; GET /admin/layout lists the bucket types")
         }
         do {
-            return (type, try gateway.types[type.kind.rawValue])
+            return (type, try gateway.info.types[type.kind.rawValue])
         } catch {
             throw Problem(.internalServerError, ErrorCode.internalError.description, "\(error)")
         }

@@ -1,6 +1,7 @@
 // `GET /admin/explain?type=&bucket=&key=`: this node's replica of one key, event by event.
 
 import CoterieCausality
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRing
 import CoterieTypes
@@ -14,15 +15,15 @@ extension Routes {
         let kind = bucketType.kind.rawValue
         let type: AnyReplicatedType
         do {
-            type = try gateway.types[kind]
+            type = try gateway.info.types[kind]
         } catch {
             throw Problem(.internalServerError, ErrorCode.internalError.description, "\(error)")
         }
         let view = await gateway.replica(of: key)
         var report = ReplicaReport(
-            node: layout.member(gateway.member)?.name ?? "\(gateway.member)", epoch: layout.epoch.rawValue,
+            node: layout.member(gateway.info.member)?.name ?? "\(gateway.info.member)", epoch: layout.epoch.rawValue,
             bucketType: bucketType.name, datatype: kind, key: key,
-            isOwner: layout.isOwner(gateway.member, of: layout.group(for: key, n: bucketType.n)))
+            isOwner: layout.isOwner(gateway.info.member, of: layout.group(for: key, n: bucketType.n)))
         switch view.object {
         case .success(let object): report.describe(object, of: key, as: type, layout)
         case .failure(let failure): report.failure = "\(failure.code): \(failure.message)"

@@ -1,5 +1,6 @@
 // GET, PUT and DELETE of `/admin/faults`. Where faults are not allowed there is no such path.
 
+import CoterieGateway
 import CoterieRiakConventions
 import CoterieRing
 import CoterieTransport
@@ -28,10 +29,10 @@ extension Routes {
         } catch {
             throw Problem.bad("\(error)")
         }
-        let others = gateway.layout.members.filter { $0.number != gateway.member }.map(\.name)
+        let others = gateway.layout.members.filter { $0.number != gateway.info.member }.map(\.name)
         for rule in table.rules {
             guard case .member(let name) = rule.link.peer, !others.contains(name) else { continue }
-            let own = gateway.layout.member(gateway.member)?.name == name
+            let own = gateway.layout.member(gateway.info.member)?.name == name
             throw Problem.bad(
                 "\(own ? "\(name) is this node itself" : "there is no member \"\(printable(name))\""); "
                     + "the ends of its links are \(others.joined(separator: ", ")) and clients")

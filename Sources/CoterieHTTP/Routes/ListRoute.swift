@@ -1,6 +1,7 @@
 // Lists of buckets and keys, and questions to secondary indexes. All of them ask every partition: their cost grows with what
 // the cluster holds of the bucket, not with what they answer. A name that is not UTF-8 is listed as `{"base64":"…"}`.
 
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieRing

@@ -4,6 +4,7 @@
 // Content-Length among them, which a read that leaves the values out could not tell.
 
 import CoterieCausality
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieRing

@@ -5,6 +5,7 @@
 // reads (read-your-writes) and replaces nothing.
 
 import CoterieCausality
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieRing

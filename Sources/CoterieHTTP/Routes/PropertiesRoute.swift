@@ -1,5 +1,7 @@
 // GET, PUT and DELETE of a bucket's properties, GET and PUT of a bucket type's.
 
+import CoterieGateway
+import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieRing
 import CoterieWire
@@ -10,22 +12,28 @@ extension Routes {
     private static let bodyLimit = Call.BodyLimit(bytes: 64 << 10, what: "the properties", name: "of a properties body")
 
     func properties(_ call: Call, type name: ByteBuffer, bucket: ByteBuffer?) async throws -> Answer {
-        let form = PropertiesJSON(type: try bucketType(name), bucket: bucket)
+        let type = try bucketType(name)
+        let form = PropertiesJSON(type: type, bucket: bucket)
+        let prefix = ObjectKey.bucketPrefix(type: name, bucket: bucket ?? ByteBuffer())
+        var changed: BucketProperties?
         switch call.method {
-        case .put: return try await setProperties(call, form, name)
-        case .delete:
-            if let failure = await gateway.setProperties(nil, type: name, bucket: bucket) {
-                throw Problem(failure, receipt: nil, kind: .write)
-            }
-            return Answer(.noContent)
+        case .put:
+            let members = try await sentProperties(call)
+            // As set, not as effective: a value stays set when the type comes to have the same one, or had it already.
+            let overridden = await gateway.properties(bucket: prefix, of: type).overridden
+            do { changed = try form.apply(members, to: overridden) } catch { throw Problem.bad(error.text) }
+        case .delete: break
         default:
-            let effective = try await effectiveProperties(name, bucket)
-            let isDurable = await gateway.status().durability == "fsync"
-            return Answer(.ok, json: ["props": form.members(effective, isDurable: isDurable)])
+            let effective = await gateway.properties(bucket: prefix, of: type).effective
+            return Answer(.ok, json: ["props": form.members(effective, isDurable: gateway.info.isDurable)])
         }
+        if let failure = await gateway.setProperties(changed, bucket: prefix) {
+            throw Problem(failure, receipt: nil, kind: .write)
+        }
+        return Answer(.noContent)
     }
 
-    private func setProperties(_ call: Call, _ form: PropertiesJSON, _ name: ByteBuffer) async throws -> Answer {
+    private func sentProperties(_ call: Call) async throws -> [String: JSONValue] {
         let sent = call.headers[.contentType] ?? ""
         guard MediaType(parsing: sent)?.essence == "application/json" else {
             throw Problem(
@@ -33,24 +41,7 @@ extension Routes {
                 "properties are sent with Content-Type: application/json, "
                     + (sent.isEmpty ? "and there is none" : "not \"\(printable(sent))\""))
         }
-        let members = try Self.members(try await call.body(Self.bodyLimit))
-        // As set, not as effective: a value stays set when the type comes to have the same one, or had it already.
-        let overrides = await gateway.overrides(type: name, bucket: form.bucket)
-        let changed: BucketProperties
-        do { changed = try form.apply(members, to: overrides) } catch { throw Problem.bad(error.text) }
-        if let failure = await gateway.setProperties(changed, type: name, bucket: form.bucket) {
-            throw Problem(failure, receipt: nil, kind: .write)
-        }
-        return Answer(.noContent)
-    }
-
-    private func effectiveProperties(_ type: ByteBuffer, _ bucket: ByteBuffer?) async throws(Problem)
-        -> BucketProperties
-    {
-        switch await gateway.properties(type: type, bucket: bucket) {
-        case .success(let properties): return properties
-        case .failure(let failure): throw Problem(failure, receipt: nil, kind: .read)
-        }
+        return try Self.members(try await call.body(Self.bodyLimit))
     }
 
     /// The members of `{"props":{…}}`.

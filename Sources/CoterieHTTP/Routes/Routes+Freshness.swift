@@ -1,6 +1,7 @@
 // What stands behind a receipt where a request asks for it with `freshness=true`: how likely a read is stale with the quorums that
 // were asked for, and after which time 99.9 % of reads are fresh.
 
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
@@ -24,9 +25,11 @@ extension Routes {
     private func forecast(
         _ asked: AskedQuorum, _ kind: RequestKind, _ path: BucketPath
     ) async -> FreshnessReport.Forecast? {
-        guard let report = await gateway.freshness(n: asked.n),
-            case .success(let properties) = await gateway.properties(type: path.type, bucket: path.bucket)
-        else { return nil }
+        guard let report = await gateway.freshness(n: asked.n), let type = try? bucketType(path.type) else {
+            return nil
+        }
+        let bucket = ObjectKey.bucketPrefix(type: path.type, bucket: path.bucket)
+        let properties = await gateway.properties(bucket: bucket, of: type).effective
         let other = ((kind == .read ? properties.w : properties.r) ?? .quorum).resolved(n: asked.n)
         let (r, w) = kind == .read ? (asked.quorum, other) : (other, asked.quorum)
         // An answer takes at least one replica.

@@ -1,6 +1,7 @@
 // `GET /stats`: Riak's names for what Riak's clients and dashboards look for, and under `coterie` all that the node
 // says of itself, with the limits and defaults that hold at every door.
 
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieRing

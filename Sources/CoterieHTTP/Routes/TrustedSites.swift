@@ -15,7 +15,7 @@ struct TrustedSites: Sendable {
     private let origins: [Origin]
     private let listenHost: String?
 
-    init(_ settings: HTTPDoor.Settings = HTTPDoor.Settings(), listenHost: String? = nil) {
+    init(_ settings: HTTPListener.Settings = HTTPListener.Settings(), listenHost: String? = nil) {
         hosts = settings.allowedHosts.compactMap { Authority(parsing: $0) }
         allowsAnyHost = settings.allowedHosts.contains("*")
         origins = settings.allowedOrigins.compactMap { Origin(parsing: $0) }

@@ -7,17 +7,21 @@ extension Command {
         .init("GET", "key", .string, "The value of a string", RESPClient.get),
         .init(
             "SET", "key value [NX|XX] [GET] [EX seconds|PX milliseconds|EXAT time|PXAT time|KEEPTTL]", .string,
-            writes: true, "Assigns a string, whatever the key was", RESPClient.set),
+            writes: true, setsTTL: { SetOptions.giveTime($0, from: 3) }, "Assigns a string, whatever the key was",
+            RESPClient.set),
         .init("SETNX", "key value", .string, writes: true, "Assigns a string where there is no key", RESPClient.setnx),
-        .init("SETEX", "key seconds value", .string, writes: true, "Assigns a string that ends", RESPClient.setex),
         .init(
-            "PSETEX", "key milliseconds value", .string, writes: true, "Assigns a string that ends", RESPClient.psetex),
+            "SETEX", "key seconds value", .string, writes: true, setsTTL: { _ in true }, "Assigns a string that ends",
+            RESPClient.setex),
+        .init(
+            "PSETEX", "key milliseconds value", .string, writes: true, setsTTL: { _ in true },
+            "Assigns a string that ends", RESPClient.psetex),
         .init(
             "GETSET", "key value", .string, writes: true, "Assigns a string and tells the old one", RESPClient.getset),
         .init("GETDEL", "key", .string, writes: true, "Tells a string and removes it", RESPClient.getdel),
         .init(
             "GETEX", "key [EX seconds|PX milliseconds|EXAT time|PXAT time|PERSIST]", .string, writes: true,
-            "Tells a string and sets when it ends", RESPClient.getex),
+            setsTTL: { SetOptions.giveTime($0, from: 2) }, "Tells a string and sets when it ends", RESPClient.getex),
         .init("MGET", "key ...", .string, keys: .all, "The values of several strings", RESPClient.mget),
         .init(
             "MSET", "key value ...", .string, keys: .everyOther, writes: true,
@@ -42,17 +46,20 @@ extension Command {
         .init("EXISTS", "key ...", .generic, keys: .all, "How many of the keys are there", RESPClient.exists),
         .init("TYPE", "key", .generic, "What a key is", RESPClient.type),
         .init(
-            "EXPIRE", "key seconds [NX|XX|GT|LT]", .generic, writes: true, "Sets how long a key is there",
+            "EXPIRE", "key seconds [NX|XX|GT|LT]", .generic, writes: true, setsTTL: { _ in true },
+            "Sets how long a key is there",
             RESPClient.expire),
         .init(
-            "PEXPIRE", "key milliseconds [NX|XX|GT|LT]", .generic, writes: true, "Sets how long a key is there",
+            "PEXPIRE", "key milliseconds [NX|XX|GT|LT]", .generic, writes: true, setsTTL: { _ in true },
+            "Sets how long a key is there",
             RESPClient.pexpire),
         .init(
-            "EXPIREAT", "key time-seconds [NX|XX|GT|LT]", .generic, writes: true, "Sets until when a key is there",
+            "EXPIREAT", "key time-seconds [NX|XX|GT|LT]", .generic, writes: true, setsTTL: { _ in true },
+            "Sets until when a key is there",
             RESPClient.expireat),
         .init(
             "PEXPIREAT", "key time-milliseconds [NX|XX|GT|LT]", .generic, writes: true,
-            "Sets until when a key is there", RESPClient.pexpireat),
+            setsTTL: { _ in true }, "Sets until when a key is there", RESPClient.pexpireat),
         .init("TTL", "key", .generic, "How many seconds a key is there yet", RESPClient.ttl),
         .init("PTTL", "key", .generic, "How many milliseconds a key is there yet", RESPClient.pttl),
         .init("EXPIRETIME", "key", .generic, "Until when a key is there, in seconds", RESPClient.expiretime),

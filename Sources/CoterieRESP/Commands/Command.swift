@@ -1,5 +1,6 @@
 // The one table of commands: the dispatcher, COMMAND and the documentation come from it.
 
+import CoterieGateway
 import CoteriePrimitives
 import NIOCore
 
@@ -34,19 +35,22 @@ final class Command: Sendable {
     let group: Group
     let keys: Keys
     let isWrite: Bool
+    /// Whether these arguments make it set a TTL; nil for a command that never does.
+    let setsTTL: (@Sendable (Arguments) -> Bool)?
     let summary: String
     let perform: Perform
 
     /// Words outside of brackets in `syntax` are required; `...` stands for more of them.
     init(
         _ name: String, _ syntax: String, _ group: Group, keys: Keys = .first, writes: Bool = false,
-        _ summary: String, _ perform: @escaping Perform
+        setsTTL: (@Sendable (Arguments) -> Bool)? = nil, _ summary: String, _ perform: @escaping Perform
     ) {
         self.name = name
         self.syntax = syntax
         self.group = group
         self.keys = keys
         isWrite = writes
+        self.setsTTL = setsTTL
         self.summary = summary
         self.perform = perform
         let least = 1 + Self.required(syntax)

@@ -1,6 +1,7 @@
 // What can be asked of a key whatever it is, and how long it is there.
 
 import CoterieCausality
+import CoterieGateway
 import CoteriePrimitives
 import CoterieTypes
 import CoterieWire
@@ -51,11 +52,6 @@ extension RESPClient {
     func pexpireat(_ arguments: Arguments) throws(RESPError) -> Step { try expire(arguments, 1, isRelative: false) }
 
     private func expire(_ arguments: Arguments, _ unit: Int64, isRelative: Bool) throws(RESPError) -> Step {
-        guard node.isClockAgreed else {
-            return awaitClock(arguments) { () throws(RESPError) in
-                try self.expire(arguments, unit, isRelative: isRelative)
-            }
-        }
         let (span, isTooLong) = try arguments.whole(2).multipliedReportingOverflow(by: unit)
         let (milliseconds, isBeyond) = span.addingReportingOverflow(isRelative ? node.now.milliseconds : 0)
         guard !isTooLong, !isBeyond else {

@@ -1,5 +1,6 @@
 // The commands that are about all keys.
 
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRing
 import CoterieTypes

@@ -1,6 +1,7 @@
 // What Redis has no words for: quorums, contexts, receipts, and why a key is as it is.
 
 import CoterieCausality
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRing
 import CoterieTypes

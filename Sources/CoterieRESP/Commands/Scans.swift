@@ -1,5 +1,6 @@
 // SSCAN, HSCAN and ZSCAN: a collection lies in one object, so that one call tells all of it.
 
+import CoterieGateway
 import CoteriePrimitives
 import CoterieTypes
 import CoterieWire

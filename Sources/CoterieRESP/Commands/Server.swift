@@ -1,5 +1,6 @@
 // The connection, and what a node tells of itself.
 
+import CoterieGateway
 import CoteriePrimitives
 import CoterieRing
 import CoterieTypes
@@ -116,25 +117,25 @@ extension RESPClient {
     // MARK: The node
 
     func info(_ arguments: Arguments) throws(RESPError) -> Step {
-        let uptime = (NIODeadline.now() - door.startedAt).nanoseconds / 1_000_000_000
+        let uptime = (NIODeadline.now() - statistics.startedAt).nanoseconds / 1_000_000_000
         let layout = node.layout
         let sections: [(name: String, fields: [(String, String)])] = [
             (
                 "Server",
                 [
                     ("redis_version", Self.redisVersion), ("redis_mode", "standalone"),
-                    ("coterie_version", node.version),
-                    ("coterie_node", node.name), ("coterie_cluster", layout.clusterName),
+                    ("coterie_version", node.info.version),
+                    ("coterie_node", node.info.name), ("coterie_cluster", layout.clusterName),
                     ("coterie_epoch", "\(layout.epoch.rawValue)"), ("coterie_members", "\(layout.members.count)"),
                     ("uptime_in_seconds", "\(uptime)"),
                 ]
             ),
-            ("Clients", [("connected_clients", "\(door.connections())")]),
+            ("Clients", [("connected_clients", "\(statistics.connections())")]),
             (
                 "Stats",
                 [
-                    ("total_connections_received", "\(door.accepted.load(ordering: .relaxed))"),
-                    ("total_commands_processed", "\(door.commands.load(ordering: .relaxed))"),
+                    ("total_connections_received", "\(statistics.accepted.load(ordering: .relaxed))"),
+                    ("total_commands_processed", "\(statistics.commands.load(ordering: .relaxed))"),
                 ]
             ),
             ("Replication", [("role", "master"), ("connected_slaves", "0")]),

@@ -1,6 +1,7 @@
 // Sets: an addition wins over a removal that has not seen it.
 
 import CoterieCausality
+import CoterieGateway
 import CoteriePrimitives
 import CoterieTypes
 import CoterieWire

@@ -1,6 +1,7 @@
 // Sorted sets: members are those of a set, and each score is a number that can be assigned and added to.
 
 import CoterieCausality
+import CoterieGateway
 import CoteriePrimitives
 import CoterieTypes
 import CoterieWire

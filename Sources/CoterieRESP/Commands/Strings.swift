@@ -1,6 +1,7 @@
 // Strings, and the numbers that they may be.
 
 import CoterieCausality
+import CoterieGateway
 import CoteriePrimitives
 import CoterieTypes
 import CoterieWire
@@ -12,14 +13,14 @@ extension RESPClient {
     @inline(__always)
     func get(_ key: ObjectKey) -> Step { .ask(reading(key), then: answerString) }
 
-    static func string(in reply: ClientReply, of node: any RESPNode) throws(RESPError) -> RESPValue {
+    static func string(in reply: ClientReply, of node: any NodeGateway) throws(RESPError) -> RESPValue {
         if let usual = usualString(in: reply, of: node) { return usual }
         return .bulkOrNull(try string(try Found(reply, on: node).content))
     }
 
     /// Of a key that one SET has left, or none; nil where it takes more to tell.
     @inline(__always)
-    private static func usualString(in reply: ClientReply, of node: any RESPNode) -> RESPValue? {
+    private static func usualString(in reply: ClientReply, of node: any NodeGateway) -> RESPValue? {
         switch reply.result {
         case .object(let object):
             guard node.isClockAgreed else { return nil }
@@ -48,11 +49,7 @@ extension RESPClient {
     func set(_ arguments: Arguments) throws(RESPError) -> Step {
         let value = arguments[2]
         guard arguments.count > 3 else { return set(arguments.key ?? Self.key(arguments[1]), value) }
-        let isClockAgreed = node.isClockAgreed
         let options = try SetOptions(arguments, from: 3, now: node.now)
-        if !isClockAgreed, case .until = options.lifetime {
-            return awaitClock(arguments) { () throws(RESPError) in try self.set(arguments) }
-        }
         if options.condition == .none, !options.returnsOld {
             return write(arguments[1], .assign(value, options.lifetime)) { _ in .ok }
         }
@@ -100,9 +97,6 @@ extension RESPClient {
     func psetex(_ arguments: Arguments) throws(RESPError) -> Step { try set(arguments, for: arguments.whole(2), 1) }
 
     private func set(_ arguments: Arguments, for time: Int64, _ unit: Int64) throws(RESPError) -> Step {
-        guard node.isClockAgreed else {
-            return awaitClock(arguments) { () throws(RESPError) in try self.set(arguments, for: time, unit) }
-        }
         let end = try Self.end(time, unit, from: node.now, arguments.text(0))
         return write(arguments[1], .assign(arguments[3], .until(end))) { _ in .ok }
     }
@@ -122,9 +116,6 @@ extension RESPClient {
 
     func getex(_ arguments: Arguments) throws(RESPError) -> Step {
         guard arguments.count > 2 else { return try get(arguments) }
-        guard node.isClockAgreed else {
-            return awaitClock(arguments) { () throws(RESPError) in try self.getex(arguments) }
-        }
         let isLasting = arguments.count == 3 && arguments.word(2) == "PERSIST"
         let options = isLasting ? SetOptions() : try SetOptions(arguments, from: 2, now: node.now)
         guard options.condition == .none, !options.returnsOld, options.lifetime != .kept else { throw .syntax }
@@ -249,6 +240,11 @@ struct SetOptions: Sendable {
     init(condition: RedisOperation.Condition = .none, returnsOld: Bool = false) {
         self.condition = condition
         self.returnsOld = returnsOld
+    }
+
+    /// Whether one of the options from this position on gives a time.
+    static func giveTime(_ arguments: Arguments, from position: Int) -> Bool {
+        arguments.dropFirst(position).contains { TimeOption(Word($0)) != nil }
     }
 
     init(_ arguments: Arguments, from position: Int, now: WallTime) throws(RESPError) {

@@ -27,8 +27,6 @@ package enum FrameFault: Error, Hashable, Sendable, CustomStringConvertible {
 package struct FrameReader: Sendable {
     let maxBytes: Int
     private var buffer = ByteBuffer()
-    /// Frames that were taken.
-    private(set) var count: UInt64 = 0
 
     package init(maxBytes: Int) { self.maxBytes = maxBytes }
 
@@ -54,7 +52,6 @@ package struct FrameReader: Sendable {
         guard let code = buffer.readInteger(as: UInt8.self), let body = buffer.readSlice(length: length - 1) else {
             return nil
         }
-        count += 1
         return RiakFrame(code: code, body: body)
     }
 }

@@ -44,9 +44,9 @@ public struct NodeSettings: Sendable {
     /// Files of the store that are kept open at once; see `limitConnections(toFiles:)`.
     var storeFiles = 512
     public var transport = TransportSettings()
-    public var http = HTTPDoor.Settings()
-    public var riak = RiakDoor.Settings()
-    public var resp = RESPDoor.Settings()
+    public var http = HTTPListener.Settings()
+    public var riak = RiakListener.Settings()
+    public var resp = RESPListener.Settings()
     /// The address to listen on; nil listens on the hosts of the member's own endpoints.
     public var listenHost: String?
     public var logLevel = Logger.Level.info

@@ -1,0 +1,97 @@
+// Answers leave in the order of their requests, whichever is ready first. The queue also counts the bytes that both hold in the
+// meantime, and sizes the pipeline's window. It is inlinable so that each protocol gets a copy specialised for its answers.
+
+import CoterieTransport
+import DequeModule
+
+/// The requests of one connection from their beginning until their answers are written. `State` is what the protocol keeps of each.
+public struct AnswerQueue<State, Answer>: ~Copyable {
+    @usableFromInline struct Place {
+        @usableFromInline var state: State
+        /// Of the request, and once that is answered of the answer.
+        @usableFromInline var bytes: Int
+        @usableFromInline var answer: Answer?
+
+        @inlinable init(state: State, bytes: Int) {
+            self.state = state
+            self.bytes = bytes
+        }
+
+        /// Does not copy the answer.
+        @inlinable var isAnswered: Bool { if case .some = answer { true } else { false } }
+    }
+
+    @usableFromInline let hold: ClientHold
+    @usableFromInline var places = UniqueDeque<Place>()
+    @usableFromInline var first: Ticket = 0
+    @usableFromInline var keys = KeyHolds()
+    @usableFromInline var window: PipelineWindow
+    /// Answers taken since the window was last resized.
+    @usableFromInline var taken = (count: 0, bytes: 0)
+
+    @inlinable public init(hold: ClientHold, maxPipelined: Int) {
+        self.hold = hold
+        window = PipelineWindow(most: maxPipelined)
+    }
+
+    /// Whether the window has room for another request.
+    @inlinable public var hasRoom: Bool { places.count < window.size }
+    /// Whether `next` has an answer.
+    @inlinable public var isReady: Bool { !places.isEmpty && places[0].isAnswered }
+
+    /// The connection's backlog, given what its protocol has received and not begun.
+    @inlinable public func backlog(unreadBytes: Int, hasParsed: Bool) -> Backlog {
+        Backlog(
+            unreadBytes: unreadBytes, hasParsed: hasParsed, inProgress: places.count,
+            begun: first + Ticket(places.count), hasRoom: hasRoom, hasAnswer: isReady)
+    }
+
+    /// Whether a request may begin now, as far as its keys go.
+    @inlinable public func admits(_ reach: Reach) -> Bool { keys.admits(reach) }
+
+    /// - Parameter bytes: what the request holds until it is answered.
+    @inlinable public mutating func begin(_ reach: Reach, _ state: State, bytes: Int = 0) -> Ticket {
+        let ticket = first + Ticket(places.count)
+        places.append(Place(state: state, bytes: bytes))
+        keys.begin(reach, ticket)
+        hold.addRequests(bytes)
+        return ticket
+    }
+
+    @inlinable public subscript(ticket: Ticket) -> State {
+        get { places[Int(ticket - first)].state }
+        set { places[Int(ticket - first)].state = newValue }
+    }
+
+    /// Later requests need not wait for this one, though it is not answered yet.
+    @inlinable public mutating func release(_ ticket: Ticket) { keys.release(ticket) }
+
+    /// - Returns: false if the connections hold too much together: this one is to be closed.
+    @inlinable public mutating func answer(_ ticket: Ticket, _ answer: consuming Answer, bytes: Int) -> Bool {
+        precondition(ticket >= first && !places[Int(ticket - first)].isAnswered, "\(ticket) was answered before")
+        let place = Int(ticket - first)
+        hold.addRequests(-places[place].bytes)
+        places[place].bytes = bytes
+        places[place].answer = answer
+        keys.end(ticket)
+        return hold.addResults(bytes)
+    }
+
+    /// The next answer whose turn it is.
+    @inlinable public mutating func next() -> (Answer, State)? {
+        guard isReady else { return nil }
+        var place = places.removeFirst()
+        first += 1
+        hold.addResults(-place.bytes)
+        taken = (taken.count + 1, taken.bytes + place.bytes)
+        guard let answer = place.answer.take() else { return nil }
+        return (answer, place.state)
+    }
+
+    /// Fits the window to the answers that were taken since the last call; there must be some.
+    /// - Parameter extraBytes: memory that they took beyond their length.
+    @inlinable public mutating func resizeWindow(extraBytes: Int = 0) {
+        window.sent(taken.count, bytes: taken.bytes + extraBytes)
+        taken = (0, 0)
+    }
+}

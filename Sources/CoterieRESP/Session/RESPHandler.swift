@@ -1,0 +1,286 @@
+// RESP over a `PipelinedSession`: parses commands, runs their steps at the node, and encodes the answers.
+
+import CoterieCausality
+import CoterieGateway
+import CoteriePrimitives
+import CoterieTransport
+import CoterieWire
+import DequeModule
+import Logging
+import NIOCore
+import Synchronization
+
+/// The commands of one connection. Confined to its event loop.
+final class RESPHandler: PipelineHandler, @unchecked Sendable {
+    /// What is kept of a command in progress.
+    struct CommandState {
+        let version: RESPVersion
+        /// How long the command may still wait for replicas.
+        var timeLeft = TimeSpan.zero
+    }
+
+    let session: PipelinedSession
+    private let client: RESPClient
+    /// What all clients may hold together: an answer that is longer would not even fit into that.
+    private let longestAnswer: Int
+    private var reader: CommandReader
+    private var answers: AnswerQueue<CommandState, RESPValue>
+    /// Fields and members of the objects that commands have looked at since answers were last written.
+    private var entries = 0
+    /// Commands that were read, and whose turn has not come.
+    private var ahead = UniqueDeque<Turn>()
+    /// As of the last command that was read.
+    private var transaction = Transaction()
+    private var stall = Stall()
+
+    init(_ client: RESPClient, roster: Roster, settings: RESPListener.Settings, held: ByteBudget, logger: Logger) {
+        // Many clients send a whole pipeline before they read the first answer, so reading goes on for one command's bytes.
+        let rules = PipelinedSession.Settings(
+            frameTimeout: settings.commandTimeout, closeTimeout: settings.commandTimeout,
+            idleTimeout: settings.idleTimeout, bytesReadWhileBlocked: settings.maxCommandBytes)
+        session = PipelinedSession(settings: rules, roster: roster, held: held, logger: logger)
+        self.client = client
+        reader = CommandReader(maxBytes: settings.maxCommandBytes, maxArguments: settings.maxArguments)
+        longestAnswer = min(held.limit, Int(UInt32.max) / 2)
+        answers = AnswerQueue(hold: session.hold, maxPipelined: settings.maxPipelined)
+        session.handler = self
+    }
+
+    var backlog: Backlog { answers.backlog(unreadBytes: reader.waiting, hasParsed: !ahead.isEmpty) }
+
+    /// Commands have waited for the client, not for replicas.
+    func writabilityChanged() { stall.end() }
+
+    // MARK: Reading
+
+    func receive(_ bytes: ByteBuffer) -> Int {
+        reader.receive(bytes)
+        return reader.waiting
+    }
+
+    func beginRequests() {
+        guard !ahead.isEmpty || reader.waiting > 0 else { return }
+        var slice = TimeSlice(on: session.roster.eventLoop)
+        while answers.hasRoom {
+            if ahead.isEmpty {
+                readAhead()
+                session.roster.announce()
+            }
+            guard let turn = ahead.popFirst() else { return }
+            switch consume turn {
+            case .answer(let value): answer(value)
+            case .end(let error):
+                answer(.error(error))
+                session.stopReading()
+            case .command(let command, let arguments, let reach):
+                guard answers.admits(reach) else { return ahead.prepend(.command(command, arguments, reach)) }
+                begin(command, arguments, reach)
+            case .get(let key):
+                let reach = Reach.key(KeyMark(key), isWrite: false)
+                guard answers.admits(reach) else { return ahead.prepend(.get(key)) }
+                client.statistics.commands.add(1, ordering: .relaxed)
+                perform(client.get(key), ticket(for: reach))
+                if slice.isOver(lookingEvery: 4) { return session.rest() }
+                continue
+            case .set(let key, let value):
+                let reach = Reach.key(KeyMark(key), isWrite: true)
+                guard answers.admits(reach) else { return ahead.prepend(.set(key, value)) }
+                client.statistics.commands.add(1, ordering: .relaxed)
+                perform(client.set(key, value), ticket(for: reach))
+                if slice.isOver(lookingEvery: 8) { return session.rest() }
+                continue
+            }
+            if slice.isOver { return session.rest() }
+        }
+    }
+
+    private func begin(_ command: Command, _ arguments: Arguments, _ reach: Reach) {
+        client.statistics.commands.add(1, ordering: .relaxed)
+        let step: Step
+        do throws(RESPError) {
+            step = try client.dispatch(command, arguments)
+        } catch {
+            step = .answer(.error(error))
+        }
+        // HELLO is answered in the version that it has chosen.
+        perform(step, ticket(for: reach, bytes: arguments.bytes))
+    }
+
+    @inline(__always)
+    private func ticket(for reach: Reach, bytes: Int = 0) -> Ticket {
+        let timeLeft = client.timeLimit - stall.timeLost(byCommandReceivedAt: session.lastHeard, now: now)
+        return answers.begin(reach, CommandState(version: client.version, timeLeft: timeLeft), bytes: bytes)
+    }
+
+    private var now: NIODeadline { session.roster.eventLoop.now }
+
+    /// Reads the next few commands, unless some wait, and has the roster expect their keys: the node looks for all of them at once.
+    func readAhead() {
+        let waiting = reader.waiting
+        guard waiting > 0, ahead.isEmpty else { return }
+        while ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
+            if !transaction.isOpen, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
+            do throws(ProtocolFault) {
+                guard let words = try reader.next() else { break }
+                if let answer = transaction.answer(to: words) {
+                    ahead.append(.answer(answer))
+                } else {
+                    ahead.append(Turn(words, session.roster))
+                }
+            } catch {
+                ahead.append(.end(.bad("\(error)")))
+                break
+            }
+        }
+    }
+
+    /// A `GET`, or with a value a `SET`.
+    @inline(__always)
+    private func readAhead(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer?) {
+        let key = ObjectKey(in: RESPClient.bucket, key: name)
+        session.roster.expect(key, isWrite: value != nil)
+        if let value { ahead.append(.set(key, ByteBuffer(copying: value))) } else { ahead.append(.get(key)) }
+    }
+
+    /// A longer value stays in the receive buffer instead of being copied.
+    private static let longestCopiedCommand = 2 << 10
+
+    /// What is read ahead is not counted among the bytes that clients hold.
+    private static let mostAhead = (commands: Prefetch.keysAtOnce, bytes: 4 << 10)
+
+    private func answer(_ value: RESPValue) {
+        answer(answers.begin(.nothing, CommandState(version: client.version)), value)
+    }
+
+    func discardInput() {
+        ahead.removeAll()
+        reader = CommandReader(maxBytes: 0, maxArguments: 0)
+    }
+
+    // MARK: Performing
+
+    private func perform(_ step: consuming Step, _ ticket: Ticket) {
+        switch consume step {
+        case .answer(let value): answer(ticket, value)
+        case .end(let value):
+            answer(ticket, value)
+            session.stopReading()
+        case .ask(let request, let then): _ = ask(request, ticket, then)
+        case .part(let request, let then): _ = ask(request, ticket, spendsTime: false, then)
+        case .write(let request, let then): if ask(request, ticket, then) { answers.release(ticket) }
+        case .askAll(let requests, let then):
+            ask(Gathering(requests, hold: session.hold, limit: longestAnswer), ticket, then)
+        case .list(let page, let deadline, let then):
+            client.node.list(page, until: deadline) { status in
+                self.stall.end()
+                self.goOn(ticket) { () throws(RESPError) in try then(status) }
+            }
+        }
+    }
+
+    private func ask(
+        _ request: consuming ClientRequest, _ ticket: Ticket, spendsTime: Bool = true,
+        _ then: consuming @escaping @Sendable (ClientReply) throws(RESPError) -> Step
+    ) -> Bool {
+        client.node.perform(limited(request, ticket), from: session.hold.flow) { [then = consume then] reply in
+            self.note(reply)
+            if spendsTime { self.spend(reply.receipt.duration, of: ticket) }
+            self.goOn(ticket) { () throws(RESPError) in try then(reply) }
+        }
+    }
+
+    /// Makes as many of a command's requests as there is room for, and goes on with the command once all are answered.
+    private func ask(
+        _ gathering: Gathering, _ ticket: Ticket,
+        _ then: @escaping @Sendable ([ClientReply]) throws(RESPError) -> Step
+    ) {
+        if gathering.isComplete {
+            spend(gathering.timeSpent, of: ticket)
+            return goOn(ticket) { () throws(RESPError) in try then(try gathering.result()) }
+        }
+        while let (request, place) = gathering.next() {
+            client.node.perform(limited(request, ticket), from: session.hold.flow) { reply in
+                self.note(reply)
+                gathering.take(reply, at: place)
+                if self.session.isOpen { self.ask(gathering, ticket, then) }
+            }
+        }
+    }
+
+    private func spend(_ time: TimeSpan, of ticket: Ticket) {
+        let left = answers[ticket].timeLeft - time
+        answers[ticket].timeLeft = left
+    }
+
+    /// The request with the time that its command has left.
+    @inline(__always)
+    private func limited(_ request: ClientRequest, _ ticket: Ticket) -> ClientRequest {
+        var request = request
+        let timeLeft = answers[ticket].timeLeft
+        if request.options.timeLimit != timeLeft { request.options.timeLimit = timeLeft }
+        return request
+    }
+
+    @inline(__always)
+    private func note(_ reply: ClientReply) {
+        client.lastReceipt = reply.receipt
+        entries += reply.result.entries
+        stall.note(reply, now: now)
+    }
+
+    private func goOn(_ ticket: Ticket, _ next: () throws(RESPError) -> Step) {
+        guard session.isOpen else { return }
+        do throws(RESPError) {
+            perform(try next(), ticket)
+        } catch {
+            answer(ticket, .error(error))
+        }
+        session.scheduleTurn()
+    }
+
+    // MARK: Answering
+
+    private func answer(_ ticket: Ticket, _ value: RESPValue) {
+        let length = value.length
+        if length > longestAnswer { return answer(ticket, Self.tooLong) }
+        if !answers.answer(ticket, value, bytes: length) { session.closeOverBudget() }
+    }
+
+    func writeAnswers() -> Bool {
+        guard answers.isReady else { return false }
+        while let (value, command) = answers.next() { write(value, command.version) }
+        answers.resizeWindow(extraBytes: Self.bytesOfEntry * exchange(&entries, with: 0))
+        return true
+    }
+
+    /// A long answer leaves in pieces, and a long value without a copy: neither is in memory twice.
+    private func write(_ value: RESPValue, _ version: RESPVersion) {
+        switch value {
+        case .array(let parts):
+            session.output.writeHead(of: .array, parts: parts.count, version)
+            for part in parts where session.isOpen { write(part, version) }
+        case .bulk(let bytes) where bytes.readableBytes >= PipelinedSession.pieceBytes:
+            session.output.writeHead("$", Int64(bytes.readableBytes))
+            session.write(bytes.detached)
+            session.output.writeStaticString("\r\n")
+        default: session.output.write(value, version)
+        }
+        session.flushIfLong()
+    }
+
+    /// A short answer about a large collection takes as much memory and time as a long one.
+    private static let bytesOfEntry = 256
+
+    private static let tooLong = RESPValue.error(
+        .bad("the answer would be too long: ask for less (limits.maxHeldBytes)"))
+}
+
+extension ClientResult {
+    fileprivate var entries: Int {
+        switch self {
+        case .object(let object): object.siblings.count
+        case .stored(_, let object): object?.siblings.count ?? 0
+        case .failed: 0
+        }
+    }
+}

@@ -1,0 +1,154 @@
+// Riak's protocol over a `PipelinedSession`: cuts frames, runs their steps at the node, and writes the answers.
+//
+// Riak's clients send a request and wait. One that sends several at once gets what it would get one by one: a request waits while
+// another of the same key is in progress, and one that concerns no key while any is.
+
+import CoterieGateway
+import CoteriePrimitives
+import CoterieTransport
+import CoterieWire
+import Logging
+import NIOCore
+
+/// The requests of one connection. Confined to its event loop.
+final class RiakHandler: PipelineHandler, @unchecked Sendable {
+    /// An answer of several frames. Its request concerns no key, so it is the only one in progress.
+    private struct Stream {
+        let ticket: Ticket
+        var unwritten: ByteBuffer?
+        /// Makes the rest, once the frame is written and the client takes more.
+        let rest: @Sendable () -> Step
+    }
+
+    let session: PipelinedSession
+    private let logger: Logger
+    private var conversation: RiakProtocol
+    private var frames: FrameReader
+    private var answers: AnswerQueue<Void, ByteBuffer>
+    /// A frame whose turn has not come.
+    private var waiting: RiakFrame?
+    private var stream: Stream?
+
+    init(
+        _ conversation: RiakProtocol, roster: Roster, settings: RiakListener.Settings, held: ByteBudget, logger: Logger
+    ) {
+        let limits = conversation.node.limits
+        let rules = PipelinedSession.Settings(frameTimeout: settings.frameTimeout, closeTimeout: limits.answerTimeout)
+        session = PipelinedSession(settings: rules, roster: roster, held: held, logger: logger)
+        self.conversation = conversation
+        self.logger = logger
+        frames = FrameReader(maxBytes: limits.maxFrameBytes)
+        answers = AnswerQueue(hold: session.hold, maxPipelined: settings.maxPipelined)
+        session.handler = self
+    }
+
+    var backlog: Backlog { answers.backlog(unreadBytes: frames.waiting, hasParsed: waiting != nil) }
+
+    // MARK: Reading
+
+    func receive(_ bytes: ByteBuffer) -> Int {
+        frames.receive(bytes)
+        return frames.waiting
+    }
+
+    func discardInput() {
+        waiting = nil
+        frames = FrameReader(maxBytes: 0)
+    }
+
+    func beginRequests() {
+        if let stream, stream.unwritten == nil {
+            self.stream = nil
+            perform(stream.rest(), stream.ticket)
+        }
+        guard waiting != nil || frames.waiting > 0 else { return }
+        let slice = TimeSlice(on: session.roster.eventLoop)
+        while session.isOpen, answers.hasRoom, let frame = waiting.take() ?? nextFrame() {
+            // Reads count as writes here, so that two reads of one key keep their order too.
+            let reach = RiakProtocol.key(of: frame).map { Reach.key(KeyMark($0), isWrite: true) } ?? .everything
+            guard answers.admits(reach) else {
+                waiting = frame
+                return
+            }
+            let ticket = answers.begin(reach, (), bytes: frame.body.readableBytes)
+            perform(ticket) { () throws(RiakError) in try conversation.begin(frame) }
+            if slice.isOver { return session.rest() }
+        }
+    }
+
+    private func nextFrame() -> RiakFrame? {
+        do throws(FrameFault) {
+            return try frames.next()
+        } catch {
+            logger.warning("a client sent a malformed frame", metadata: ["reason": "\(error)"])
+            answer(answers.begin(.nothing, ()), Self.frame(of: .bad("\(error)")))
+            session.stopReading()
+            return nil
+        }
+    }
+
+    // MARK: Performing
+
+    private func perform(_ ticket: Ticket, _ step: () throws(RiakError) -> Step) {
+        do throws(RiakError) {
+            perform(try step(), ticket)
+        } catch {
+            answer(ticket, Self.frame(of: error))
+        }
+    }
+
+    private func perform(_ step: Step, _ ticket: Ticket) {
+        let node = conversation.node
+        switch step {
+        case .answer(let frames): answer(ticket, frames)
+        case .ask(let request, let then): node.perform(request, from: session.hold.flow, resuming(ticket, then))
+        case .properties(let bucket, let type, let then):
+            node.properties(bucket: bucket, of: type, resuming(ticket, then))
+        case .set(let properties, let bucket, let then):
+            node.setProperties(properties, bucket: bucket, resuming(ticket, then))
+        case .list(let page, let deadline, let then): node.list(page, until: deadline, resuming(ticket, then))
+        case .part(let frame, let then):
+            stream = Stream(ticket: ticket, unwritten: frame, rest: then)
+            session.scheduleTurn()
+        }
+    }
+
+    /// The callback that goes on with a request when the node has answered.
+    private func resuming<Reply>(
+        _ ticket: Ticket, _ then: @escaping @Sendable (Reply) throws(RiakError) -> Step
+    ) -> @Sendable (Reply) -> Void {
+        { [self] reply in
+            guard session.isOpen else { return }
+            perform(ticket) { () throws(RiakError) in try then(reply) }
+            session.scheduleTurn()
+        }
+    }
+
+    // MARK: Answering
+
+    private func answer(_ ticket: Ticket, _ frames: ByteBuffer) {
+        if !answers.answer(ticket, frames, bytes: frames.readableBytes) { session.closeOverBudget() }
+    }
+
+    func writeAnswers() -> Bool {
+        if answers.isReady {
+            while let (frames, _) = answers.next() { session.write(frames) }
+            answers.resizeWindow()
+            return true
+        }
+        // All earlier requests were answered before the stream began, and their answers are written now.
+        guard let frame = stream?.unwritten.take() else { return false }
+        session.write(frame)
+        return true
+    }
+
+    /// RpbErrorResp; `errcode` is the stable number of the code.
+    static func frame(of error: RiakError) -> ByteBuffer {
+        var out = ByteBuffer()
+        out.writeFrame(AnswerCode.error) {
+            $0.writePresent(1, string: error.message)
+            $0.writePresent(2, varint: UInt64(error.code.rawValue))
+        }
+        return out
+    }
+}

@@ -1,0 +1,200 @@
+// Lists of buckets and keys, and questions to secondary indexes: group after group, in as many frames as it takes.
+
+import CoterieGateway
+import CoteriePrimitives
+import CoterieRiakConventions
+import CoterieRing
+import CoterieWire
+import NIOCore
+
+/// RpbListBucketsReq, RpbListKeysReq and RpbIndexReq.
+struct ListRequest: Sendable {
+    var bucket = RiakBucket()
+    var timeout: TimeSpan?
+    var isStream = false
+    var index = ByteBuffer()
+    var isRange = false
+    /// The term that is asked for, or the ends of the range.
+    var terms: (equal: ByteBuffer?, least: ByteBuffer?, greatest: ByteBuffer?)
+    var returnsTerms = false
+    var maxResults: Int?
+    var continuation: String?
+    var hasPattern = false
+    var wantsBodies = false
+
+    init(buckets body: ByteBuffer) throws(ProtobufError) {
+        try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
+            switch reader.field {
+            case 1: timeout = try reader.listingTimeout()
+            case 2: isStream = try reader.bool()
+            case 3: bucket.type = try reader.slice()
+            default: return false
+            }
+            return true
+        }
+    }
+
+    init(keys body: ByteBuffer) throws(ProtobufError) {
+        isStream = true
+        try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
+            switch reader.field {
+            case 1: bucket.bucket = try reader.slice()
+            case 2: timeout = try reader.listingTimeout()
+            case 3: bucket.type = try reader.slice()
+            default: return false
+            }
+            return true
+        }
+    }
+
+    init(index body: ByteBuffer) throws(ProtobufError) {
+        try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
+            switch reader.field {
+            case 1: bucket.bucket = try reader.slice()
+            case 2: index = try reader.slice()
+            case 3: isRange = try reader.varint() == 1
+            case 4: terms.equal = try reader.slice()
+            case 5: terms.least = try reader.slice()
+            case 6: terms.greatest = try reader.slice()
+            case 7: returnsTerms = try reader.bool()
+            case 8: isStream = try reader.bool()
+            case 9: maxResults = try reader.integer()
+            case 10: continuation = try reader.string()
+            case 11: timeout = try reader.listingTimeout()
+            case 12: bucket.type = try reader.slice()
+            case 13: hasPattern = try reader.slice().readableBytes > 0
+            case 16: wantsBodies = try reader.bool()
+            default: return false
+            }
+            return true
+        }
+    }
+}
+
+/// The way of one request through all groups. Confined to the event loop.
+private final class Walk: @unchecked Sendable {
+    private var progress: ListingProgress
+    let deadline: NIODeadline
+    /// What was listed so far, where all of it makes one frame.
+    var gathered: [ListedPage.Item] = []
+
+    init(_ progress: ListingProgress, until deadline: NIODeadline) {
+        self.progress = progress
+        self.deadline = deadline
+    }
+
+    var next: ListPage? { progress.next }
+
+    func take(_ status: ListedPage.Status) throws(RiakError) -> [ListedPage.Item] {
+        guard NIODeadline.now() < deadline else {
+            throw RiakError(.timeout, "request timed out: the listing is not complete")
+        }
+        do throws(Failure) {
+            return try progress.take(status)
+        } catch {
+            throw RiakError(error.code, error.message)
+        }
+    }
+}
+
+extension RiakProtocol {
+    func list(_ code: RequestCode, _ body: ByteBuffer) throws(RiakError) -> Step {
+        let request = try Self.decoded(code) { () throws(ProtobufError) in
+            try code == .listKeys ? ListRequest(keys: body) : ListRequest(buckets: body)
+        }
+        let type = try type(request.bucket.type)
+        let question: ListingQuestion =
+            code == .listKeys
+            ? .keys(bucket: ObjectKey.bucketPrefix(type: request.bucket.type, bucket: try request.bucket.named()))
+            : .buckets(type: request.bucket.type)
+        let progress = ListingProgress(question, of: type, in: node.layout)
+        return Self.listing(Walk(progress, until: deadline(request)), code, isStream: request.isStream)
+    }
+
+    /// A whole listing ends by then, or is an error.
+    private func deadline(_ request: ListRequest) -> NIODeadline {
+        .now() + .nanoseconds(min(request.timeout ?? node.limits.defaultTimeout, node.limits.maxTimeout).nanoseconds)
+    }
+
+    private static func listing(_ walk: Walk, _ code: RequestCode, isStream: Bool) -> Step {
+        guard let page = walk.next else {
+            return .answer(code) { out in
+                for item in walk.gathered { out.writeField(1, bytes: item.name) }
+                if isStream { out.writePresent(2, bool: true) }
+            }
+        }
+        return .list(page, until: walk.deadline) { (status) throws(RiakError) in
+            let items = try walk.take(status)
+            if !isStream { walk.gathered += items }
+            let goOn: @Sendable () -> Step = { listing(walk, code, isStream: isStream) }
+            guard isStream, !items.isEmpty else { return goOn() }
+            var frame = ByteBuffer()
+            frame.writeFrame(code.answer) { out in for item in items { out.writeField(1, bytes: item.name) } }
+            return .part(frame, then: goOn)
+        }
+    }
+
+    // MARK: Indexes
+
+    func index(_ request: ListRequest) throws(RiakError) -> Step {
+        let type = try type(request.bucket.type)
+        let bucket = ObjectKey.bucketPrefix(type: request.bucket.type, bucket: try request.bucket.named())
+        guard !request.hasPattern else { throw .bad("term_regex is not served here: ask for a range") }
+        guard !request.wantsBodies else { throw .bad("return_body is not served here: read the keys that were found") }
+        let range = try range(request)
+        guard let query = IndexQuery(range, maxResults: request.maxResults, continuation: request.continuation) else {
+            throw .bad("the continuation is not one that an answer had")
+        }
+        let progress = ListingProgress(.terms(bucket: bucket, query.rest), of: type, in: node.layout)
+        return Self.asking(query, Walk(progress, until: deadline(request)), request)
+    }
+
+    private func range(_ request: ListRequest) throws(RiakError) -> IndexRange {
+        let (equal, least, greatest) = request.terms
+        do throws(RiakConventions.Refusal) {
+            return try RiakConventions.range(
+                index: request.index, least: (request.isRange ? least : equal) ?? ByteBuffer(),
+                greatest: (request.isRange ? greatest : equal) ?? ByteBuffer())
+        } catch {
+            throw .bad(error.text)
+        }
+    }
+
+    private static func asking(_ query: IndexQuery, _ walk: Walk, _ request: ListRequest) -> Step {
+        guard let page = walk.next else {
+            let (items, continuation) = query.result()
+            return .answer(frames(items, continuation, request, withTerms: request.isRange && query.range.tellsTerms))
+        }
+        return .list(page, until: walk.deadline) { (status) throws(RiakError) in
+            var query = query
+            query.add(try walk.take(status))
+            return asking(query, walk, request)
+        }
+    }
+
+    /// RpbIndexResp. A stream tells its continuation behind the entries, in the frame that ends it.
+    private static func frames(
+        _ items: [ListedPage.Item], _ continuation: String?, _ request: ListRequest, withTerms: Bool
+    ) -> ByteBuffer {
+        var out = ByteBuffer()
+        func writeItems(_ out: inout ByteBuffer) {
+            for item in items {
+                if request.returnsTerms, withTerms, let term = item.term {
+                    out.writeField(2) {
+                        $0.writeField(1, bytes: term)
+                        $0.writeField(2, bytes: item.name)
+                    }
+                } else {
+                    out.writeField(1, bytes: item.name)
+                }
+            }
+        }
+        if request.isStream, !items.isEmpty { out.writeFrame(RequestCode.index.answer, writeItems) }
+        out.writeFrame(RequestCode.index.answer) { out in
+            if !request.isStream { writeItems(&out) }
+            if let continuation { out.writePresent(3, string: continuation) }
+            if request.isStream { out.writePresent(4, bool: true) }
+        }
+        return out
+    }
+}

@@ -1,0 +1,56 @@
+// The listeners for Riak's and Redis' clients, and the event loops that they run on: the machine's, or some of their own.
+
+import CoterieGateway
+import CoterieRESP
+import CoterieRiak
+import CoterieTransport
+import Logging
+import NIOCore
+import NIOPosix
+
+/// Both listeners of one node.
+struct BinaryListeners: Sendable {
+    private let core: NodeCore
+    private let settings: NodeSettings
+    private let riak: RiakListener
+    private let resp: RESPListener
+    /// Nil where the node has one event loop.
+    private let ownLoops: MultiThreadedEventLoopGroup?
+    private let loops: any EventLoopGroup
+
+    init(core: NodeCore, settings: NodeSettings, logger: Logger) {
+        self.core = core
+        self.settings = settings
+        riak = RiakListener(settings: settings.riak, limits: settings.limits, logger: logger)
+        resp = RESPListener(settings: settings.resp, limits: settings.limits, logger: logger)
+        ownLoops = settings.eventLoops > 1 ? MultiThreadedEventLoopGroup(numberOfThreads: settings.eventLoops - 1) : nil
+        loops = ownLoops ?? core.eventLoop
+    }
+
+    /// Opens those that have a port.
+    func open(host: String) async throws(NodeStartError) {
+        do throws(ListenError) {
+            if settings.riak.port > 0 { try await riak.listen(host: host, on: loops) { gateway(on: $0) } }
+        } catch {
+            throw .riakPort(error)
+        }
+        do throws(ListenError) {
+            if settings.resp.port > 0 { try await resp.listen(host: host, on: loops) { gateway(on: $0) } }
+        } catch {
+            throw .respPort(error)
+        }
+    }
+
+    private func gateway(on loop: any EventLoop) -> any NodeGateway {
+        ownLoops == nil ? DirectGateway(core, settings: settings) : RelayedGateway(core, settings: settings, on: loop)
+    }
+
+    /// Answers what is under way, and closes all connections. Nothing is asked of the machine afterwards.
+    func close() async {
+        await riak.stop()
+        await resp.stop()
+    }
+
+    /// Ends their threads. To be called when the machine's loop has ended, which may answer until then.
+    func shutDown() async { try? await ownLoops?.shutdownGracefully() }
+}

@@ -1,0 +1,51 @@
+// The node as a listener sees it on the machine's event loop: a request goes there and back without leaving its thread.
+
+import CoterieGateway
+import CoteriePrimitives
+import CoterieReplication
+import CoterieRing
+import CoterieTransport
+import CoterieWire
+import NIOCore
+
+/// Confined to the node's event loop, but for `info`.
+final class DirectGateway: NodeGateway {
+    let info: NodeInfo
+    private let core: NodeCore
+
+    init(_ core: NodeCore, settings: NodeSettings) {
+        self.core = core
+        info = NodeInfo(
+            member: core.member.number, name: settings.node, version: CoterieVersion.current, limits: settings.limits,
+            types: settings.types, isDurable: settings.replication.durability == .fsync)
+    }
+
+    var layout: Layout { core.machineLayout }
+    var now: WallTime { core.wallTime }
+    var isClockAgreed: Bool { core.isClockAgreed }
+
+    func perform(
+        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) -> Bool {
+        core.ask(request, from: client, done)
+    }
+
+    func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { core.expect(key, isWrite: isWrite) }
+    func prefetch() { core.prefetch() }
+
+    func properties(bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (KnownProperties) -> Void) {
+        done((core.effectiveProperties(bucket: bucket, of: type), core.overriddenProperties(bucket: bucket)))
+    }
+
+    func setProperties(
+        _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) {
+        core.setProperties(PropertiesChange(bucket: bucket, properties: properties), done)
+    }
+
+    func list(
+        _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void
+    ) {
+        core.list(page, until: deadline, done)
+    }
+}
