@@ -1,4 +1,4 @@
-// Every message of the native protocol. Schema: coterie.proto, beside this file.
+// Every message of the native protocol. Schemas: coterie.proto and control.proto, beside this file.
 //
 // A connection is one duplex stream of frames. Both ends begin with `hello`; whoever dislikes the other's answers
 // `refused` and closes. Between members requests and replies share the one connection of the pair.
@@ -81,8 +81,8 @@ public struct Hello: Hashable, Sendable {
     /// The random id that the members of one cluster share; 0 from a client, and from a member that has not learnt it yet.
     public var clusterID: UInt64 = 0
 
-    /// What this program speaks with clients, whose messages are the same in all these versions.
-    public static let versions: ClosedRange<UInt32> = 1 ... 4
+    /// What this program speaks with clients, whose messages are the same in both versions.
+    public static let versions: ClosedRange<UInt32> = 3 ... 4
     /// The oldest version that another member may speak.
     public static let oldestOfMembers: UInt32 = 4
     /// The newest version that both ends speak; nil where there is none.
@@ -402,7 +402,7 @@ public struct Gossip: Hashable, Sendable {
     /// The sender's layout's: news of a newer layout travels with it.
     public var epoch: Epoch
     public var content: ByteBuffer
-    /// The sender's clock, as it is; nil from a node of before it was told.
+    /// The sender's clock, uncorrected.
     public var wall: WallTime?
 
     public init(epoch: Epoch, content: ByteBuffer, wall: WallTime? = nil) {

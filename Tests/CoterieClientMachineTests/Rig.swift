@@ -108,7 +108,7 @@ struct Rig {
 
     mutating func up(
         _ node: Int, life: UInt64 = 1, epoch: UInt64 = 1, member: Int? = nil, cluster: String = Rig.cluster,
-        versions: ClosedRange<UInt32> = 1 ... 1
+        versions: ClosedRange<UInt32> = Hello.versions
     ) -> [String] {
         guard let link = links[node] else { return ["no link to \(node)"] }
         let speaker = Hello.Speaker.member(

@@ -58,7 +58,7 @@ struct HandshakeTests {
             $0.minVersion = 7
             $0.maxVersion = 9
         }
-        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 1 to 4"))
+        #expect(version == Refusal(.unsupportedVersion, "protocol versions 7 to 9; n2 speaks 3 to 4"))
         #expect(
             refusal { $0.speaker = .member(number: MemberNumber(9), name: "n9", nonce: 1) }.reason == .unknownMember)
         let renamed = refusal { $0.speaker = .member(number: MemberNumber(1), name: "n3", nonce: 1) }
@@ -76,6 +76,12 @@ struct HandshakeTests {
         let old = try #require(handshake.objection(to: hello { $0.maxVersion = 3 }))
         #expect(old.reason == .unsupportedVersion && old.text.contains("stop all nodes"))
         #expect(handshake.objection(to: hello { ($0.speaker, $0.maxVersion) = (.client(name: "cli"), 3) }) == nil)
+    }
+
+    @Test func aClientFromBeforeTheFirstReleaseIsRefused() {
+        let old = hello { ($0.speaker, $0.minVersion, $0.maxVersion) = (.client(name: "cli"), 1, 2) }
+        #expect(
+            handshake.objection(to: old) == Refusal(.unsupportedVersion, "protocol versions 1 to 2; n2 speaks 3 to 4"))
     }
 
     @Test func aRangeOfVersionsThatHoldsOursWillDo() {

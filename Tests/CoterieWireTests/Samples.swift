@@ -94,7 +94,8 @@ enum Samples {
                 "hello-client",
                 .hello(
                     Hello(
-                        clusterName: "", speaker: .client(name: "cli"), maxVersion: 1, epoch: Epoch(0), layoutDigest: 0)
+                        clusterName: "", speaker: .client(name: "cli"), minVersion: 1, maxVersion: 1, epoch: Epoch(0),
+                        layoutDigest: 0)
                 )
             ),
             (
@@ -102,7 +103,7 @@ enum Samples {
                 .hello(
                     Hello(
                         clusterName: "local", speaker: .member(number: MemberNumber(1), name: "n1", nonce: 99),
-                        maxVersion: 1, epoch: Epoch(4), layoutDigest: 0x0123_4567_89ab_cdef))
+                        minVersion: 1, maxVersion: 1, epoch: Epoch(4), layoutDigest: 0x0123_4567_89ab_cdef))
             ),
             ("refused", .refused(Refusal(.wrongCluster, "this is cluster \"other\""))),
         ]
