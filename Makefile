@@ -13,6 +13,7 @@
 # make lint         swift-format and ruff, changing nothing
 # make format       formats the Swift sources
 # make reference    regenerates docs/reference/settings.md and commands.md
+# make protobuf     regenerates the code of the .proto files (needs protoc-gen-swift: docs/internals/formats.md)
 # make digests      records the digests of simulated runs, after a change of what a run does
 #
 # make sim          simulated clusters under faults, with seeds from the commit (FROM=n)
@@ -158,6 +159,10 @@ format:
 
 reference: build
 	$(DEBUG_SCRATCH)/debug/coterie reference docs/reference
+
+protobuf:
+	@$(NEED) protobuf-compiler
+	$(SCRIPTS)/generate-protobuf
 
 DIGESTS := Tests/CoterieSimulationTests/digests.txt
 digests: release

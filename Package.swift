@@ -17,6 +17,7 @@ let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhist
 let embedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let containers: Target.Dependency = .product(name: "BasicContainers", package: "swift-collections")
+let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let tracing: Target.Dependency = .product(name: "Tracing", package: "swift-distributed-tracing")
 let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", package: "swift-distributed-tracing")
@@ -72,6 +73,7 @@ let package = Package(
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
@@ -94,9 +96,12 @@ let package = Package(
         module("Causality", uses: ["Primitives"], [nioCore]),
         module("Types", uses: ["Primitives", "Causality"], [nioCore]),
         module("Laws", uses: ["Primitives", "Causality", "Types"], [nioCore]),
-        module("Ring", uses: ["Primitives"], [nioCore], exclude: ["layout.proto"]),
+        module("Protobuf", uses: ["Primitives"], [nioCore, protobuf]),
+        module("Ring", uses: ["Primitives", "Protobuf"], [nioCore], exclude: ["layout.proto"]),
         module("Membership", uses: ["Primitives"], [nioCore]),
-        module("Wire", uses: ["Primitives", "Causality", "Types", "Ring"], [nioCore], exclude: ["coterie.proto"]),
+        module(
+            "Wire", uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring"], [nioCore],
+            exclude: ["control.proto", "coterie.proto"]),
         module("Storage", uses: ["Primitives", "C_CZlib"], [nioCore]),
         module(
             "Replication", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"],
@@ -133,9 +138,12 @@ let package = Package(
             ]),
         module(
             "Riak",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "RiakConventions"],
-            [nioCore, nioPosix, logging, deque],
-            exclude: ["riak.proto"]),
+            uses: [
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "RiakConventions",
+                "Protobuf",
+            ],
+            [nioCore, nioPosix, logging, deque, protobuf],
+            exclude: ["riak.proto", "Requests/requests.proto"]),
         module(
             "RESP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway"],
             [nioCore, nioPosix, logging, deque]),
@@ -203,7 +211,8 @@ let package = Package(
         tests("Ring", uses: ["Primitives", "Ring", "Seeds"], [nioCore]),
         tests("Membership", uses: ["Primitives", "Membership"], [nioCore]),
         tests(
-            "Wire", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Seeds"], [nioCore],
+            "Wire", uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring", "Wire", "Seeds"],
+            [nioCore, protobuf],
             resources: [.copy("golden.txt")]),
         tests("Storage", uses: ["Primitives", "Storage", "Simulation", "FileDisk", "Seeds"], [nioCore]),
         tests("FileDisk", uses: ["Primitives", "Storage", "FileDisk"], [nioCore]),

@@ -23,6 +23,8 @@ public enum ProtobufError: Error, Hashable, Sendable {
     /// Bytes of another encoding (a key, an object, a version vector) that are not valid there.
     case malformedValue(field: Int)
     case missingField(Int)
+    /// Any other fault, in words: generated decoders report no field numbers.
+    case invalid(String)
 }
 
 extension ProtobufError: CustomStringConvertible {
@@ -35,6 +37,7 @@ extension ProtobufError: CustomStringConvertible {
         case .valueOutOfRange(let field): "field \(field) has a value that the schema does not allow"
         case .malformedValue(let field): "the bytes of field \(field) are malformed"
         case .missingField(let field): "field \(field) is missing"
+        case .invalid(let reason): reason
         }
     }
 }

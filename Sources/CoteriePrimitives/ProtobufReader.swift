@@ -178,6 +178,14 @@ public struct ProtobufReader {
         return body(raw[in: try passDelimited()])
     }
 
+    /// The bytes of the message that have not been read, as a slice of the input.
+    package var unread: ByteBuffer {
+        var rest = bytes
+        rest.moveWriterIndex(to: bytes.readerIndex + end)
+        rest.moveReaderIndex(forwardBy: position)
+        return rest
+    }
+
     /// The numbers of a packed fixed64 field.
     public mutating func packed() throws(ProtobufError) -> [UInt64] {
         let range = try passDelimited()

@@ -1,6 +1,7 @@
 // A layout's content and the tables made from it, shared by all copies of the layout.
 
 import CoteriePrimitives
+import CoterieProtobuf
 import NIOCore
 
 extension Layout {
@@ -29,10 +30,11 @@ extension Layout {
             let present = content.members.filter { $0.standing != .lost }
             voters = Layout.voters(among: present)
             presentCount = present.count
-            encoded = LayoutEncoding.bytes(of: content)
-            digest = encoded.withUnsafeReadableBytes {
-                stableHash($0, key: LayoutEncoding.digestKey)
-            }
+            let proto = content.proto
+            var bytes = ByteBuffer()
+            bytes.writeMessage(proto)
+            encoded = bytes
+            digest = proto.digest
         }
     }
 }

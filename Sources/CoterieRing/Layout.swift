@@ -50,7 +50,7 @@ public struct Layout: Sendable {
     @inlinable public var bucketTypes: [BucketType] { parts.content.bucketTypes }
     /// Every slot's owner: slot s of partition p at `p * replicas + s`.
     @inlinable public var owners: [MemberNumber] { parts.content.owners }
-    /// A function of `encoded()`: layouts with equal digests are equal, but for a chance of 2^-64.
+    /// A hash of all fields: layouts with equal digests are equal, but for a chance of 2^-64.
     @inlinable public var digest: UInt64 { parts.digest }
 
     // MARK: From a key to its members. O(1) but for the key's hash; nothing is allocated.

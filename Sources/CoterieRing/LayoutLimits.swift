@@ -19,6 +19,8 @@ public enum LayoutLimits {
     static let memberNumber = UInt32.max - 1
     /// How many slots a layout has at most.
     static let slots = partitions.upperBound * replicas.upperBound
+    /// Bytes of an encoded layout. One that reaches every other limit has less than 2 MB.
+    static let encodedBytes = 2 << 20
     /// A member's weight; its share of the slots is proportional to it.
     public static let weight = 1 ... 10_000
     /// How many bucket types a layout names.

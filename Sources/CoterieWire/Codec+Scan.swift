@@ -1,49 +1,8 @@
-// Codecs of the scan that refills a replica.
+// Codec of the objects that a scan returns.
 
 import CoterieCausality
 import CoteriePrimitives
 import NIOCore
-
-extension Scan {
-    func encode(into out: inout ByteBuffer) {
-        out.writeField(1, varint: exchange)
-        out.writeField(2, varint: epoch.rawValue)
-        out.writeField(3, varint: UInt64(group.partition.rawValue))
-        out.writeField(4, varint: UInt64(group.n))
-        if start.readableBytes > 0 { out.writeField(5, bytes: start) }
-        out.writeField(6, varint: UInt64(maxBytes))
-        out.writeField(7, fixed64: attempt)
-        out.writeField(8, bool: takesUnvouched)
-    }
-
-    init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
-        var exchange: UInt64 = 0
-        var epoch = Epoch(0)
-        var partition = PartitionIndex(0)
-        var n: UInt8 = 0
-        var start = ByteBuffer()
-        var maxBytes: UInt32 = 0
-        var attempt: UInt64 = 0
-        var takesUnvouched = false
-        while try reader.next() {
-            switch reader.field {
-            case 1: exchange = try reader.varint()
-            case 2: epoch = try reader.epoch()
-            case 3: partition = try reader.partition()
-            case 4: n = try reader.integer()
-            case 5: start = try reader.slice()
-            case 6: maxBytes = try reader.integer()
-            case 7: attempt = try reader.fixed64()
-            case 8: takesUnvouched = try reader.bool()
-            default: try reader.skip()
-            }
-        }
-        guard n > 0 else { throw .missingField(4) }
-        self.init(
-            exchange: exchange, epoch: epoch, group: Group(partition: partition, n: n), start: start,
-            maxBytes: maxBytes, attempt: attempt, takesUnvouched: takesUnvouched)
-    }
-}
 
 extension ScanReply {
     func encode(into out: inout ByteBuffer, packing: Bool) {

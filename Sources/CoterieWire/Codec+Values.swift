@@ -31,14 +31,7 @@ extension ProtobufReader {
         return dot
     }
 
-    mutating func clock() throws(ProtobufError) -> PartitionClock {
-        let bytes = try slice()
-        do {
-            return try PartitionClock(decoding: bytes)
-        } catch {
-            throw .malformedValue(field: field)
-        }
-    }
+    mutating func clock() throws(ProtobufError) -> PartitionClock { try PartitionClock(slice(), field: field) }
 
     mutating func object() throws(ProtobufError) -> CausalObject {
         let bytes = try slice()
@@ -58,32 +51,7 @@ extension ProtobufReader {
     /// A count; one beyond what an Int holds is as good as the largest.
     mutating func count() throws(ProtobufError) -> Int { Int(clamping: try varint()) }
 
-    mutating func quorum() throws(ProtobufError) -> Quorum {
-        switch try varint() {
-        case Quorum.wireOne: return .one
-        case Quorum.wireQuorum: return .quorum
-        case Quorum.wireAll: return .all
-        case let count where count <= Quorum.wireMaxCount: return .count(Int(count))
-        default: throw .valueOutOfRange(field: field)
-        }
-    }
-}
-
-extension Quorum {
-    // The numbers of Riak's protocol, so that one reader of traces knows both.
-    fileprivate static let wireOne: UInt64 = 4_294_967_294
-    fileprivate static let wireQuorum: UInt64 = 4_294_967_293
-    fileprivate static let wireAll: UInt64 = 4_294_967_292
-    fileprivate static let wireMaxCount: UInt64 = 65_535
-
-    fileprivate var wireNumber: UInt64 {
-        switch self {
-        case .one: Self.wireOne
-        case .quorum: Self.wireQuorum
-        case .all: Self.wireAll
-        case .count(let count): min(UInt64(clamping: count), Self.wireMaxCount)
-        }
-    }
+    mutating func quorum() throws(ProtobufError) -> Quorum { try Quorum(code: varint(), field: field) }
 }
 
 extension ByteWriter {
@@ -94,7 +62,7 @@ extension ByteWriter {
     }
 
     mutating func optional(_ field: Int, _ quorum: Quorum?) {
-        if let quorum { present(field, varint: quorum.wireNumber) }
+        if let quorum { present(field, varint: quorum.code) }
     }
 
     mutating func optional(_ field: Int, _ value: Bool?) {

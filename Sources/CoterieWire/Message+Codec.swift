@@ -1,6 +1,8 @@
-// A message to bytes and back. The schema is coterie.proto; each message's codec stands in a file of its own.
+// A message to bytes and back. Data messages (coterie.proto) have hand-written codecs, in `Codec+….swift`. Control
+// messages (control.proto) are converted to generated types, in `Control/`.
 
 import CoteriePrimitives
+import CoterieProtobuf
 import NIOCore
 
 /// A body that is not the message that its frame announced.

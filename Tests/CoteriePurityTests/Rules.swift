@@ -15,7 +15,7 @@ enum Rules {
     /// Modules without IO, clocks, randomness and Foundation.
     static let pureModules = [
         "Primitives", "Causality", "Types", "Laws", "Ring", "Membership", "Wire", "Storage", "Replication",
-        "ClientMachine", "Simulation", "History", "Lab",
+        "ClientMachine", "Simulation", "History", "Lab", "Protobuf",
     ].map { "Coterie\($0)" }
 
     /// What a pure module may import besides our own modules: values and containers.
@@ -27,7 +27,9 @@ enum Rules {
     /// What single modules may import beyond that, and why.
     private static let allowances: [String: Set<String>] = [
         // A `Disk` is shared between the engine and whoever performs its work, so the simulated one has a mutex.
-        "CoterieSimulation": ["Synchronization"]
+        "CoterieSimulation": ["Synchronization"],
+        // Generated messages hold their bytes as `Data`.
+        "CoterieProtobuf": ["SwiftProtobuf", "FoundationEssentials", "Foundation"],
     ]
 
     private static let instead: [String: String] = [
@@ -124,7 +126,7 @@ enum Rules {
     static func untidiness(in file: SourceFile) -> [Breach] {
         var found: [Breach] = []
         let lines = file.text.split(separator: "\n", omittingEmptySubsequences: false)
-        if file.path.hasSuffix(".swift"), lines.count > longestFile + 1 {
+        if file.path.hasSuffix(".swift"), !file.path.hasSuffix(".pb.swift"), lines.count > longestFile + 1 {
             found.append(
                 Breach(
                     path: file.path, line: longestFile,

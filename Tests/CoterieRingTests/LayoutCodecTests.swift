@@ -32,31 +32,34 @@ import Testing
         #expect(try Layout(decoding: layout.encoded()) == layout)
     }
 
-    /// The same message written by protoc from `layout.proto`: format 1 stays readable, byte for byte.
-    @Test func theBytesAreThoseOfTheSchema() throws {
-        #expect(hex(try Tiny.layout().encoded()) == GoldenLayout.hex)
-        #expect(try Layout(decoding: #require(bytesOf(GoldenLayout.hex))) == Tiny.layout())
-        #expect(String(try Tiny.layout().digest, radix: 16) == GoldenLayout.digest)
+    /// Stores of earlier releases hold these bytes, and clients of those releases send these digests in their hello.
+    @Test(arguments: 1 ... 4)
+    func eachFormatIsReadAsTheSameLayoutWithTheSameDigest(format: Int) throws {
+        let (text, digest) = GoldenLayout.byFormat[format - 1]
+        let layout = try Tiny.layout(ofFormat: format)
+        let read = try Layout(decoding: #require(bytesOf(text)))
+        read.checkInvariants()
+        #expect(read == layout && read.encoded() == layout.encoded())
+        #expect(String(read.digest, radix: 16) == digest)
     }
 
-    @Test func theBytesOfATransitionAreThoseOfTheSchema() throws {
-        let layout = try Tiny.transition()
-        layout.checkInvariants()
-        #expect(hex(layout.encoded()) == GoldenLayout.transition)
-        #expect(try Layout(decoding: #require(bytesOf(GoldenLayout.transition))) == layout)
+    /// Field 13, the next member's number, is written always; formats 1 and 2 did not have it.
+    @Test(arguments: zip(1 ... 4, ["6804", "6804", "", ""]))
+    func everyLayoutIsWrittenInFormatFour(format: Int, added: String) throws {
+        let expected = "0804" + GoldenLayout.byFormat[format - 1].hex.dropFirst(4) + added
+        #expect(hex(try Tiny.layout(ofFormat: format).encoded()) == expected)
     }
 
     /// What a transition needs is in no format below the third, so that no old node acts on half of it.
     @Test func aTransitionInAnEarlierFormatIsRefused() throws {
         for field in ["5a020300", "6204010101" + "01", "6809", "3801"] {
-            let text = GoldenLayout.transition
+            let text = GoldenLayout.format3.hex
             #expect(text.contains(field))
             let only = "0802" + field
             let bytes = try #require(bytesOf(field == "3801" ? "0802" + "4202" + field : only))
-            let error = #expect(throws: LayoutError.self) { try Layout(decoding: bytes) }
-            guard case .malformed(_, reason: .malformedValue) = error else {
-                Issue.record("\(field): \(String(describing: error))")
-                continue
+            #expect(throws: LayoutError.malformed(place: "Layout", reason: .invalid("format 2 has fields of format 3")))
+            {
+                try Layout(decoding: bytes)
             }
         }
     }
@@ -78,7 +81,8 @@ import Testing
 
     @Test func cutOffAnywhereItIsRefused() throws {
         let bytes = try Tiny.layout().encoded()
-        for length in 0 ..< bytes.readableBytes {
+        // The last field, the next member's number, has a default.
+        for length in 0 ..< bytes.readableBytes where length != bytes.readableBytes - 2 {
             let cut = try #require(bytes.getSlice(at: bytes.readerIndex, length: length))
             #expect(throws: LayoutError.self, "cut to \(length)") { try Layout(decoding: cut) }
         }
@@ -145,41 +149,30 @@ import Testing
         bytes.writeField(1, varint: 1)
         bytes.writeField(8) { member in
             member.writeField(1, varint: 1)
-            member.writeField(5) { $0.writePresent(2, string: "port") }
+            member.writeField(5) { $0.writePresent(2, varint: 65_536) }
         }
         let error = #expect(throws: LayoutError.self) { try Layout(decoding: bytes) }
         #expect(
             error?.description
-                == "the layout's bytes are malformed: in members[0].peer, field 2 has another wire type than in the schema"
-        )
+                == "the layout's bytes are malformed: in members[0], port is 65536; allowed is 0 to 65535")
     }
 
-    @Test func aLayoutWithATypeThatIsToldByItsNameIsOfFormatTwoAndComesBack() throws {
-        let layout = try Tiny.layout(types: [
-            BucketType(name: "ballots", n: 1, kind: TypeKind(rawValue: "ballot")),
-            BucketType(name: "counters", n: 2, kind: .counter), BucketType(name: "default", n: 2, kind: .siblings),
-        ])
-        let bytes = layout.encoded()
-        #expect(hex(bytes).hasPrefix("0802"))
-        let decoded = try Layout(decoding: bytes)
-        #expect(decoded == layout)
-        #expect(decoded.bucketTypes.map(\.kind.rawValue) == ["ballot", "counter", "siblings"])
-    }
-
-    @Test func aLayoutThatTheFirstFormatCanSayKeepsItsBytes() throws {
-        #expect(hex(try Tiny.layout().encoded()).hasPrefix("0801"))
+    @Test func aFieldOfAnotherWireTypeIsRefused() throws {
+        var bytes = try Tiny.layout().encoded()
+        bytes.writeField(8) { $0.writeField(5) { $0.writePresent(2, string: "port") } }
+        #expect(throws: LayoutError.malformed(place: "Layout", reason: .wrongWireType(field: 2))) {
+            try Layout(decoding: bytes)
+        }
     }
 
     @Test func aNameOfATypeThatHasANumberAndOneInTheFirstFormatAreRefused() throws {
         let layout = try Tiny.layout(types: [BucketType(name: "t", n: 1, kind: TypeKind(rawValue: "abc"))])
-        var bytes = layout.encoded()
-        let text = hex(bytes)
-        #expect(text.contains("2a03616263"))
-        for changed in [text.replacingFirst("2a03616263", with: "2a036c7777"), "0801" + text.dropFirst(4)] {
-            bytes = try #require(bytesOf(changed))
-            #expect(throws: LayoutError.malformed(place: "bucket_types[0]", reason: .malformedValue(field: 5))) {
-                try Layout(decoding: bytes)
-            }
+        let text = hex(layout.encoded())
+        #expect(throws: LayoutError.malformed(place: "bucket_types[0]", reason: .malformedValue(field: 5))) {
+            try Layout(decoding: #require(bytesOf(text.replacingFirst("2a03616263", with: "2a036c7777"))))
+        }
+        #expect(throws: LayoutError.malformed(place: "Layout", reason: .invalid("format 1 has fields of format 2"))) {
+            try Layout(decoding: #require(bytesOf("0801" + text.dropFirst(4))))
         }
     }
 
@@ -188,11 +181,31 @@ import Testing
         bytes.writeField(1, varint: 1)
         for _ in 0 ..< 100_000 { bytes.writeField(8, bytes: ByteBuffer()) }
         #expect(throws: LayoutError.self) { try Layout(decoding: bytes) }
+        bytes.writeRepeatingByte(0, count: 2 << 20)
+        let reason = ProtobufError.invalid("there are 2297154 bytes; allowed is 2097152")
+        #expect(throws: LayoutError.malformed(place: "Layout", reason: reason)) { try Layout(decoding: bytes) }
     }
 }
 
 /// Three members, two partitions of two slots.
 enum Tiny {
+    /// A layout that needs this format and no later one.
+    static func layout(ofFormat format: Int) throws -> Layout {
+        switch format {
+        case 1: try layout()
+        case 2:
+            try layout(types: [
+                BucketType(name: "ballots", n: 1, kind: TypeKind(rawValue: "ballot"), properties: BucketProperties()),
+                BucketType(name: "default", n: 2, kind: .siblings, properties: BucketProperties()),
+            ])
+        case 3: try transition()
+        default:
+            try layout().beginning(
+                [0, 1].map { SlotMove(partition: PartitionIndex($0), slot: 0, to: MemberNumber(4)) },
+                members: makeMembers(4), partitionsAtOnce: 1)
+        }
+    }
+
     /// Four members: m2 has handed over both its slots, m3's last one is still to go; members up to 8 were there once.
     static func transition() throws -> Layout {
         var members = makeMembers(4, zone: { _ in "z0" })

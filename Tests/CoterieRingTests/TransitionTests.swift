@@ -97,14 +97,14 @@ import Testing
     }
 
     /// Where it makes no difference it is not said: then releases that know nothing of it can read the layout.
-    @Test func aTransitionOfAllPartitionsAtOnceIsInTheThirdFormat() throws {
+    @Test func aLimitOfPartitionsAtOnceIsWrittenOnlyWhereItLimits() throws {
         let moves = [move(0, 0, to: 4), move(1, 0, to: 4)]
         let one = try Tiny.layout().beginning(moves, members: makeMembers(4), partitionsAtOnce: 1)
-        #expect(hex(one.encoded()).hasPrefix("0804") && hex(one.encoded()).hasSuffix("7001"))
+        #expect(hex(one.encoded()).hasSuffix("7001"))
         #expect(one.finalising().partitionsAtOnce == nil && one.aborting().partitionsAtOnce == nil)
         let both = try Tiny.layout().beginning(moves, members: makeMembers(4), partitionsAtOnce: 2)
         #expect(try both == Tiny.layout().beginning(moves, members: makeMembers(4)))
-        #expect(hex(both.encoded()).hasPrefix("0803"))
+        #expect(hex(both.encoded()).hasSuffix("6805"))
         let error = #expect(throws: LayoutError.badPartitionsAtOnce(2, moving: 2)) {
             try Layout(decoding: #require(bytesOf(String(hex(one.encoded()).dropLast(4)) + "7002")))
         }

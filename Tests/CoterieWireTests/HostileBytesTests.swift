@@ -141,7 +141,7 @@ struct HostileBytesTests {
             }
         }
         expect(.hello, .missingField(3)) { $0.writeField(1, string: "c") }
-        expect(.hello, .badUTF8(field: 1)) { $0.writeField(1, bytes: ByteBuffer(bytes: [0xff])) }
+        expect(.hello, .invalid("a string is not UTF-8")) { $0.writeField(1, bytes: ByteBuffer(bytes: [0xff])) }
         expect(.introduce, .missingField(2)) { _ in }
         expect(.introduceReply, .missingField(2)) { _ in }
         expect(.introduceReply, .missingField(2)) {
@@ -149,7 +149,16 @@ struct HostileBytesTests {
             $0.writeField(3) { $0.writePresent(1, varint: 7) }
         }
         expect(.response, .malformedValue(field: 3)) { $0.writeField(3, bytes: ByteBuffer(bytes: [9])) }
-        expect(.heartbeat, .badTag(7)) { $0.writeInteger(UInt8(7)) }
+        expect(.fetch, .badTag(7)) { $0.writeInteger(UInt8(7)) }
+        expect(.heartbeat, .invalid("not a protocol buffers message (malformedProtobuf)")) { $0.writeInteger(UInt8(7)) }
+        expect(.heartbeat, .wrongWireType(field: 1)) { $0.writePresent(1, fixed64: 1) }
+        expect(.prepare, .wrongWireType(field: 2)) { $0.writeField(2) { $0.writePresent(2, varint: 1) } }
+        expect(.accepted, .wrongWireType(field: 3)) { $0.writePresent(3, varint: 1) }
+        expect(.promised, .missingField(3)) { $0.writePresent(5, bool: false) }
+        expect(.scan, .invalid("n is 0; allowed is 1 to 255")) { _ in }
+        expect(.handoverDone, .invalid("partition is 4294967297; allowed is 0 to 65535")) {
+            $0.writePresent(2, varint: 1 << 32 + 1)
+        }
         expect(.properties, .valueOutOfRange(field: 1)) {
             $0.writeField(2) { $0.writePresent(1, varint: 4_294_967_000) }
         }

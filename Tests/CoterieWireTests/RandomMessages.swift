@@ -291,7 +291,7 @@ struct RandomMessages {
             return .scan(
                 Scan(
                     exchange: number(), epoch: epoch(), group: group(), start: bytes(),
-                    maxBytes: UInt32(truncatingIfNeeded: number()), attempt: number()))
+                    maxBytes: UInt32(truncatingIfNeeded: number()), attempt: number(), takesUnvouched: flag()))
         case .scanReply:
             let batch = list { random in
                 ScannedObject(
@@ -302,7 +302,8 @@ struct RandomMessages {
                     exchange: number(), epoch: epoch(), round: number(),
                     status: flag()
                         ? .batch(batch, next: maybe { $0.bytes() }, clock: maybe { $0.clock() })
-                        : .refused(errorCode()), vouching: number(), keys: number(), hasLosses: flag()))
+                        : .refused(errorCode()), vouching: number(), keys: number(), hasLosses: flag(),
+                    isRefilled: flag()))
         case .adverts:
             let adverts = list { Adverts.Advert(group: $0.group(), clock: $0.clock()) }
             return .adverts(Adverts(epoch: epoch(), number: number(), round: number(), adverts: adverts))

@@ -2,25 +2,19 @@
 // server's to say.
 
 import CoteriePrimitives
+import CoterieProtobuf
 import CoterieTypes
 import NIOCore
 
 extension Content {
-    init(riak body: ByteBuffer) throws(ProtobufError) {
-        self.init(ByteBuffer())
-        try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
-            switch reader.field {
-            case 1: value = try reader.slice()
-            case 2: contentType = try reader.string()
-            case 3: charset = try reader.string()
-            case 4: contentEncoding = try reader.string()
-            case 6: links.append(try Link(riak: try reader.slice()))
-            case 9: metadata.append(try NamedValue(riak: try reader.slice()))
-            case 10: indexes.append(try NamedValue(riak: try reader.slice()))
-            default: return false
-            }
-            return true
-        }
+    init(riak proto: RpbContent) throws(ProtobufError) {
+        self.init(ByteBuffer(proto: proto.value))
+        if proto.hasContentType { contentType = try String(proto: proto.contentType, field: 2) }
+        if proto.hasCharset { charset = try String(proto: proto.charset, field: 3) }
+        if proto.hasContentEncoding { contentEncoding = try String(proto: proto.contentEncoding, field: 4) }
+        for link in proto.links { links.append(try Link(riak: link)) }
+        for pair in proto.usermeta { metadata.append(try NamedValue(riak: pair)) }
+        for pair in proto.indexes { indexes.append(try NamedValue(riak: pair)) }
     }
 
     /// Appends the fields of an RpbContent. `withValue`: else the value is empty, as `head` wants it.
@@ -53,30 +47,15 @@ extension Content {
 }
 
 extension NamedValue {
-    /// RpbPair.
-    fileprivate init(riak body: ByteBuffer) throws(ProtobufError) {
-        var (name, value) = ("", "")
-        try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
-            switch reader.field {
-            case 1: name = try reader.string()
-            case 2: value = try reader.string()
-            default: return false
-            }
-            return true
-        }
-        self.init(name, value)
+    fileprivate init(riak pair: RpbPair) throws(ProtobufError) {
+        try self.init(String(proto: pair.key, field: 1), String(proto: pair.value, field: 2))
     }
 }
 
 extension Link {
-    /// RpbLink.
-    fileprivate init(riak body: ByteBuffer) throws(ProtobufError) {
-        var parts = ["", "", ""]
-        try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
-            guard (1 ... 3).contains(reader.field) else { return false }
-            parts[reader.field - 1] = try reader.string()
-            return true
-        }
-        self.init(bucket: parts[0], key: parts[1], tag: parts[2])
+    fileprivate init(riak link: RpbLink) throws(ProtobufError) {
+        try self.init(
+            bucket: String(proto: link.bucket, field: 1), key: String(proto: link.key, field: 2),
+            tag: String(proto: link.tag, field: 3))
     }
 }

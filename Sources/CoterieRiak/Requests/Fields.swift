@@ -1,7 +1,7 @@
 // What most requests have: a bucket with its type, quorums and the like, in the encodings that Riak chose.
 
 import CoteriePrimitives
-import CoterieRiakConventions
+import CoterieProtobuf
 import CoterieRing
 import CoterieWire
 import NIOCore
@@ -38,29 +38,28 @@ package enum SymbolicQuorum {
     }
 }
 
-extension ProtobufReader {
-    /// A quorum; nil where it is the bucket's.
-    mutating func quorum() throws(ProtobufError) -> Quorum? {
-        switch try integer(UInt32.self) {
-        case SymbolicQuorum.one: return .one
-        case SymbolicQuorum.quorum: return .quorum
-        case SymbolicQuorum.all: return .all
+extension Quorum {
+    /// Nil where the request leaves the quorum to the bucket.
+    init?(riak code: UInt64) throws(ProtobufError) {
+        switch try narrow(code, "a quorum", to: UInt32.self) {
+        case SymbolicQuorum.one: self = .one
+        case SymbolicQuorum.quorum: self = .quorum
+        case SymbolicQuorum.all: self = .all
         case SymbolicQuorum.default: return nil
-        case let count: return .count(Int(count))
+        case let count: self = .count(Int(count))
         }
     }
+}
 
-    /// Milliseconds; 0 stands for the node's own.
-    mutating func timeout() throws(ProtobufError) -> TimeSpan? {
-        let milliseconds = try integer(UInt32.self)
-        return milliseconds == 0 ? nil : .milliseconds(Int64(milliseconds))
+extension TimeSpan {
+    /// Nil for 0 milliseconds, which leaves the timeout to the node.
+    init?(riak milliseconds: UInt64) throws(ProtobufError) {
+        guard milliseconds > 0 else { return nil }
+        self = .milliseconds(Int64(try narrow(milliseconds, "timeout", to: UInt32.self)))
     }
+}
 
-    /// Milliseconds that a listing may take; 0 stands for as long as a request may take at all.
-    mutating func listingTimeout() throws(ProtobufError) -> TimeSpan {
-        try timeout() ?? TimeSpan(nanoseconds: .max)
-    }
-
+extension ProtobufReader {
     /// Adds an embedded message to the earlier occurrences of its field. Protocol buffers merge them, which is the same as
     /// reading one behind the other.
     mutating func merge(into message: inout ByteBuffer?) throws(ProtobufError) {
@@ -79,22 +78,11 @@ extension ProtobufReader {
     }
 }
 
-/// A request's options as they are read. Some can be resolved only with the bucket type.
-struct RiakOptions: Sendable {
-    var given = RequestOptions()
-    var nodeConfirms: Quorum?
-
-    func resolved(for type: BucketType) -> RequestOptions {
-        var options = given
-        options.nodeConfirms = nodeConfirms?.resolved(n: type.n)
-        RiakConventions.replaceZeroQuorums(in: &options)
-        return options
-    }
-}
-
 /// Where a request's key lies.
 struct RiakBucket: Hashable, Sendable {
-    var type = ByteBuffer(string: BucketType.defaultName)
+    static let defaultType = ByteBuffer(string: BucketType.defaultName)
+
+    var type = RiakBucket.defaultType
     var bucket: ByteBuffer?
 
     func named() throws(RiakError) -> ByteBuffer {

@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieProtobuf
 import CoterieRing
 import CoterieTypes
 import CoterieWire
@@ -9,75 +10,45 @@ import NIOCore
 
 /// A read.
 struct GetRequest: Sendable {
-    var bucket = RiakBucket()
-    var key: ByteBuffer?
-    var options = RiakOptions()
-    /// The client has what has this context: it wants the object only if it is another one.
-    var known: ByteBuffer?
-    /// Whether the answer tells the context of a key that is deleted.
-    var wantsDeleted = false
+    let bucket: RiakBucket
+    let key: ByteBuffer?
+    var options: RiakOptions
+    /// The client has the object with this context, and wants only a different one.
+    let known: ByteBuffer?
+    /// Whether the answer has the context of a deleted key.
+    let wantsDeleted: Bool
 
     init(_ body: ByteBuffer) throws(ProtobufError) {
-        try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
-            switch reader.field {
-            case 1: bucket.bucket = try reader.slice()
-            case 2: key = try reader.slice()
-            case 3: options.given.r = try reader.quorum()
-            case 4: options.given.pr = try reader.quorum()
-            case 5: options.given.basicQuorum = try reader.bool()
-            case 6: options.given.notfoundOK = try reader.bool()
-            case 7: known = try reader.slice()
-            case 8: options.given.head = try reader.bool()
-            case 9: wantsDeleted = try reader.bool()
-            case 10: options.given.timeout = try reader.timeout()
-            case 11: options.given.sloppy = try reader.bool()
-            case 12: options.given.n = try reader.integer()
-            case 13: bucket.type = try reader.slice()
-            case 14: options.nodeConfirms = try reader.quorum()
-            default: return false
-            }
-            return true
-        }
+        let proto: RpbGet = try body.decoded()
+        (bucket, options) = (RiakBucket(proto), try RiakOptions(proto))
+        key = ByteBuffer(proto: proto.key, if: proto.hasKey)
+        known = ByteBuffer(proto: proto.ifModified, if: proto.hasIfModified)
+        wantsDeleted = proto.deletedvclock
+        try options.add(read: proto)
+        options.given.head = proto.head
     }
 }
 
 /// A store.
 struct PutRequest: Sendable {
-    var bucket = RiakBucket()
-    var key: ByteBuffer?
-    var vclock: ByteBuffer?
-    var content: Content?
-    var options = RiakOptions()
-    var ifNotModified = false
-    var ifNoneMatch = false
+    let bucket: RiakBucket
+    let key: ByteBuffer?
+    let vclock: ByteBuffer?
+    let content: Content?
+    var options: RiakOptions
+    let ifNotModified: Bool
+    let ifNoneMatch: Bool
     /// The answer has the metadata and no values.
-    var returnsHead = false
+    let returnsHead: Bool
 
     init(_ body: ByteBuffer) throws(ProtobufError) {
-        var message: ByteBuffer?
-        try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
-            switch reader.field {
-            case 1: bucket.bucket = try reader.slice()
-            case 2: key = try reader.slice()
-            case 3: vclock = try reader.slice()
-            case 4: try reader.merge(into: &message)
-            case 5: options.given.w = try reader.quorum()
-            case 6: options.given.dw = try reader.quorum()
-            case 7: options.given.returnBody = try reader.bool()
-            case 8: options.given.pw = try reader.quorum()
-            case 9: ifNotModified = try reader.bool()
-            case 10: ifNoneMatch = try reader.bool()
-            case 11: returnsHead = try reader.bool()
-            case 12: options.given.timeout = try reader.timeout()
-            case 14: options.given.sloppy = try reader.bool()
-            case 15: options.given.n = try reader.integer()
-            case 16: bucket.type = try reader.slice()
-            case 17: options.nodeConfirms = try reader.quorum()
-            default: return false
-            }
-            return true
-        }
-        if let message { content = try Content(riak: message) }
+        let proto: RpbPut = try body.decoded()
+        (bucket, options) = (RiakBucket(proto), try RiakOptions(proto))
+        key = ByteBuffer(proto: proto.key, if: proto.hasKey)
+        vclock = ByteBuffer(proto: proto.vclock, if: proto.hasVclock)
+        content = proto.hasContent ? try Content(riak: proto.content) : nil
+        (ifNotModified, ifNoneMatch, returnsHead) = (proto.ifNotModified, proto.ifNoneMatch, proto.returnHead)
+        try options.add(write: proto)
         if returnsHead { options.given.returnBody = true }
     }
 
@@ -90,33 +61,21 @@ struct PutRequest: Sendable {
 
 /// A delete.
 struct DeleteRequest: Sendable {
-    var bucket = RiakBucket()
-    var key: ByteBuffer?
-    var vclock: ByteBuffer?
-    var options = RiakOptions()
+    let bucket: RiakBucket
+    let key: ByteBuffer?
+    let vclock: ByteBuffer?
+    var options: RiakOptions
 
     init(_ body: ByteBuffer) throws(ProtobufError) {
-        var both: Quorum?
-        try ProtobufReader.fields(of: body) { (reader) throws(ProtobufError) in
-            switch reader.field {
-            case 1: bucket.bucket = try reader.slice()
-            case 2: key = try reader.slice()
-            case 3: both = try reader.quorum()
-            case 4: vclock = try reader.slice()
-            case 5: options.given.r = try reader.quorum()
-            case 6: options.given.w = try reader.quorum()
-            case 7: options.given.pr = try reader.quorum()
-            case 8: options.given.pw = try reader.quorum()
-            case 9: options.given.dw = try reader.quorum()
-            case 10: options.given.timeout = try reader.timeout()
-            case 11: options.given.sloppy = try reader.bool()
-            case 12: options.given.n = try reader.integer()
-            case 13: bucket.type = try reader.slice()
-            default: return false
-            }
-            return true
-        }
-        options.given.r = options.given.r ?? both
-        options.given.w = options.given.w ?? both
+        let proto: RpbDelete = try body.decoded()
+        (bucket, options) = (RiakBucket(proto), try RiakOptions(proto))
+        key = ByteBuffer(proto: proto.key, if: proto.hasKey)
+        vclock = ByteBuffer(proto: proto.vclock, if: proto.hasVclock)
+        let both = try Quorum(riak: proto.rw)
+        options.given.r = try Quorum(riak: proto.r) ?? both
+        options.given.w = try Quorum(riak: proto.w) ?? both
+        options.given.pr = try Quorum(riak: proto.pr)
+        options.given.pw = try Quorum(riak: proto.pw)
+        options.given.dw = try Quorum(riak: proto.dw)
     }
 }

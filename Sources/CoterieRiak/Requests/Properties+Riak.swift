@@ -72,7 +72,7 @@ enum RiakProperties {
             case .flag: members[field.name] = .bool(try reader.bool())
             case .text: members[field.name] = .string(try reader.string())
             case .quorum:
-                switch try reader.quorum() {
+                switch try Quorum(riak: reader.varint()) {
                 case .count(let count): members[field.name] = .integer(count)
                 case let quorum: members[field.name] = quorum.map { .string($0.description) } ?? .string("default")
                 }

@@ -1,0 +1,86 @@
+// Bucket types and their properties as messages of `layout.proto`.
+
+import CoteriePrimitives
+import CoterieProtobuf
+
+extension BucketType: ProtobufConvertible {
+    package init(proto: ProtoBucketType) throws(ProtobufError) {
+        let kind: TypeKind
+        switch (proto.kind, proto.kindName) {
+        case (.siblings, ""): kind = .siblings
+        case (.lww, ""): kind = .lww
+        case (.unspecified, ""): throw .missingField(3)
+        case (.UNRECOGNIZED, _): throw .valueOutOfRange(field: 3)
+        // A kind that has a number is never given by name, so that a layout has one encoding.
+        case (.unspecified, let name) where name != TypeKind.siblings.rawValue && name != TypeKind.lww.rawValue:
+            kind = TypeKind(rawValue: name)
+        default: throw .malformedValue(field: 5)
+        }
+        try self.init(
+            name: proto.name, n: narrow(proto.n, "n"), kind: kind, properties: BucketProperties(proto: proto.properties)
+        )
+    }
+
+    package func fill(_ proto: inout ProtoBucketType) {
+        (proto.name, proto.n, proto.properties) = (name, UInt64(n), properties.proto)
+        switch kind {
+        case .siblings: proto.kind = .siblings
+        case .lww: proto.kind = .lww
+        default: proto.kindName = kind.rawValue
+        }
+    }
+}
+
+extension BucketProperties: ProtobufConvertible {
+    package init(proto: ProtoProperties) throws(ProtobufError) {
+        try self.init(
+            r: proto.hasR ? Quorum(code: proto.r, field: 1) : nil,
+            w: proto.hasW ? Quorum(code: proto.w, field: 2) : nil,
+            pr: proto.hasPr ? Quorum(code: proto.pr, field: 3) : nil,
+            pw: proto.hasPw ? Quorum(code: proto.pw, field: 4) : nil,
+            dw: proto.hasDw ? Quorum(code: proto.dw, field: 5) : nil,
+            nodeConfirms: proto.hasNodeConfirms ? Quorum(code: proto.nodeConfirms, field: 6) : nil,
+            basicQuorum: proto.hasBasicQuorum ? proto.basicQuorum : nil,
+            notfoundOK: proto.hasNotfoundOk ? proto.notfoundOk : nil,
+            sloppy: proto.hasSloppy ? proto.sloppy : nil,
+            returnBody: proto.hasReturnBody ? proto.returnBody : nil,
+            timeout: proto.hasTimeoutNanoseconds
+                ? TimeSpan(nanoseconds: Int64(clamping: proto.timeoutNanoseconds)) : nil)
+    }
+
+    package func fill(_ proto: inout ProtoProperties) {
+        if let r { proto.r = r.code }
+        if let w { proto.w = w.code }
+        if let pr { proto.pr = pr.code }
+        if let pw { proto.pw = pw.code }
+        if let dw { proto.dw = dw.code }
+        if let nodeConfirms { proto.nodeConfirms = nodeConfirms.code }
+        if let basicQuorum { proto.basicQuorum = basicQuorum }
+        if let notfoundOK { proto.notfoundOk = notfoundOK }
+        if let sloppy { proto.sloppy = sloppy }
+        if let returnBody { proto.returnBody = returnBody }
+        if let timeout { proto.timeoutNanoseconds = UInt64(clamping: timeout.nanoseconds) }
+    }
+}
+
+extension Quorum {
+    /// The quorum's number in layouts and messages: a count up to 65,535, or Riak's number for the word.
+    package var code: UInt64 {
+        switch self {
+        case .one: 4_294_967_294
+        case .quorum: 4_294_967_293
+        case .all: 4_294_967_292
+        case .count(let count): UInt64(UInt16(clamping: count))
+        }
+    }
+
+    package init(code: UInt64, field: Int) throws(ProtobufError) {
+        switch code {
+        case Quorum.one.code: self = .one
+        case Quorum.quorum.code: self = .quorum
+        case Quorum.all.code: self = .all
+        case ...UInt64(UInt16.max): self = .count(Int(code))
+        default: throw .valueOutOfRange(field: field)
+        }
+    }
+}
