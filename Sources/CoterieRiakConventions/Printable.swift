@@ -1,7 +1,9 @@
 // Error messages quote what a client sent, which may be long or hold line breaks.
 
+import CoteriePrimitives
+
 /// Text from outside as an error shows it: its first 64 characters, control characters replaced.
 package func printable(_ text: some StringProtocol) -> String {
-    let shown = String(text.prefix(64).unicodeScalars.map { $0.value < 32 || $0.value == 127 ? "·" : Character($0) })
+    let shown = String(text.prefix(64).unicodeScalars.map { $0.isControl ? "·" : Character($0) })
     return text.count > 64 ? shown + "…" : shown
 }

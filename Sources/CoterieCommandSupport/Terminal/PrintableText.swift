@@ -1,14 +1,9 @@
 // Keys, names and values come from users, and may hold characters that a terminal or a log parser would obey.
 // They are shown as the escapes of JSON, so escaping a line of JSON leaves its value unchanged.
 
-extension Unicode.Scalar {
-    /// Whether it can move the cursor, start an escape sequence, break a line or reorder the text around it.
-    package var isControl: Bool {
-        if isASCII { return value < 0x20 || value == 0x7F }
-        return properties.isBidiControl
-            || [.control, .lineSeparator, .paragraphSeparator].contains(properties.generalCategory)
-    }
+import CoteriePrimitives
 
+extension Unicode.Scalar {
     fileprivate var escaped: String {
         switch self {
         case "\n": return "\\n"

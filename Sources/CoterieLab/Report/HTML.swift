@@ -1,5 +1,7 @@
 // What pages are made of.
 
+import CoteriePrimitives
+
 enum HTML {
     static func escaped(_ text: String) -> String {
         // By scalars: a quote that is followed by a combining mark is no `Character` equal to a quote.
@@ -10,8 +12,7 @@ enum HTML {
             case ">": escaped += "&gt;"
             case "\"": escaped += "&quot;"
             case "\n", "\t": escaped.unicodeScalars.append(scalar)
-            case _ where scalar.properties.isBidiControl || scalar.properties.generalCategory == .control:
-                escaped += "\u{FFFD}"
+            case _ where scalar.isControl: escaped += "\u{FFFD}"
             default: escaped.unicodeScalars.append(scalar)
             }
         }

@@ -1,6 +1,7 @@
 // Log lines to standard error: for people on a terminal, for machines elsewhere. One line an event, one write a line.
 
 import CoterieCommandSupport
+import CoteriePrimitives
 import CoterieServer
 import Foundation
 import Logging
