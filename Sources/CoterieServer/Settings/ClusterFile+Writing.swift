@@ -2,27 +2,33 @@
 
 import CoteriePrimitives
 import CoterieRing
-import Foundation
+import Yams
 
 extension ClusterFile {
+    private typealias Fields = [(name: String, value: Node)]
+
     /// The YAML text; reading it gives this file back.
     public var text: String {
-        var lines = ["cluster:", "  name: \(Self.quoted(cluster.name))"]
-        lines.append("  partitions: \(cluster.partitions)")
-        lines.append("  replicas: \(cluster.replicas)")
-        if let key = cluster.hashKey {
-            lines.append("  hashKey: \"\(Self.hexadecimal(key.k0))\(Self.hexadecimal(key.k1))\"")
+        get throws {
+            var fields: Fields = [("cluster", Self.mapping(definitionFields))]
+            if !joined.isEmpty { fields.append(("joined", Node(joined.map(Self.node)))) }
+            if !left.isEmpty { fields.append(("left", Node(left.map(Self.scalar), .implicit, .flow))) }
+            return try Yams.serialize(node: Self.mapping(fields + settingFields), width: -1, allowUnicode: true)
         }
-        lines.append("  nodes:")
-        lines += cluster.members.map { "    - \(Self.line(of: $0))" }
-        let types = ownTypes
-        if !types.isEmpty { lines.append("  types:") }
-        lines += types.map { "    - \(Self.line(of: $0))" }
-        if !joined.isEmpty { lines.append("joined:") }
-        lines += joined.map { "  - \(Self.line(of: $0))" }
-        if !left.isEmpty { lines.append("left: [\(left.map(Self.quoted).joined(separator: ", "))]") }
-        lines += settingLines
-        return lines.joined(separator: "\n") + "\n"
+    }
+
+    private var definitionFields: Fields {
+        var fields: Fields = [
+            ("name", Self.scalar(cluster.name)), ("partitions", Node("\(cluster.partitions)")),
+            ("replicas", Node("\(cluster.replicas)")),
+        ]
+        if let key = cluster.hashKey {
+            let digits = Self.hexadecimal(key.k0) + Self.hexadecimal(key.k1)
+            fields.append(("hashKey", Node(digits, .implicit, .doubleQuoted)))
+        }
+        fields.append(("nodes", Node(cluster.members.map(Self.node))))
+        if !ownTypes.isEmpty { fields.append(("types", Node(ownTypes.map(Self.node)))) }
+        return fields
     }
 
     /// The types that a reader of this file would not add by itself.
@@ -31,74 +37,62 @@ extension ClusterFile {
         return cluster.bucketTypes.filter { !standard.contains($0) }
     }
 
-    private var settingLines: [String] {
-        var lines: [String] = []
-        var section = ""
-        let ordered =
-            settings.filter { !$0.setting.name.contains(".") }
-            + settings.filter { $0.setting.name.contains(".") }
-            .sorted { $0.setting.name < $1.setting.name }
-        for assignment in ordered {
+    private var settingFields: Fields {
+        var fields: Fields = []
+        var sections: [String: Fields] = [:]
+        // Of two values for one setting the later holds, and YAML allows a key only once.
+        for (index, assignment) in settings.enumerated()
+        where !settings[(index + 1)...].contains(where: { $0.setting.name == assignment.setting.name }) {
             let parts = assignment.setting.name.split(separator: ".", maxSplits: 1).map(String.init)
-            guard parts.count == 2 else {
-                lines.append("\(parts[0]): \(Self.quoted(assignment.text))")
-                continue
-            }
-            if parts[0] != section { lines.append("\(parts[0]):") }
-            section = parts[0]
-            lines.append("  \(parts[1]): \(Self.quoted(assignment.text))")
-        }
-        return lines
-    }
-
-    private static func line(of member: Member) -> String {
-        var fields = ["name: \(quoted(member.name))"]
-        if member.number.rawValue > 0 { fields.append("number: \(member.number.rawValue)") }
-        fields.append("peer: \"\(member.peer)\"")
-        fields.append("http: \"\(member.http)\"")
-        if member.zone != Member.defaultZone { fields.append("zone: \(quoted(member.zone))") }
-        if member.weight != 1 { fields.append("weight: \(member.weight)") }
-        return "{\(fields.joined(separator: ", "))}"
-    }
-
-    private static func line(of type: BucketType) -> String {
-        var fields = ["name: \(quoted(type.name))", "n: \(type.n)", "type: \(type.kind.rawValue)"]
-        let standard = BucketProperties.standard
-        let own = type.properties
-        for (name, value, usual) in [
-            ("r", own.r, standard.r), ("w", own.w, standard.w), ("pr", own.pr, standard.pr),
-            ("pw", own.pw, standard.pw),
-            ("dw", own.dw, standard.dw), ("nodeConfirms", own.nodeConfirms, standard.nodeConfirms),
-        ] {
-            if let value, value != usual { fields.append("\(name): \(value)") }
-        }
-        for (name, value, usual) in [
-            ("basicQuorum", own.basicQuorum, standard.basicQuorum), ("notfoundOk", own.notfoundOK, standard.notfoundOK),
-            ("sloppy", own.sloppy, standard.sloppy), ("returnBody", own.returnBody, standard.returnBody),
-        ] {
-            if let value, value != usual { fields.append("\(name): \(value)") }
-        }
-        if let timeout = own.timeout { fields.append("timeout: \(SettingText.text(of: timeout))") }
-        return "{\(fields.joined(separator: ", "))}"
-    }
-
-    /// A plain scalar where YAML would read it back as this text, else a quoted one.
-    private static func quoted(_ text: String) -> String {
-        let plain = text.utf8.allSatisfy { byte in
-            switch byte {
-            case UInt8(ascii: "a") ... UInt8(ascii: "z"), UInt8(ascii: "A") ... UInt8(ascii: "Z"),
-                UInt8(ascii: "0") ... UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"), UInt8(ascii: "/"),
-                UInt8(ascii: "."):
-                return true
-            default: return false
+            if parts.count == 2 {
+                sections[parts[0], default: []].append((parts[1], Self.scalar(assignment.text)))
+            } else {
+                fields.append((parts[0], Self.scalar(assignment.text)))
             }
         }
-        if plain, let first = text.first, first.isLetter || first.isNumber || first == "/", text.lowercased() != "null"
-        {
-            return text
+        return fields + sections.sorted { $0.key < $1.key }.map { ($0.key, Self.mapping($0.value)) }
+    }
+
+    private static func node(of member: Member) -> Node {
+        var fields: Fields = [("name", scalar(member.name))]
+        if member.number.rawValue > 0 { fields.append(("number", Node("\(member.number.rawValue)"))) }
+        fields.append(("peer", Node("\(member.peer)", .implicit, .doubleQuoted)))
+        fields.append(("http", Node("\(member.http)", .implicit, .doubleQuoted)))
+        if member.zone != Member.defaultZone { fields.append(("zone", scalar(member.zone))) }
+        if member.weight != 1 { fields.append(("weight", Node("\(member.weight)"))) }
+        return mapping(fields, .flow)
+    }
+
+    private static func node(of type: BucketType) -> Node {
+        var fields: Fields = [
+            ("name", scalar(type.name)), ("n", Node("\(type.n)")), ("type", scalar(type.kind.rawValue)),
+        ]
+        func add<Value: Equatable>(_ name: String, _ property: KeyPath<BucketProperties, Value?>) {
+            guard let value = type.properties[keyPath: property], value != BucketProperties.standard[keyPath: property]
+            else { return }
+            fields.append((name, Node("\(value)")))
         }
-        let escaped = text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"").replacing("\n", with: "\\n")
-        return "\"\(escaped)\""
+        add("r", \.r)
+        add("w", \.w)
+        add("pr", \.pr)
+        add("pw", \.pw)
+        add("dw", \.dw)
+        add("nodeConfirms", \.nodeConfirms)
+        add("basicQuorum", \.basicQuorum)
+        add("notfoundOk", \.notfoundOK)
+        add("sloppy", \.sloppy)
+        add("returnBody", \.returnBody)
+        if let timeout = type.properties.timeout { fields.append(("timeout", Node(SettingText.text(of: timeout)))) }
+        return mapping(fields, .flow)
+    }
+
+    private static func mapping(_ fields: Fields, _ style: Node.Mapping.Style = .block) -> Node {
+        Node(fields.map { (Node($0.name), $0.value) }, .implicit, style)
+    }
+
+    /// The emitter quotes what the syntax requires, but not a text that would be read as no value.
+    private static func scalar(_ text: String) -> Node {
+        Node(text, .implicit, Node(text).null == nil ? .any : .doubleQuoted)
     }
 
     private static func hexadecimal(_ word: UInt64) -> String {
