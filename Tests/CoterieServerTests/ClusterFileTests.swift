@@ -80,12 +80,29 @@ import Testing
 
     @Test(arguments: [
         "plain", "with space", "a: b", "quote\"d", "back\\slash", "-dash", "null", "ünïcode", "#x", "true", "é",
+        "~", "tab\there", "carriage\rreturn", "bell\u{7}", "line\u{2028}separator", " padded ",
     ])
     func anyDataDirectoryIsQuotedAsNeeded(_ path: String) throws {
         let setting = try #require(SettingsTable.named("data"))
         var file = try file()
         file.settings = [SettingAssignment(setting, path, origin: .flag("--data"))]
         #expect(try readBack(file).settings.map(\.text) == [path])
+    }
+
+    @Test func aSettingThatIsGivenTwiceIsWrittenWithItsLaterValue() throws {
+        let setting = try #require(SettingsTable.named("limits.maxSiblings"))
+        var file = try file()
+        file.settings = ["7", "8"].map { SettingAssignment(setting, $0, origin: .flag(setting.flag)) }
+        #expect(try readBack(file).settings.map(\.text) == ["8"])
+    }
+
+    @Test func aSettingThatAnEarlierReleaseWroteIsIgnoredWithAWarning() throws {
+        let file = try ClusterFile(
+            parsing: yaml() + "\nstorage:\n  smallSegmentLimit: 4\n  spareSegments: 1\n", path: "x")
+        #expect(file.settings.last?.setting.name == "storage.spareSegments")
+        let flags = try NodeSettings.assignments(inFlags: ["--node", "n1", "--data", "d"])
+        let loaded = try NodeSettings.load(file: file, environment: [:], flags: flags)
+        #expect(loaded.warnings == ["storage.smallSegmentLimit is no longer a setting and is ignored"])
     }
 
     @Test func addressesOfIPv6StandInBrackets() throws {

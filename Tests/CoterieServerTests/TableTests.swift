@@ -19,12 +19,13 @@ import Testing
 
     @Test func everyLimitAndEverySettingHasARow() {
         #expect(missing(Limits(), section: "limits") == [])
-        let others: Set = ["durability", "membership", "background", "omitted"]
+        let others: Set = ["durability", "membership", "background", "omitted", "offerInlineBytes", "scansAtOnce"]
         #expect(missing(ReplicationSettings(), section: "replication", except: others) == [])
         #expect(missing(ReplicationSettings().membership, section: "membership") == [])
         #expect(missing(ReplicationSettings().background, section: "background") == [])
-        // The store's limits follow from those of requests.
-        #expect(missing(LogEngine.Settings(), section: "storage", except: ["limits"]) == [])
+        // The store's limits follow from those of requests. Only tests and the simulator vary the others.
+        let fixed: Set = ["limits", "smallSegmentLimit", "checkpointStepBytes", "refusalsPerProbe"]
+        #expect(missing(LogEngine.Settings(), section: "storage", except: fixed) == [])
     }
 
     @Test func noTwoRowsShareAName() {

@@ -29,6 +29,8 @@ public struct ClusterFile: Sendable {
     public var left: [String]
     /// What else the file says, in its order.
     public var settings: [SettingAssignment]
+    /// Former settings that the file names.
+    var ignored: [String] = []
 
     public init(
         cluster: ClusterDefinition, joined: [Member] = [], left: [String] = [], settings: [SettingAssignment] = []
@@ -68,6 +70,7 @@ public struct ClusterFile: Sendable {
         var joined: [Member] = []
         var left: [String] = []
         var settings: [SettingAssignment] = []
+        var ignored: [String] = []
         let root = source.root ?? Node("")
         let section = ClusterSection(source: source, types: types)
         for (key, keyNode, value) in try source.mapping(root, "the file") {
@@ -80,7 +83,7 @@ public struct ClusterFile: Sendable {
                     try source.scalar(item, key)
                 }
             } else {
-                try Self.collect(key, keyNode, value, source, into: &settings)
+                try Self.collect(key, keyNode, value, source, into: &settings, ignoring: &ignored)
             }
         }
         guard let cluster else {
@@ -90,11 +93,13 @@ public struct ClusterFile: Sendable {
         self.joined = joined
         self.left = left
         self.settings = settings
+        self.ignored = ignored
     }
 
     /// Adds the setting called `name`, or all of the section called so.
     private static func collect(
-        _ name: String, _ keyNode: Node, _ value: Node, _ source: YAMLSource, into settings: inout [SettingAssignment]
+        _ name: String, _ keyNode: Node, _ value: Node, _ source: YAMLSource, into settings: inout [SettingAssignment],
+        ignoring ignored: inout [String]
     ) throws(SettingsError) {
         if let setting = SettingsTable.named(name) {
             if source.isEmpty(value) { return }
@@ -108,13 +113,14 @@ public struct ClusterFile: Sendable {
             settings.append(SettingAssignment(setting, text, origin: source.origin(of: value)))
             return
         }
+        if SettingsTable.removed.contains(name) { return ignored.append(name) }
         guard SettingsTable.sections.contains(name) else {
             throw source.wrong(
                 "is no setting" + NearestName.suggestion(for: name, among: SettingsTable.knownKeys(beside: name)),
                 at: keyNode, value: name)
         }
         for (key, keyNode, value) in try source.mapping(value, name) {
-            try collect("\(name).\(key)", keyNode, value, source, into: &settings)
+            try collect("\(name).\(key)", keyNode, value, source, into: &settings, ignoring: &ignored)
         }
     }
 

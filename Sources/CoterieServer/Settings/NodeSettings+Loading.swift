@@ -14,7 +14,7 @@ extension NodeSettings {
         public var settings: NodeSettings
         /// By setting name; a name that is not here has its default.
         public var origins: [String: SettingOrigin] = [:]
-        /// Environment variables that look like settings and are none.
+        /// About environment variables and keys of the file that look like settings and are none.
         public var warnings: [String] = []
 
         public func origin(of setting: Setting) -> SettingOrigin { origins[setting.name] ?? .byDefault }
@@ -26,7 +26,7 @@ extension NodeSettings {
     ) throws(SettingsError) -> Loaded {
         var loaded = Loaded(settings: NodeSettings(node: "", dataDirectory: "", cluster: file.cluster))
         let (fromEnvironment, warnings) = assignments(in: environment)
-        loaded.warnings = warnings
+        loaded.warnings = warnings + file.ignored.map { "\($0) is no longer a setting and is ignored" }
         for assignment in file.settings { try loaded.apply(assignment) }
         // A variable that a flag overrides is not read at all: it may be meant for another program.
         for assignment in fromEnvironment where !flags.contains(where: { $0.setting.name == assignment.setting.name }) {

@@ -26,12 +26,6 @@ extension SettingsTable {
             "transport.probeTimeout", \.transport.probeTimeout, .milliseconds(10) ... .seconds(300),
             "How long a connected member has to answer when another process claims its number."),
         .span(
-            "transport.lingerTimeout", \.transport.lingerTimeout, .milliseconds(1) ... .seconds(600),
-            "How long a closing connection may take to send its remaining bytes."),
-        .size(
-            "transport.maxHelloBytes", \.transport.maxHelloBytes, 1 << 10 ... 1 << 20,
-            "The largest frame before the handshake completes."),
-        .span(
             "transport.frameTimeout", \.transport.frameTimeout, .milliseconds(100) ... .seconds(86_400),
             "A client that leaves a message incomplete is disconnected after one to two times this."),
         .span(
@@ -46,9 +40,6 @@ extension SettingsTable {
         .size(
             "transport.maxClientBacklogBytes", \.transport.maxClientBacklogBytes, 1 << 10 ... 16 << 30,
             "A client is disconnected above this many unsent bytes."),
-        .size(
-            "transport.readBytes", \.transport.readBytes, 4 << 10 ... 16 << 20,
-            "The most bytes read from a connection at once."),
     ]
 
     static let http: [Setting] = [
@@ -68,9 +59,6 @@ extension SettingsTable {
         .span(
             "http.bodyTimeout", \.http.bodyTimeout, .milliseconds(100) ... .seconds(86_400),
             "How long a request's body may take to arrive."),
-        .span(
-            "http.lingerTimeout", \.http.lingerTimeout, .milliseconds(1) ... .seconds(600),
-            "How long input is drained after a response that closes the connection."),
         .span(
             "http.stopTimeout", \.http.stopTimeout, .zero ... .seconds(3_600),
             "How long a graceful stop waits for HTTP requests in flight."),

@@ -25,9 +25,6 @@ extension SettingsTable {
             "storage.compactionReadShare", \.storage.compactionReadShare, 1 ... 1_000,
             "Bytes that compaction may read per byte written."),
         .count(
-            "storage.smallSegmentLimit", \.storage.smallSegmentLimit, 2 ... 1_000_000,
-            "Small sealed segments are merged when there are this many."),
-        .count(
             "storage.spareSegments", \.storage.spareSegments, 0 ... 1_000,
             "Files of compacted segments that are kept for reuse under a write load; 0: none."),
         .size(
@@ -37,9 +34,6 @@ extension SettingsTable {
             "storage.checkpointShare", \.storage.checkpointShare, 0 ... 1_000,
             "A checkpoint also waits until the log has grown by this many times the last checkpoint's size."),
         .size(
-            "storage.checkpointStepBytes", \.storage.checkpointStepBytes, 64 ... 1 << 30,
-            "How much of a checkpoint is written in one step."),
-        .size(
             "storage.recentBytes", \.storage.recentBytes, 0 ... 1 << 30,
             "The cache of recently written or read records; 0: none."),
         .count(
@@ -48,8 +42,5 @@ extension SettingsTable {
         .size(
             "storage.readAroundBytes", \.readAroundBytes, 0 ... 64 << 20,
             "The read-ahead size while many reads miss the page cache and memory is free; 0: none."),
-        .count(
-            "storage.refusalsPerProbe", \.storage.refusalsPerProbe, 1 ... 1_000_000,
-            "On a full disk, one write is attempted after this many refusals."),
     ]
 }

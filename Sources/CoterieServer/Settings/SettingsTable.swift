@@ -13,6 +13,13 @@ public enum SettingsTable {
     public static let all: [Setting] =
         node + limits + replication + background + membership + storage + transport + http + riak + resp
 
+    /// Former settings. `coterie local up` may have written them into a cluster's file, which must still load.
+    static let removed: Set = [
+        "transport.lingerTimeout", "transport.maxHelloBytes", "transport.readBytes", "http.lingerTimeout",
+        "storage.smallSegmentLimit", "storage.checkpointStepBytes", "storage.refusalsPerProbe",
+        "replication.offerInlineBytes", "replication.scansAtOnce",
+    ]
+
     /// The row called `name`; nil where there is none.
     public static func named(_ name: String) -> Setting? { byName[name] }
 
@@ -152,15 +159,9 @@ public enum SettingsTable {
         .size(
             "replication.maxIndexBytes", \.replication.maxIndexBytes, 0 ... 64 << 30,
             "Memory for tracking writes that other owners lack. An owner that lacks more copies whole partitions."),
-        .count(
-            "replication.offerInlineBytes", \.replication.offerInlineBytes, 0 ... 64 << 20,
-            "Anti-entropy offers larger objects by their digest first."),
         .size(
             "replication.scanBatchBytes", \.replication.scanBatchBytes, 1 << 10 ... 64 << 20,
             "The approximate size of one batch of a rebuild."),
-        .count(
-            "replication.scansAtOnce", \.replication.scansAtOnce, 1 ... 1_024,
-            "The most batches that a rebuilding replica requests at once."),
         .span(
             "replication.scrubInterval", \.replication.scrubInterval, .zero ... .seconds(3_600),
             "The pause between two key ranges of the scrub; 0s: no scrub."),
