@@ -78,6 +78,8 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.0"),
+        .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
+        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.0", traits: []),
@@ -120,8 +122,12 @@ let package = Package(
                 "ClientMachine", "History",
             ], [nioCore, deque, containers]),
 
+        // Latency distributions, and the staleness that follows from them.
+        module("Latency", uses: ["Primitives"]),
         // What quorums cost and give: models, papers, advice.
-        module("Lab", uses: ["Primitives", "Ring"]),
+        module(
+            "Lab", uses: ["Primitives", "Ring", "Latency"], [.product(name: "HeapModule", package: "swift-collections")]
+        ),
 
         // Shells: sockets, files, clocks.
         module("FileDisk", uses: ["Primitives", "Storage", "C_CCoterieSystem"], [nioCore]),
@@ -150,7 +156,7 @@ let package = Package(
         module(
             "Server",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication", "Lab",
+                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication", "Latency",
                 "FileDisk", "Transport", "Gateway", "HTTP", "Riak", "RESP", "C_CCoterieSystem",
             ],
             [
@@ -182,10 +188,14 @@ let package = Package(
             "ExperimentCommands",
             uses: [
                 "Primitives", "Causality", "Types", "Laws", "Ring", "Wire", "Replication", "ClientMachine", "History",
-                "Simulation", "Lab", "FileDisk", "Transport", "HTTP", "Riak", "RESP", "Server", "Client",
+                "Simulation", "Latency", "Lab", "FileDisk", "Transport", "HTTP", "Riak", "RESP", "Server", "Client",
                 "CommandSupport", "DataCommands", "OperatingCommands", "C_CCoterieSystem",
             ],
-            [nioCore, nioPosix, http1, deque, argumentParser, histogram, .product(name: "Yams", package: "Yams")]),
+            [
+                nioCore, nioPosix, http1, deque, argumentParser, histogram, .product(name: "Yams", package: "Yams"),
+                .product(name: "Subprocess", package: "swift-subprocess"),
+                .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
+            ]),
         module(
             "CommandLine",
             uses: ["Server", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands"],
@@ -273,7 +283,8 @@ let package = Package(
             "CommandLine",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "History", "HTTP", "RESP", "Server", "Client",
-                "Lab", "Simulation", "CommandSupport", "OperatingCommands", "ExperimentCommands", "CommandLine",
+                "Latency", "Lab", "Simulation", "CommandSupport", "OperatingCommands", "ExperimentCommands",
+                "CommandLine",
             ],
             [
                 nioCore, nioPosix, logging, tracing, inMemoryTracing, .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -288,12 +299,12 @@ let package = Package(
             [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
         tests(
             "History", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "History"], [nioCore]),
-        tests("Lab", uses: ["Primitives", "Ring", "Lab"]),
+        tests("Lab", uses: ["Primitives", "Ring", "Latency", "Lab"]),
         tests(
             "Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
-                "ClientMachine", "History", "Simulation", "Lab", "Seeds",
+                "ClientMachine", "History", "Simulation", "Latency", "Seeds",
             ], [nioCore, deque], resources: [.copy("digests.txt")]),
         tests(
             "Scenario",

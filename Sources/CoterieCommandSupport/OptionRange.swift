@@ -10,4 +10,9 @@ extension ParsableArguments {
         guard let value, !allowed.contains(value) else { return }
         throw ValidationError("--\(name) \(value): allowed are \(allowed.lowerBound) to \(allowed.upperBound)")
     }
+
+    package func require<Number: BinaryInteger>(_ name: String, _ value: Number?, atLeast least: Number) throws {
+        guard let value, value < least else { return }
+        throw ValidationError("--\(name) \(value): at least \(least)")
+    }
 }

@@ -1,7 +1,7 @@
-// Predicts how soon writes are seen, by the model of the laboratory, from how long this node's peers take to answer now.
+// Predicts how soon writes are seen, by the WARS model, from how long this node's peers take to answer now.
 
 import CoterieHTTP
-import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 import CoterieReplication
 import CoterieRing

@@ -1,6 +1,6 @@
 // HdrHistogram's log format, as its own library reads it.
 
-import CoterieLab
+import CoterieLatency
 import Testing
 
 @testable import CoterieExperimentCommands

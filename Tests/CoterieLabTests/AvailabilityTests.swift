@@ -1,5 +1,6 @@
 // Availability against the enumeration of every combination of what is up, member by member.
 
+import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
 import Testing

@@ -4,7 +4,7 @@ import CoteriePrimitives
 import Foundation
 import Testing
 
-@testable import CoterieLab
+@testable import CoterieLatency
 
 @Suite struct ElementaryTests {
     @Test func logarithmAndExponentialAgreeWithTheSystems() {

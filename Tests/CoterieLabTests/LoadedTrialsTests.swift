@@ -4,6 +4,7 @@ import CoteriePrimitives
 import Testing
 
 @testable import CoterieLab
+@testable import CoterieLatency
 
 /// Writes of keys drawn alike, each looked for once after a fixed time.
 private struct Writers: RequestSource {

@@ -5,6 +5,7 @@ import Foundation
 import Testing
 
 @testable import CoterieLab
+@testable import CoterieLatency
 
 @Suite struct StalenessLedgerTests {
     private var ledger = StalenessLedger()

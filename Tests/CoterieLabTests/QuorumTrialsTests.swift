@@ -5,6 +5,7 @@ import Foundation
 import Testing
 
 @testable import CoterieLab
+@testable import CoterieLatency
 
 /// So many parts of a run.
 func trials(

@@ -15,13 +15,13 @@ enum Rules {
     /// Modules without IO, clocks, randomness and Foundation.
     static let pureModules = [
         "Primitives", "Causality", "Types", "Laws", "Ring", "Membership", "Wire", "Storage", "Replication",
-        "ClientMachine", "Simulation", "History", "Lab", "Protobuf",
+        "ClientMachine", "Simulation", "History", "Latency", "Lab", "Protobuf",
     ].map { "Coterie\($0)" }
 
     /// What a pure module may import besides our own modules: values and containers.
     private static let harmless: Set<String> = [
         "NIOCore", "CZlib", "CCoterieChecksum", "CCoteriePrefetch", "DequeModule", "BasicContainers",
-        "OrderedCollections", "HashTreeCollections",
+        "OrderedCollections", "HashTreeCollections", "HeapModule",
     ]
 
     /// What single modules may import beyond that, and why.

@@ -57,13 +57,8 @@ package struct RequestFlags: ParsableArguments {
     package init() {}
 
     package func validate() throws {
-        for (name, value) in [("n", n), ("node-confirms", nodeConfirms)] {
-            if let value, !LayoutLimits.replicas.contains(value) {
-                throw ValidationError(
-                    "--\(name) \(value): allowed are \(LayoutLimits.replicas.lowerBound) to "
-                        + "\(LayoutLimits.replicas.upperBound)")
-            }
-        }
+        try require("n", n, in: LayoutLimits.replicas)
+        try require("node-confirms", nodeConfirms, in: LayoutLimits.replicas)
         if let timeout, timeout.span <= .zero || timeout.span > Limits().maxTimeout {
             throw ValidationError(
                 "--timeout: allowed is more than 0, up to \(SettingText.text(of: Limits().maxTimeout))")

@@ -35,9 +35,7 @@ struct CatchUpCommand: AsyncParsableCommand {
     func validate() throws {
         try require("value-bytes", valueBytes, in: 0 ... 16 << 20)
         try require("patience", patience, in: 0 ... 1_000_000)
-        guard (1 ... 100_000_000).contains(present) else {
-            throw ValidationError("--present \(present): allowed are 1 to 100000000")
-        }
+        try require("present", present, in: 1 ... 100_000_000)
         guard (1 ... present).contains(changed) else {
             throw ValidationError("--changed \(changed): allowed are 1 to --present (\(present))")
         }

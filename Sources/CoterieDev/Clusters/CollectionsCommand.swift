@@ -40,10 +40,8 @@ struct CollectionsCommand: AsyncParsableCommand {
 
     func validate() throws {
         try require("patience", patience, in: 0 ... 1_000_000)
-        guard sizes.allSatisfy({ (1 ... 1_000_000).contains($0) }) else {
-            throw ValidationError("--sizes: allowed are 1 to 1000000")
-        }
-        guard additions > 0 else { throw ValidationError("--additions \(additions): at least 1") }
+        for size in sizes { try require("sizes", size, in: 1 ... 1_000_000) }
+        try require("additions", additions, atLeast: 1)
     }
 
     func run() async throws {

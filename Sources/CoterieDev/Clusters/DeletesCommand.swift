@@ -40,9 +40,7 @@ struct DeletesCommand: AsyncParsableCommand {
     private static let value = String(repeating: "v", count: 100)
 
     func validate() throws {
-        guard (1 ... 100_000_000).contains(keys) else {
-            throw ValidationError("--keys \(keys): allowed are 1 to 100000000")
-        }
+        try require("keys", keys, in: 1 ... 100_000_000)
     }
 
     func run() async throws {

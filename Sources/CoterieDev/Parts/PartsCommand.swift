@@ -23,7 +23,7 @@ struct PartsCommand: ParsableCommand {
         if let only, !names.contains(only) {
             throw ValidationError("--only \(only): there are \(names.joined(separator: ", "))")
         }
-        guard times > 0 else { throw ValidationError("--times \(times): at least 1") }
+        try require("times", times, atLeast: 1)
     }
 
     func run() throws {

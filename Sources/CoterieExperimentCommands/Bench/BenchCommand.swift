@@ -103,7 +103,7 @@ struct BenchCommand: AsyncParsableCommand {
         if door == .redis, let type {
             throw ValidationError("--type \(type): all keys of the Redis protocol have the bucket type redis")
         }
-        if let count, count < 1 { throw ValidationError("--count \(count): at least 1") }
+        try require("count", count, atLeast: 1)
         if let rate, !(rate > 0 && rate <= 10_000_000) {
             throw ValidationError("--rate \(rate): more than 0, up to 10000000")
         }

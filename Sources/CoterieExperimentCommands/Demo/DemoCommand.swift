@@ -37,10 +37,8 @@ struct DemoCommand: AsyncParsableCommand {
     var keep = false
 
     func validate() throws {
-        guard (10 ... 1_000_000).contains(keys) else {
-            throw ValidationError("--keys \(keys): allowed are 10 to 1000000")
-        }
-        guard (1 ... 600).contains(seconds) else { throw ValidationError("--seconds \(seconds): allowed are 1 to 600") }
+        try require("keys", keys, in: 10 ... 1_000_000)
+        try require("seconds", seconds, in: 1 ... 600)
     }
 
     func run() async throws {

@@ -2,6 +2,7 @@
 
 import CoterieCommandSupport
 import CoterieLab
+import CoterieLatency
 
 struct AdviceText {
     let output: Output

@@ -2,6 +2,7 @@
 // histogram, with its counts in the compressed encoding V2 and base64.
 
 import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 import Foundation
 import NIOCore

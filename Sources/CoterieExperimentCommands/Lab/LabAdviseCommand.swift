@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -56,7 +57,7 @@ struct LabAdviseCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
-        if !(1 ... 100).contains(nodes) { throw ValidationError("--nodes \(nodes): allowed are 1 to 100") }
+        try require("nodes", nodes, in: 1 ... 100)
         if !(1 ... nodes).contains(zones) {
             throw ValidationError("--zones \(zones): allowed are 1 to --nodes, \(nodes)")
         }

@@ -3,6 +3,7 @@
 
 import CoterieClient
 import CoterieLab
+import CoterieLatency
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing

@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 
 struct LabModelCommand: AsyncParsableCommand {
@@ -31,7 +32,7 @@ struct LabModelCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
-        guard QuorumTrials.replicas.contains(n) else { throw ValidationError("--n \(n): allowed are 1 to 32") }
+        try require("n", n, in: QuorumTrials.replicas)
         for (name, value) in [("r", r), ("w", w)] {
             guard let value else { continue }
             if !(1 ... n).contains(value) { throw ValidationError("--\(name) \(value): allowed are 1 to --n, \(n)") }

@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoterieLab
+import CoterieLatency
 import CoterieServer
 
 struct LabPaperCommand: ParsableCommand {
@@ -42,9 +43,7 @@ struct LabPaperPBSCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
-        guard TrialOptions.allowedTrials.contains(trials) else {
-            throw ValidationError("--trials \(trials): allowed are 1 to \(TrialOptions.allowedTrials.upperBound)")
-        }
+        try require("trials", trials, in: TrialOptions.allowedTrials)
     }
 
     func run() async throws {

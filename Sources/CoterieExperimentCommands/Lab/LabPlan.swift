@@ -3,6 +3,7 @@
 import CoterieClient
 import CoterieHistory
 import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire

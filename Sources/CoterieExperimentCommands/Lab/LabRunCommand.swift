@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 import CoterieServer
 import CoterieSimulation
@@ -78,8 +79,7 @@ struct LabRunCommand: AsyncParsableCommand {
             ("nodes", nodes, 1 ... 15), ("keys", keys, 2 ... 1_000_000), ("value-size", valueSize, 0 ... 1 << 20),
         ]
         for (name, value, allowed) in ranges {
-            guard let value, !allowed.contains(value) else { continue }
-            throw ValidationError("--\(name) \(value): allowed are \(allowed.lowerBound) to \(allowed.upperBound)")
+            try require(name, value, in: allowed)
         }
         if !(rate > 0 && rate <= 100_000) { throw ValidationError("--rate \(rate): more than 0, up to 100000") }
         for (name, time) in [("duration", duration), ("timeout", timeout)] where time.span <= .zero {

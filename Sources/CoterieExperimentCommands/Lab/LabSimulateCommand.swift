@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 import CoterieServer
 import CoterieSimulation

@@ -2,7 +2,7 @@
 
 import CoterieCommandSupport
 import CoterieHTTP
-import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer

@@ -3,7 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoterieHTTP
-import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 import CoterieServer
 import Foundation
@@ -18,12 +18,8 @@ struct TrialOptions: ParsableArguments {
     static let allowedTrials = 1 ... 1_000_000_000
 
     func validate() throws {
-        guard Self.allowedTrials.contains(trials) else {
-            throw ValidationError("--trials \(trials): allowed are 1 to \(Self.allowedTrials.upperBound)")
-        }
-        if let threads, !(1 ... 1_024).contains(threads) {
-            throw ValidationError("--threads \(threads): allowed are 1 to 1024")
-        }
+        try require("trials", trials, in: Self.allowedTrials)
+        try require("threads", threads, in: 1 ... 1_024)
     }
 
     func run(

@@ -37,8 +37,8 @@ struct ScenarioRunCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object per run.") var json = false
 
     func validate() throws {
-        if seeds < 1 { throw ValidationError("--seeds must be 1 or more, not \(seeds)") }
-        if seed == 0 { throw ValidationError("--seed must be 1 or more") }
+        try require("seeds", seeds, atLeast: 1)
+        try require("seed", seed, atLeast: 1)
     }
 
     func run() async throws {

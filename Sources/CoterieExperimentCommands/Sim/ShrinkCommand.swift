@@ -5,9 +5,10 @@ import CoterieCommandSupport
 import CoterieServer
 import CoterieSimulation
 import Foundation
-import Synchronization
+import NIOCore
+import NIOPosix
 
-struct ShrinkCommand: ParsableCommand {
+struct ShrinkCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "shrink", abstract: "Find the smallest plan of a seed that still fails in the same way.",
         discussion: """
@@ -29,10 +30,19 @@ struct ShrinkCommand: ParsableCommand {
 
     func validate() throws {
         if !(seconds > 0 && seconds <= 1_000_000) { throw ValidationError("--seconds \(seconds): more than 0") }
-        if runs < 1 { throw ValidationError("--runs \(runs): at least 1") }
+        try require("runs", runs, atLeast: 1)
     }
 
-    func run() throws {
+    /// `Shrinker` is synchronous and blocks while a child runs, so it must not occupy a thread of the tasks' pool.
+    func run() async throws {
+        try await withCheckedThrowingContinuation { done in
+            let thread = Thread { done.resume(with: Result { try shrink() }) }
+            thread.stackSize = 8 << 20
+            thread.start()
+        }
+    }
+
+    private func shrink() throws {
         let whole = try inChild(with)
         guard whole.kind.isFailure, whole.kind != .determinism else {
             throw CommandFailure(.failed, "seed \(seed) does not fail: \(whole.outcome)")
@@ -72,9 +82,9 @@ struct ShrinkCommand: ParsableCommand {
 
     /// One run in a process of its own.
     private func inChild(_ changes: PlanChanges) throws -> SeedLine {
-        var arguments = ["sim", "worker"] + flags.words
+        var arguments = ["worker"] + flags.words
         if !changes.isEmpty { arguments += ["--with", "\(changes)"] }
-        let said = try Self.output(of: arguments, told: ["\(seed)"])
+        let said = try outputOfChild(arguments)
         if said.ending.isSignal {
             return SeedLine(
                 crashed: seed, ["the simulating process died of signal \(said.ending.status)"] + said.ending.errors)
@@ -88,35 +98,16 @@ struct ShrinkCommand: ParsableCommand {
 
     /// What shrinking a swarm's seed says: in a process of its own, which a candidate that traps ends.
     static func inChild(_ seed: UInt64, _ plan: SwarmPlan) async throws -> String {
-        var arguments = ["sim", "shrink", "--seed", "\(seed)"] + plan.flags
+        var arguments = ["shrink", "--seed", "\(seed)"] + plan.flags
         if !plan.changes.isEmpty { arguments += ["--with", "\(plan.changes)"] }
-        let said = try output(of: arguments)
-        if said.ending.isSignal {
-            return try output(of: arguments + ["--isolated"]).lines.joined(separator: "\n")
-        }
-        return said.lines.joined(separator: "\n")
+        var said = await SimProcess.output(of: arguments)
+        if said.ending.isSignal { said = await SimProcess.output(of: arguments + ["--isolated"]) }
+        return (said.lines.isEmpty ? said.ending.errors : said.lines).joined(separator: "\n")
     }
 
-    private static func output(
-        of arguments: [String], told input: [String] = []
-    ) throws -> (lines: [String], ending: ChildLines.Ending) {
-        let said = Mutex<[String]>([])
-        let ended = Mutex<ChildLines.Ending?>(nil)
-        let isOver = DispatchSemaphore(value: 0)
-        let child = try ChildLines(arguments: arguments) { event in
-            switch event {
-            case .line(let line): said.withLock { $0.append(line) }
-            case .ended(let ending):
-                ended.withLock { $0 = ending }
-                isOver.signal()
-            }
-        }
-        for line in input { try child.tell(line) }
-        try child.tellNoMore()
-        isOver.wait()
-        guard let ending = ended.withLock({ $0 }) else {
-            throw CommandFailure(.internalFault, "a worker of the simulator ended without an end")
-        }
-        return (said.withLock { $0 }, ending)
+    /// Blocks the shrinker's thread.
+    private func outputOfChild(_ arguments: [String]) throws -> (lines: [String], ending: SimProcess.Ending) {
+        let loop = MultiThreadedEventLoopGroup.singleton.any()
+        return try loop.makeFutureWithTask { [seed] in await SimProcess.output(of: arguments, seed: seed) }.wait()
     }
 }

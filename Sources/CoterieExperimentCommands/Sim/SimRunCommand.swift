@@ -34,9 +34,9 @@ struct SimRunCommand: ParsableCommand {
     @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
-        if let traceLines, traceLines < 1 { throw ValidationError("--trace-lines \(traceLines): at least 1") }
+        try require("trace-lines", traceLines, atLeast: 1)
         if traceLines != nil, !trace { throw ValidationError("--trace-lines counts the lines of --trace: give both") }
-        if checkEvery < 0 { throw ValidationError("--check-every \(checkEvery): at least 0") }
+        try require("check-every", checkEvery, atLeast: 0)
         guard scenario != nil else { return }
         if seed == 0 { throw ValidationError("--seed 0: with --scenario at least 1") }
         if let option = optionOfDrawnPlans {

@@ -46,14 +46,12 @@ struct SwarmCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
-        if let seeds, seeds < 1 { throw ValidationError("--seeds \(seeds): at least 1") }
+        try require("seeds", seeds, atLeast: 1)
         if let minutes, !(minutes > 0 && minutes <= 100_000) {
             throw ValidationError("--minutes \(minutes): more than 0, up to 100000")
         }
-        if let jobs, !(1 ... 1_024).contains(jobs) {
-            throw ValidationError("--jobs \(jobs): allowed are 1 to 1024")
-        }
-        if shrink < 0 { throw ValidationError("--shrink \(shrink): at least 0") }
+        try require("jobs", jobs, in: 1 ... 1_024)
+        try require("shrink", shrink, atLeast: 0)
     }
 
     func run() async throws {

@@ -33,13 +33,15 @@ struct SwarmOutcome: Sendable {
 /// Runs a swarm.
 final class SwarmRun {
     private enum Event: Sendable {
-        case child(Int, ChildLines.Event)
+        case line(job: Int, String)
+        case ended(job: Int, SimProcess.Ending)
         case clock
         case interrupted
     }
 
     private struct Job {
-        var child: ChildLines?
+        /// Nil where no process runs.
+        var child: AsyncStream<SimProcess.Order>.Continuation?
         /// Those that it was given and has not answered; it is at the first.
         var seeds: [UInt64] = []
         var heard: ContinuousClock.Instant
@@ -85,7 +87,7 @@ final class SwarmRun {
         for _ in 0 ..< Self.seedsAhead {
             for number in jobs.indices { _ = giveSeed(to: number) }
         }
-        for number in jobs.indices { try start(number) }
+        for number in jobs.indices { start(number) }
         var lines = LiveLines(.error)
         for await event in events {
             try take(event)
@@ -112,28 +114,30 @@ final class SwarmRun {
         return seed
     }
 
-    private func start(_ number: Int) throws {
+    private func start(_ number: Int) {
         guard !jobs[number].seeds.isEmpty, !isEnding else { return }
-        var arguments = ["sim", "worker", "--twice", "\(plan.twice)", "--checked", "\(plan.checked)"]
+        var arguments = ["worker", "--twice", "\(plan.twice)", "--checked", "\(plan.checked)"]
         if !plan.changes.isEmpty { arguments += ["--with", "\(plan.changes)"] }
         jobs[number].heard = clock.now
-        let continuation = continuation
-        jobs[number].child = try ChildLines(arguments: arguments + plan.flags) {
-            continuation.yield(.child(number, $0))
+        let (orders, child) = AsyncStream<SimProcess.Order>.makeStream()
+        jobs[number].child = child
+        for seed in jobs[number].seeds { child.yield(.seed(seed)) }
+        Task { [continuation, arguments = arguments + plan.flags] in
+            let ending = await SimProcess.run(arguments, orders: orders) { continuation.yield(.line(job: number, $0)) }
+            continuation.yield(.ended(job: number, ending))
         }
-        for seed in jobs[number].seeds { try jobs[number].child?.tell("\(seed)") }
     }
 
     private func take(_ event: Event) throws {
         switch event {
-        case .child(let number, .line(let text)):
+        case .line(let number, let text):
             let line = try SeedLine(text: text)
             jobs[number].heard = clock.now
             jobs[number].seeds.removeFirst()
             add(line)
-            if let seed = giveSeed(to: number) { try jobs[number].child?.tell("\(seed)") }
-            if jobs[number].seeds.isEmpty { try jobs[number].child?.tellNoMore() }
-        case .child(let number, .ended(let ending)): try ended(number, ending)
+            if let seed = giveSeed(to: number) { jobs[number].child?.yield(.seed(seed)) }
+            if jobs[number].seeds.isEmpty { jobs[number].child?.yield(.noMoreSeeds) }
+        case .ended(let number, let ending): try ended(number, ending)
         case .clock: lookAtTheClock()
         case .interrupted:
             outcome.wasInterrupted = true
@@ -148,7 +152,7 @@ final class SwarmRun {
         if line.kind.isFailure, plan.stopsAtFirst { end() }
     }
 
-    private func ended(_ number: Int, _ ending: ChildLines.Ending) throws {
+    private func ended(_ number: Int, _ ending: SimProcess.Ending) throws {
         jobs[number].child = nil
         guard !isEnding else { return }
         if ending.isSignal {
@@ -165,7 +169,7 @@ final class SwarmRun {
             jobs[number].hangs = false
             add(SeedLine(crashed: seed, [what] + ending.errors))
             _ = giveSeed(to: number)
-            try start(number)
+            start(number)
         } else if ending.status != 0 {
             end()
             throw CommandFailure(
@@ -178,13 +182,13 @@ final class SwarmRun {
         for number in jobs.indices where jobs[number].child != nil {
             guard jobs[number].heard.duration(to: clock.now) > plan.patience else { continue }
             jobs[number].hangs = true
-            jobs[number].child?.kill()
+            jobs[number].child?.yield(.kill)
         }
     }
 
     private func end() {
         isEnding = true
-        for job in jobs { job.child?.kill() }
+        for job in jobs { job.child?.yield(.kill) }
     }
 
     // MARK: Progress

@@ -1,5 +1,6 @@
 // Which quorums keep a wish, and if none does, which come near and what they lack.
 
+import CoterieLatency
 import CoterieRing
 
 /// The answer to a wish.

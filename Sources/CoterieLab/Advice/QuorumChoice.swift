@@ -1,5 +1,6 @@
 // One choice of N, R, W and of what counts, with what it costs and gives under given latencies on a given layout.
 
+import CoterieLatency
 import CoterieRing
 
 /// A way to ask for quorums.

@@ -1,6 +1,8 @@
 // How many reads saw the last write, by how long it had been acknowledged: t-visibility as a cluster shows it, and as the model
 // predicts it for just those reads.
 
+import CoterieLatency
+
 /// Reads by the time since the write that they should have seen.
 public struct FreshnessCurve: Sendable {
     private var all = LatencyCounts()

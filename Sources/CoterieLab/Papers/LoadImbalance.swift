@@ -2,6 +2,7 @@
 // hour many keys are popular, and lie evenly over the nodes; in a quiet one few are, and some nodes have more of them by chance. What
 // is left under much load is the unevenness of the placement itself.
 
+import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
 

@@ -2,6 +2,7 @@
 // Available Key-value Store", SOSP 2007, section 6.2 and figure 8. The load is that of equally popular keys: the share of the
 // hash space in whose preference lists a node stands.
 
+import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
 

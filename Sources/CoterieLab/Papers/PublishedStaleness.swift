@@ -2,6 +2,8 @@
 // section 5.6), to hold the model against: N = 3, the 99.9th percentiles of latencies, and after which time 99.9 % of
 // reads are fresh.
 
+import CoterieLatency
+
 /// One row of one profile in the paper's table, in milliseconds.
 public struct PublishedStaleness: Hashable, Sendable {
     public let profile: LatencyProfile

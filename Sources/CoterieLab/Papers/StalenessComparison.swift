@@ -1,5 +1,7 @@
 // The paper's table beside the model's.
 
+import CoterieLatency
+
 /// One profile, as printed and as found.
 public struct StalenessComparison: Sendable, Encodable {
     public struct Row: Sendable, Encodable {

@@ -1,5 +1,7 @@
 // Lines in a terminal: enough to see a shape, without leaving the shell.
 
+import CoterieLatency
+
 /// A plot of characters.
 public struct TextPlot: Sendable {
     public struct Series: Sendable {

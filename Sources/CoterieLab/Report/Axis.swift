@@ -1,5 +1,7 @@
 // One direction of a chart.
 
+import CoterieLatency
+
 /// From where to where it goes, and what stands beside it.
 struct Axis {
     enum Scale {

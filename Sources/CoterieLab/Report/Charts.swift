@@ -1,5 +1,7 @@
 // Which chart shows what.
 
+import CoterieLatency
+
 /// The charts of a run.
 enum Charts {
     /// What each setting costs, and how stale it is; a line joins those that nothing beats.

@@ -1,5 +1,7 @@
 // The outcome of a run on a real cluster, as it is kept: everything that a report shows, so that it can be drawn again.
 
+import CoterieLatency
+
 /// A run.
 public struct LabResults: Hashable, Sendable, Codable {
     /// Raised with every change that older readers cannot read.

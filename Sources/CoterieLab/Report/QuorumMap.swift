@@ -1,5 +1,7 @@
 // All settings of one N at a glance: R downwards, W to the right, the staler the darker.
 
+import CoterieLatency
+
 /// A table of settings as a picture.
 struct QuorumMap {
     private let results: [SettingResult]

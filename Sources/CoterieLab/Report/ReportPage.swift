@@ -1,6 +1,8 @@
 // A run as one page of HTML that needs nothing else: no font, no picture, no script from outside. It reads on a screen, in grey and
 // on paper; its own script only shows figures near the mouse.
 
+import CoterieLatency
+
 /// The page of one run, or of two side by side.
 public struct ReportPage: Sendable {
     private let runs: [(name: String, results: LabResults)]

@@ -1,5 +1,7 @@
 // One setting, measured on a real cluster, beside what the model says of it.
 
+import CoterieLatency
+
 /// Latencies of one kind of request. Milliseconds.
 public struct MeasuredLatencies: Hashable, Sendable, Codable {
     public struct Percentile: Hashable, Sendable, Codable {

@@ -1,5 +1,7 @@
 // What a run has shown, in two or three sentences: whoever reads nothing else reads these.
 
+import CoterieLatency
+
 /// The words at the head of a report.
 struct Verdict {
     let results: LabResults

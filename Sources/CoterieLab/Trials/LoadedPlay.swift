@@ -1,6 +1,8 @@
 // The requests of one part of `LoadedTrials`, event by event.
 
+import CoterieLatency
 import CoteriePrimitives
+import HeapModule
 
 /// Plays one part.
 struct LoadedPlay {
@@ -53,7 +55,7 @@ struct LoadedPlay {
     private let fsync: LatencySampler
     private let wake: LatencySampler
     private var draws: SeededGenerator
-    private var events = TimeHeap<Event>()
+    private var events = Heap<Event>()
     private var requests: [Request] = []
     private var left: Int
     private var ledger = StalenessLedger()
@@ -85,7 +87,7 @@ struct LoadedPlay {
 
     mutating func run(into trials: inout LoadedTrials) {
         schedule(.issue, at: 0)
-        while let event = events.popFirst() { take(event, into: &trials) }
+        while let event = events.popMin() { take(event, into: &trials) }
     }
 
     private mutating func schedule(_ step: Step, at time: Double, place: Int = 0, request: Int = 0) {

@@ -8,6 +8,7 @@
 // As in the cluster a coordinator is an owner, which has a write at once and answers a read first; a read asks all owners, and
 // repairs what it finds stale. Nothing fails; there are no hints and no anti-entropy.
 
+import CoterieLatency
 import CoteriePrimitives
 
 /// Requests of one load on one cluster, for one R and W.

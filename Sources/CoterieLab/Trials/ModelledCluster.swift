@@ -1,5 +1,6 @@
 // What the model of a run has to know: of the cluster, and of those who use it.
 
+import CoterieLatency
 import CoteriePrimitives
 
 /// A cluster as messages see it. Times are in milliseconds.

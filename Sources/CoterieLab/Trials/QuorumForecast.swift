@@ -1,5 +1,7 @@
 // What the model says of one choice of R and W, as figures for tables, files and charts.
 
+import CoterieLatency
+
 /// The prediction for one (N, R, W). Times in milliseconds.
 public struct QuorumForecast: Sendable, Encodable {
     public struct Latencies: Sendable, Encodable {

@@ -28,7 +28,7 @@ struct ClusterThrottleCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
-        if let operations, operations < 1 { throw ValidationError("--operations \(operations): at least 1") }
+        try require("operations", operations, atLeast: 1)
     }
 
     func run() async throws {

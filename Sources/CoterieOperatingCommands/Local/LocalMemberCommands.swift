@@ -23,7 +23,7 @@ struct LocalAddNodeCommand: AsyncParsableCommand {
     @Option(help: "The node's share of the slots, relative to other nodes.") var weight = 1
 
     func validate() throws {
-        guard (1 ... 100).contains(count) else { throw ValidationError("--count \(count): allowed are 1 to 100") }
+        try require("count", count, in: 1 ... 100)
     }
 
     func run() async throws {

@@ -2,7 +2,7 @@
 // digits from one machine to the next, which would make a seed mean something else on each.
 
 /// Elementary functions for drawing latencies. Relative errors are below 1e-12.
-enum Elementary {
+package enum Elementary {
     private static let ln2 = 0.693_147_180_559_945_3
     private static let log2e = 1.442_695_040_888_963_4
 
@@ -10,7 +10,7 @@ enum Elementary {
     ///
     /// With x = m · 2^e and m near 1, ln m = 2 artanh((m − 1) / (m + 1)), whose argument is at most 0.172.
     @inline(__always)
-    static func ln(_ x: Double) -> Double {
+    package static func ln(_ x: Double) -> Double {
         let bits = x.bitPattern
         var exponent = Double(Int(truncatingIfNeeded: bits >> 52) - 1023)
         var m = Double(bitPattern: bits & 0x000F_FFFF_FFFF_FFFF | 0x3FF0_0000_0000_0000)
@@ -30,7 +30,7 @@ enum Elementary {
     ///
     /// e^x = 2^k · e^y with |y| ≤ ln 2 / 2.
     @inline(__always)
-    static func exp(_ x: Double) -> Double {
+    package static func exp(_ x: Double) -> Double {
         let x = min(max(x, -700), 700)
         // Adding and taking away 1.5 · 2^52 rounds to a whole number, without a call of the C library.
         let k = (x * log2e + 0x1.8p52) - 0x1.8p52

@@ -42,7 +42,7 @@ public struct LatencySampler: Sendable {
 
     /// The next latency in milliseconds, at least 0.
     @inline(__always)
-    func draw(_ draws: inout SeededGenerator) -> Double {
+    package func draw(_ draws: inout SeededGenerator) -> Double {
         var chosen = 0
         let last = alternatives.count - 1
         if last > 0 {
@@ -110,5 +110,5 @@ public struct LatencySampler: Sendable {
 extension SeededGenerator {
     /// More than 0, at most 1: its logarithm is finite.
     @inline(__always)
-    mutating func positiveUnit() -> Double { (Double(next() >> 11) + 1) * 0x1p-53 }
+    package mutating func positiveUnit() -> Double { (Double(next() >> 11) + 1) * 0x1p-53 }
 }
