@@ -92,7 +92,7 @@ extension ClusterFile {
 
     /// The emitter quotes what the syntax requires, but not a text that would be read as no value.
     private static func scalar(_ text: String) -> Node {
-        Node(text, .implicit, Node(text).null == nil ? .any : .doubleQuoted)
+        Node(text, .implicit, Node(text, .implicit, .plain).null == nil ? .any : .doubleQuoted)
     }
 
     private static func hexadecimal(_ word: UInt64) -> String {
