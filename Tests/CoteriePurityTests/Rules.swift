@@ -102,6 +102,7 @@ enum Rules {
                 "CoterieSimulation",
                 ["CoterieTransport", "CoterieServer", "CoterieHTTP", "CoterieClient", "CoterieFileDisk"]
             ),
+            ("CoterieServer", ["CoterieLab", "CoterieSimulation"]),
             ("CoterieTransport", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
             ("CoterieHTTP", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
             ("CoterieGateway", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
@@ -112,7 +113,7 @@ enum Rules {
         }
         let shells: Set<String> = [
             "CoterieFileDisk", "CoterieTransport", "CoterieHTTP", "CoterieServer", "CoterieClient",
-            "CoterieCommandLine",
+            "CoterieCommandSupport",
         ]
         for module in pureModules {
             for to in (manifest.arrows[module] ?? []).intersection(shells).sorted() {
