@@ -61,6 +61,8 @@ public struct LawReport: Hashable, Sendable {
     /// Operations whose minter first had to take in what the client had seen.
     public internal(set) var behind = 0
     public internal(set) var folds = 0
+    /// Those of them that joined entries while a replica was away.
+    public internal(set) var outageFolds = 0
     public internal(set) var restarts = 0
 
     public init() {}
@@ -75,6 +77,7 @@ public struct LawReport: Hashable, Sendable {
         refusals += other.refusals
         behind += other.behind
         folds += other.folds
+        outageFolds += other.outageFolds
         restarts += other.restarts
     }
 }

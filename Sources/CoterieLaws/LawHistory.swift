@@ -14,11 +14,15 @@ enum LawHistory {
     }
 
     /// Of a type that folds every fourth history is made for that: steps that are drawn alike seldom have two replicas fold at once.
+    /// Likewise another fourth is an outage, if the type folds during one.
     static func steps<T: Lawful>(
         of type: T.Type, seed: UInt64, upTo longest: Int
     ) -> (replicas: [ReplicaID], steps: [NumberedStep<T.Operation>]) {
         var draws = StepDraws<T>(seed: seed)
-        if T.folds, seed % 4 == 2 {
+        if T.folds, seed % 8 >= 6 { draws.append(.makeUpIDs) }
+        if T.self is any OutageFolding.Type, seed % 4 == 0 {
+            draws.draw(longest, from: .outage)
+        } else if T.folds, seed % 4 == 2 {
             draws.draw(longest / 2, from: .apart)
             for at in draws.replicas.indices { draws.append(.remember(at: at, slot: at)) }
             draws.append(.rest(folds: false))
@@ -32,11 +36,13 @@ enum LawHistory {
 
 /// How many of a hundred steps are of each kind.
 private struct StepMix {
-    enum Kind { case perform, retry, delete, remember, merge, keep, deliver, event, fold, round, restart, rest }
+    enum Kind { case perform, retry, delete, remember, merge, keep, deliver, event, fold, outage, round, restart, rest }
 
     let shares: [(kind: Kind, percent: Int)]
     /// Whether each operation and delete is on what a client has read before.
     var isOnContexts = false
+    /// Whether most operations and folds are the first replica's, most operations have no id, and most removals are the last replica's.
+    var isLopsided = false
 
     static let usual = StepMix(shares: [
         (.perform, 38), (.retry, 6), (.delete, 4), (.remember, 4), (.merge, 18), (.keep, 4), (.deliver, 5),
@@ -50,6 +56,12 @@ private struct StepMix {
             (.perform, 12), (.delete, 8), (.remember, 1), (.merge, 42), (.event, 4), (.fold, 28), (.round, 1),
             (.restart, 1), (.rest, 3),
         ], isOnContexts: true)
+    /// One replica folds without another, which still hears some of it.
+    static let outage = StepMix(
+        shares: [
+            (.perform, 50), (.retry, 2), (.delete, 5), (.remember, 5), (.merge, 8), (.keep, 2), (.deliver, 2),
+            (.fold, 2), (.outage, 22), (.restart, 1), (.rest, 1),
+        ], isLopsided: true)
 
     func kind(at percent: Int) -> Kind {
         var left = percent
@@ -87,7 +99,8 @@ private struct StepDraws<T: Lawful> {
     }
 
     private mutating func next(from mix: StepMix) -> LawStep<T.Operation> {
-        let at = random.below(replicas.count)
+        let isUsual = mix.isLopsided && random.chance(7, in: 8)
+        let at = isUsual ? 0 : random.below(replicas.count)
         let other = (at + 1 + random.below(replicas.count - 1)) % replicas.count
         // One of the last four: what is long known is of little interest.
         let earlier = minting.isEmpty ? 0 : minting[max(0, minting.count - 1 - random.below(4))]
@@ -96,15 +109,19 @@ private struct StepDraws<T: Lawful> {
             .perform(
                 at: at, T.randomOperation(using: &random, among: replicas),
                 context: mix.isOnContexts || random.chance(1, in: 4) ? slot() : nil,
-                isNamed: random.chance(2, in: 3), clock: random.below(7) * 1000)
+                isNamed: random.chance(2, in: mix.isLopsided ? 12 : 3), clock: random.below(7) * 1000)
         case .retry: .retry(at: at, of: earlier)
-        case .delete: .delete(at: at, context: mix.isOnContexts || random.chance(1, in: 2) ? slot() : nil)
+        case .delete:
+            .delete(
+                at: isUsual ? replicas.count - 1 : at,
+                context: mix.isOnContexts || random.chance(1, in: 2) ? slot() : nil)
         case .remember: .remember(at: at, slot: slot())
         case .merge: .merge(from: at, to: other)
         case .keep: .keep(at: at, slot: slot())
         case .deliver: .deliver(slot: slot(), to: at)
         case .event: .event(of: earlier, to: at)
         case .fold: .fold(at: at)
+        case .outage: .outage(at: at, absent: isUsual ? replicas.count - 1 : other)
         case .round: .round
         case .restart: .restart(at: at, loses: random.pick(Loss.allCases) ?? .nothing)
         case .rest: .rest(folds: random.chance(1, in: 2))

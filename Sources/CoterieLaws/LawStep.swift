@@ -19,6 +19,10 @@ enum LawStep<Operation: Sendable>: Sendable {
     /// The event of an earlier step arrives alone.
     case event(of: Int, to: Int)
     case fold(at: Int)
+    /// The other replicas hear of each other, and one of them folds without the absent one.
+    case outage(at: Int, absent: Int)
+    /// From here on ids have no round, and expire as soon as they can.
+    case makeUpIDs
     /// A replica takes a new identity, and may have lost something.
     case restart(at: Int, loses: Loss)
     /// What was named before is not retried any more, and what nobody has arrives no more.

@@ -48,6 +48,7 @@ struct LawWorld<T: Lawful> {
     struct Performed {
         let operation: T.Operation
         let id: OperationID
+        let round: UInt64
         let clock: Int
     }
 
@@ -60,6 +61,8 @@ struct LawWorld<T: Lawful> {
     var copies = [(state: State, of: Int)?](repeating: nil, count: LawHistory.slots)
     /// Moves with each quiet time. What has a name from an earlier round is not retried.
     var round: UInt64 = 1
+    var makesUpIDs = false
+    let outageFolding = T.self as? any OutageFolding.Type
     /// Identities that ended, and in which round. What they wrote, and nobody has, arrives only within that round.
     var ended: [ReplicaID: UInt64] = [:]
     /// Events that a replica has heard of by a client's context. It knows that they are gone, and can bring them to nobody.
@@ -101,11 +104,11 @@ struct LawWorld<T: Lawful> {
         switch step.step {
         case .perform(let at, let operation, let context, let isNamed, let clock):
             guard at < replicas.count else { return }
-            let id = OperationID(client: 1, number: UInt64(step.number), round: round)
-            performed[step.number] = Performed(operation: operation, id: id, clock: clock)
+            let id = OperationID(client: 1, number: UInt64(step.number), round: makesUpIDs ? 0 : round)
+            performed[step.number] = Performed(operation: operation, id: id, round: round, clock: clock)
             try perform(operation, at, step.number, context: context, id: isNamed ? id : nil, clock: clock)
         case .retry(let at, let of):
-            guard let first = performed[of], first.id.round == round,
+            guard let first = performed[of], first.round == round,
                 events.contains(where: { $0.id == first.id })
             else { return }
             try perform(first.operation, at, step.number, context: nil, id: first.id, clock: first.clock)
@@ -130,6 +133,10 @@ struct LawWorld<T: Lawful> {
         case .fold(let at):
             // The second one only where nothing has to be heard of before.
             for turn in 0 ..< 2 { try fold(at, LawHistory.foldSteps + 8 * step.number + 4 * turn + at) }
+        case .outage(let at, let absent):
+            try hearOfAll(without: absent)
+            try fold(at, LawHistory.foldSteps + 8 * step.number + at, without: absent)
+        case .makeUpIDs: makesUpIDs = true
         case .restart(let at, let loses): try restart(at, loses)
         case .round:
             round += 1
@@ -171,20 +178,22 @@ struct LawWorld<T: Lawful> {
         try hearOfAll()
     }
 
-    private mutating func hearOfAll() throws(LawFailure) {
+    private mutating func hearOfAll(without absent: Int? = nil) throws(LawFailure) {
+        let present = replicas.indices.filter { $0 != absent }
         for _ in 0 ..< 2 {
-            for from in replicas.indices {
+            for from in present {
                 replicas[from].tell()
-                for to in replicas.indices where to != from && replicas[to].known[from] != replicas[from].state.seen {
+                for to in present where to != from && replicas[to].known[from] != replicas[from].state.seen {
                     try take(replicas[from].state, of: from, to, nil)
                 }
             }
         }
         tell { world in
-            let values = world.replicas.indices.map {
+            let values = present.map {
                 world.name($0) + " " + world.show(world.replicas[$0].state.object)
             }
-            return "all hear of all  →  " + values.joined(separator: ", ")
+            return (absent.map { "without \(world.name($0)), " } ?? "") + "all hear of all  →  "
+                + values.joined(separator: ", ")
         }
     }
 
@@ -198,13 +207,7 @@ struct LawWorld<T: Lawful> {
             now: WallTime(milliseconds: Int64(clock)), id: id)
         var event = try event(of: operation, at, occasion)
         if event == .behind, let context {
-            // The client has but the context: what it stands for comes from a replica, or is lost.
-            if isTooOld(context) {
-                report.refusals += 1
-                return
-            }
-            report.behind += 1
-            try take(context, of: nil, at) { "\($0.name(at)) takes in what the client had seen" }
+            guard try takeIn(context, at) else { return }
             event = try self.event(of: operation, at, occasion)
         }
         switch event {
@@ -217,6 +220,17 @@ struct LawWorld<T: Lawful> {
                     + (context == nil ? "" : " on context \((slot ?? 0) + 1)")
             }
         }
+    }
+
+    /// The client has but the context: what it stands for comes from a replica, or is lost. False if it is lost.
+    private mutating func takeIn(_ context: State, _ at: Int) throws(LawFailure) -> Bool {
+        if isTooOld(context) {
+            report.refusals += 1
+            return false
+        }
+        report.behind += 1
+        try take(context, of: nil, at) { "\($0.name(at)) takes in what the client had seen" }
+        return true
     }
 
     private enum Outcome: Equatable {
@@ -249,7 +263,7 @@ struct LawWorld<T: Lawful> {
         } catch {
             switch error {
             case .behind: return .behind
-            case .refused, .unmet, .demands: return .refused
+            case .refused, .unmet, .demands, .elsewhere: return .refused
             case .malformed, .unknownType: throw LawFailure(.operation, "\(show(operation)): \(error)")
             }
         }
@@ -257,8 +271,13 @@ struct LawWorld<T: Lawful> {
 
     private mutating func delete(_ at: Int, _ step: Int, context slot: Int?) throws(LawFailure) {
         let context = slot.flatMap { contexts[$0] }
+        if outageFolding != nil, let context, !replicas[at].state.object.context.descends(context.object.context) {
+            guard try takeIn(context, at) else { return }
+        }
         let replica = replicas[at]
-        if let context, !T.seesFolds(context.object.context, of: replica.state.object) {
+        guard
+            (try? T.checkRemoval(context?.object.context, by: replica.identity.member, of: replica.state.object)) != nil
+        else {
             report.refusals += 1
             return
         }
@@ -271,16 +290,11 @@ struct LawWorld<T: Lawful> {
         }
     }
 
-    private mutating func fold(_ at: Int, _ step: Int) throws(LawFailure) {
+    private mutating func fold(_ at: Int, _ step: Int, without absent: Int? = nil) throws(LawFailure) {
         let replica = replicas[at]
         let change: TypeChange?
         do throws(TypeFault) {
-            let world = self
-            change = try T.fold(
-                at == 0 ? paged(replica.state.object) : replica.state.object,
-                FoldOccasion(
-                    minter: replica.identity, closedBefore: round, isSettled: { world.isSettled($0, at) },
-                    isOver: { world.isOver($0) }))
+            change = try nextFold(at, without: absent)
         } catch {
             throw LawFailure(.operation, "the fold: \(error)")
         }
@@ -295,6 +309,7 @@ struct LawWorld<T: Lawful> {
         guard let event else { throw LawFailure(.fold, "a fold is never a repeat") }
         let before = try value(of: replica.state.object)
         report.folds += 1
+        if absent != nil, event.dropped.count > 2 { report.outageFolds += 1 }
         try mint(event, .fold, at, step, nil, id: nil, WallTime(milliseconds: 0)) { "\($0.name(at)) folds" }
         let after = try value(of: replicas[at].state.object)
         if T.essence(of: before) != T.essence(of: after) {
@@ -302,10 +317,23 @@ struct LawWorld<T: Lawful> {
         }
     }
 
+    private func nextFold(_ at: Int, without absent: Int?) throws(TypeFault) -> TypeChange? {
+        let minter = replicas[at].identity
+        let object = at == 0 ? paged(replicas[at].state.object) : replicas[at].state.object
+        let isSettled = { self.isSettled($0, at, without: absent) }
+        if let absent {
+            let outage = Outage(minter: minter, absent: [replicas[absent].identity.member], isSettled: isSettled)
+            return try outageFolding?.fold(object, during: outage)
+        }
+        var occasion = FoldOccasion(minter: minter, closedBefore: round, isSettled: isSettled, isOver: isOver)
+        occasion.retention = IDRetention(now: WallTime(milliseconds: 0), round: round, milliseconds: 0)
+        return try T.fold(object, occasion)
+    }
+
     /// Whether everybody has the dot's event, and this replica all that they had by then.
-    private func isSettled(_ dot: Dot, _ at: Int) -> Bool {
+    private func isSettled(_ dot: Dot, _ at: Int, without absent: Int?) -> Bool {
         guard let number = minted.values.first(where: { $0.event.run.dots.contains(dot) })?.number else { return false }
-        return replicas.indices.allSatisfy { $0 == at || replicas[at].known[$0].contains(number) }
+        return replicas.indices.allSatisfy { $0 == at || $0 == absent || replicas[at].known[$0].contains(number) }
     }
 
     /// Whether nothing of an earlier life is under way any more, but what some replica has.

@@ -34,7 +34,8 @@ extension ResolverLaws {
         LawfulType(ReplicatedSiblings.self), LawfulType(LastWriterWins.self), LawfulType(ReplicatedRegister.self),
         LawfulType(ReplicatedFlag.self), LawfulType(ReplicatedCounter.self, steps: 60),
         LawfulType(BoundedCounter.self), LawfulType(ReplicatedSet.self), LawfulType(GrowOnlySet.self),
-        LawfulType(ReplicatedMap.self), LawfulType(ReplicatedMaximum.self), LawfulType(ReplicatedMinimum.self),
-        LawfulType(DistinctCount.self), LawfulType(RedisUnion.self, steps: 48),
+        LawfulType(ReplicatedMap.self), LawfulType(ReplicatedMaximum.self, steps: 48),
+        LawfulType(ReplicatedMinimum.self, steps: 48),
+        LawfulType(DistinctCount.self, steps: 48), LawfulType(RedisUnion.self, steps: 48),
     ]
 }

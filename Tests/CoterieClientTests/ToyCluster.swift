@@ -18,6 +18,8 @@ final class ToyCluster: @unchecked Sendable {
         case serve
         case fail(ErrorCode, Failure.Outcome)
         case beSilent
+        /// As a type refuses an operation.
+        case refuse(String)
         /// Does what it was asked and is killed before it answers.
         case applyAndDie
     }
@@ -213,6 +215,7 @@ private final class ToyNode: NetworkReceiver, @unchecked Sendable {
         case .fail(let code, let outcome):
             return ClientReply(result: .failed(Failure(code, "told to", outcome: outcome)), receipt: receipt)
         case .beSilent: return nil
+        case .refuse(let why): return ClientReply(result: .failed(Failure(.operationRefused, why)), receipt: receipt)
         case .applyAndDie:
             _ = apply(request.request)
             cluster.killNow(index)

@@ -25,20 +25,27 @@ import Testing
         #expect(report.lackingBase > 20 && report.behind > 0, "\(report)")
     }
 
+    private func checkSummary<T: Lawful>(_ type: T.Type) throws {
+        let report = try check(type, steps: 48)
+        #expect(report.lackingBase > 20 && report.behind > 0, "\(report)")
+        #expect(report.folds > 100 && report.outageFolds > 5, "\(report)")
+    }
+
     @Test func siblingsAreLawful() throws { #expect(try check(ReplicatedSiblings.self).behind == 0) }
     @Test func lastWriterWinsIsLawful() throws { #expect(try check(LastWriterWins.self).behind == 0) }
     @Test func registersAreLawful() throws { try checkParts(ReplicatedRegister.self) }
     @Test func flagsAreLawful() throws { try checkParts(ReplicatedFlag.self) }
     @Test func setsAreLawful() throws { try checkParts(ReplicatedSet.self) }
     @Test func growOnlySetsAreLawful() throws { try checkParts(GrowOnlySet.self) }
-    @Test func maximaAreLawful() throws { try checkParts(ReplicatedMaximum.self) }
-    @Test func minimaAreLawful() throws { try checkParts(ReplicatedMinimum.self) }
-    @Test func distinctCountsAreLawful() throws { try checkParts(DistinctCount.self) }
+    @Test func maximaAreLawful() throws { try checkSummary(ReplicatedMaximum.self) }
+    @Test func minimaAreLawful() throws { try checkSummary(ReplicatedMinimum.self) }
+    @Test func distinctCountsAreLawful() throws { try checkSummary(DistinctCount.self) }
+    @Test func redisSketchesAreLawful() throws { try checkSummary(RedisSketch.self) }
     @Test func mapsAreLawful() throws { try checkParts(ReplicatedMap.self) }
 
     @Test func countersAreLawful() throws {
         let report = try check(ReplicatedCounter.self, steps: 60)
-        #expect(report.repeats > 100 && report.folds > 200, "\(report)")
+        #expect(report.repeats > 100 && report.folds > 200 && report.outageFolds > 5, "\(report)")
     }
 
     /// A client had seen a reset that was then lost, with the tail of a log: nobody could bring it to a fold of what it had taken.

@@ -49,6 +49,11 @@ import Testing
     @Test func aFoldTakesOnlyWhatIsEverywhere() { expect(FoldsTooEarly.self, breaks: [.value], within: 12, steps: 48) }
     @Test func ofAFoldNobodyTakesAPart() { expect(TakesParts.self, breaks: [.value], within: 16, steps: 48) }
     @Test func aRetryAfterAResetDoesNotCount() { expect(ForgetsWhatItTook.self, breaks: [.value], within: 12) }
+    @Test func anOfferRestatesNothing() { expect(RestatesOffers.self, breaks: [.value]) }
+    @Test func anExcludedOwnerRemovesNothing() {
+        expect(IgnoresExclusions.self, breaks: [.value], within: 32, steps: 60)
+    }
+
     @Test func labelsFindAllThatMatters() { expect(MissesItsLabels.self, breaks: [.labels]) }
     @Test func aFoldForgetsNothing() { expect(FoldsAway.self, breaks: [.value, .fold], within: 12, steps: 48) }
     @Test func bytesAreReadOnlyIfTheyWouldBeWritten() { expect(ReadsAnything.self, breaks: [.codec]) }

@@ -66,8 +66,12 @@ struct Keeper<T: ReplicatedType> {
     mutating func foldOneStep(isSettled: Bool = true, isOver: Bool = false) throws(TypeFault) -> Bool {
         let occasion = FoldOccasion(
             minter: identity, closedBefore: .max, isSettled: { _ in isSettled }, isOver: { _ in isOver })
-        guard let change = try T.fold(object, occasion),
-            let event = try change.event(on: object, first: Dot(identity, counter + 1), observed: nil)
+        return try write(T.fold(object, occasion))
+    }
+
+    /// Mints a step of a fold; false if there is none.
+    mutating func write(_ change: TypeChange?) throws(TypeFault) -> Bool {
+        guard let event = try change?.event(on: object, first: Dot(identity, counter + 1), observed: nil)
         else { return false }
         take(event)
         return true

@@ -76,9 +76,16 @@ public struct TypedKey<T: ReplicatedType>: Sendable {
         do throws(CoterieError) {
             stored = try await bucket.storeObject(object, .update(bytes, context: vector, id: name), options)
         } catch {
-            guard error.code == .operationTooOld, error.outcome == .notApplied, id == nil else { throw error }
-            // The client has heard of no round for long. Nothing was applied, and it has heard now.
-            name = bucket.client.newOperationID()
+            guard error.outcome == .notApplied, id == nil else { throw error }
+            if error.code == .operationTooOld {
+                // The client has heard of no round for long. Nothing was applied, and it has heard now.
+                name = bucket.client.newOperationID()
+            } else if error.code == .operationRefused, error.message.contains(ReplicatedCounter.noRoomForID) {
+                // Without an id it is never tried at a second owner, so it still counts at most once.
+                name = nil
+            } else {
+                throw error
+            }
             stored = try await bucket.storeObject(object, .update(bytes, context: vector, id: name), options)
         }
         return TypedUpdate(
@@ -141,7 +148,7 @@ public struct TypedUpdate<Value: Hashable & Sendable>: Hashable, Sendable {
     /// What a read must have seen to show this update: for `TypedKey.read(atLeast:)`. It may cover what its client has not
     /// seen, so it says nothing to a removing operation.
     public let floor: KeyContext
-    /// The name under which it may be made again; nil of an update that may not.
+    /// The name under which it may be made again; nil of an update that may not, and where a counter had no room for it.
     public let id: OperationID?
     public let receipt: Receipt
 }

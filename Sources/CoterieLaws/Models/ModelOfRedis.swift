@@ -30,11 +30,11 @@ extension RedisUnion: Lawful {
         case 78 ..< 84: return .add(number(), to: .score(name()), isWhole: false)
         case 84 ..< 87: return .take(names(), from: .sortedSet)
         case 87 ..< 97: return .remove
-        // What has no specification.
         case 97:
             var sketch = DistinctSketch()
             sketch.insert(name())
             return .count(sketch)
+        // What has no specification.
         case 98: return .assign(value(), .until(WallTime(milliseconds: 500 + Int64(random.below(7) * 1_000))), .none)
         default:
             return .setLifetime(
@@ -45,7 +45,7 @@ extension RedisUnion: Lawful {
     public static func expected(after past: Past<RedisOperation>) throws -> RedisValue? {
         for (_, operation) in past.whole.operations {
             switch operation {
-            case .count, .end, .setLifetime, .assign(_, .until, _): return nil
+            case .end, .setLifetime, .assign(_, .until, _): return nil
             default: break
             }
         }
@@ -67,6 +67,7 @@ private struct RedisPart {
         case assigned(ByteBuffer)
         case added(RedisNumber)
         case member
+        case sketch(DistinctSketch)
     }
 
     let event: PastEvent<RedisOperation>
@@ -110,7 +111,8 @@ private struct RedisModel {
         case .setFields(let pairs): return pairs.map { part(.hash, $0.name, .assigned($0.value)) }
         case .setScores(let pairs): return pairs.map { part(.sortedSet, $0.name, .assigned($0.value)) }
         case .addMembers(let members, _): return members.elements.map { part(.set, $0, .member) }
-        case .overwrite, .count, .take, .remove, .end, .setLifetime, .guarded: return []
+        case .count(let sketch, _): return [part(.sketch, ByteBuffer(), .sketch(sketch))]
+        case .overwrite, .take, .remove, .end, .setLifetime, .guarded: return []
         }
     }
 
@@ -125,7 +127,10 @@ private struct RedisModel {
         case .set: return .set(names)
         case .sortedSet:
             return .sortedSet(names.map { RedisScore($0, score(cell($0))) }.sorted(by: RedisScore.isOrdered))
-        case .sketch: return .nothing
+        case .sketch:
+            var all = DistinctSketch()
+            for part in parts { if case .sketch(let sketch) = part.kind { all.merge(sketch) } }
+            return .sketch(all)
         }
     }
 

@@ -42,26 +42,14 @@ extension GrowOnlySet: Lawful {
 
     /// All that was added and not deleted.
     public static func expected(after past: Past<ElementList>) throws -> [ByteBuffer]? {
-        let added = past.operations.filter { !past.isDeleted($0.event) }.flatMap(\.operation.elements)
+        let added = past.undeleted.flatMap(\.elements)
         return Set(added).sorted { $0.isOrderedBefore($1) }
     }
 }
 
 extension Past {
-    /// What is left of operations that restate all their minters had: the sum of each live event's own part and of what
-    /// was live at its minter, over the events that no other one's minter had seen and no delete had observed.
-    func restated<Part>(
-        from nothing: Part, _ part: (Operation) -> Part, _ join: (Part, Part) -> Part
-    ) -> Part {
-        var parts: [Int: Part] = [:]
-        func live(_ past: Past) -> Part {
-            past.operations.filter { event, _ in
-                !past.isDeleted(event) && !past.operations.contains { $0.event.seen.contains(event.number) }
-            }.reduce(nothing) { join($0, parts[$1.event.number] ?? nothing) }
-        }
-        for (event, operation) in whole.operations { parts[event.number] = join(part(operation), live(before(event))) }
-        return live(self)
-    }
+    /// The operations that no delete had observed.
+    fileprivate var undeleted: [Operation] { operations.filter { !isDeleted($0.event) }.map(\.operation) }
 }
 
 extension ReplicatedMaximum: Lawful {
@@ -70,7 +58,7 @@ extension ReplicatedMaximum: Lawful {
     ) -> Int64 { Int64(random.below(9)) - 4 }
 
     public static func expected(after past: Past<Int64>) throws -> Int64?? {
-        .some(past.restated(from: [], { [$0] }, { $0 + $1 }).max())
+        .some(past.undeleted.max())
     }
 }
 
@@ -80,7 +68,7 @@ extension ReplicatedMinimum: Lawful {
     ) -> Int64 { Int64(random.below(9)) - 4 }
 
     public static func expected(after past: Past<Int64>) throws -> Int64?? {
-        .some(past.restated(from: [], { [$0] }, { $0 + $1 }).min())
+        .some(past.undeleted.min())
     }
 }
 
@@ -93,9 +81,8 @@ extension DistinctCount: Lawful {
 
     /// The sketch of all elements that are left. (That a sketch counts well is another test's matter.)
     public static func expected(after past: Past<ElementList>) throws -> UInt64? {
-        let elements = past.restated(from: Set(), { Set($0.elements) }, { $0.union($1) })
         var sketch = DistinctSketch()
-        for element in elements.sorted(by: { $0.isOrderedBefore($1) }) { sketch.insert(element) }
+        for element in past.undeleted.flatMap(\.elements) { sketch.insert(element) }
         return sketch.estimate
     }
 }

@@ -25,7 +25,9 @@ extension RESPClient {
     func pfadd(_ arguments: Arguments) throws(RESPError) -> Step {
         var sketch = DistinctSketch()
         for element in arguments.dropFirst(2) { sketch.insert(element) }
-        return write(arguments[1], .count(sketch)) { .flag($0.last != nil) }
+        return write(arguments[1], .count(sketch), returnsObject: true) { written in
+            .flag(written.last.map { RedisUnion.added(by: $0, count: 1, in: written.object) } == 1)
+        }
     }
 
     func pfcount(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -34,9 +36,12 @@ extension RESPClient {
         }
     }
 
+    /// The destination's own elements are not written again: that would bring them back beside a concurrent `DEL`.
     func pfmerge(_ arguments: Arguments) throws(RESPError) -> Step {
         readAll(arguments.dropFirst(1)) { (found) throws(RESPError) in
-            self.write(arguments[1], .count(try Self.merged(found)), seen: found[0].context) { _ in .ok }
+            _ = try Self.sketch(found[0].content)
+            let sources = zip(arguments.dropFirst(1), found).filter { $0.0 != arguments[1] }.map(\.1)
+            return self.write(arguments[1], .count(try Self.merged(sources)), seen: found[0].context) { _ in .ok }
         }
     }
 }

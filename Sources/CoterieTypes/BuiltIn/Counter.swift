@@ -38,14 +38,24 @@ public enum CounterOperation: Canonical, Hashable, Sendable {
 public enum ReplicatedCounter: ReplicatedType {
     public static let name = "counter"
 
+    /// Why an addition with an id is refused while one without an id is taken.
+    public static let noRoomForID =
+        "the key has no room for another operation id (limits.maxObjectBytes): add without an id, or wait until older ids "
+        + "have expired, which needs every member"
+
+    /// Ids keep additions from being folded for a while. The last eighth of a key is left to additions without one, which always fold.
+    package static func hasRoomForID(_ object: CausalObject, maxObjectBytes: Int) -> Bool {
+        !object.isLarger(than: maxObjectBytes - maxObjectBytes / 8)
+    }
+
     /// An addition whose id is live was applied before, and so was one that a reset took.
     public static func apply(
         _ operation: CounterOperation, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
         switch operation {
         case .reset:
-            try checkFolds(occasion, of: object)
-            let dropped = try LiveCounterEntry.all(in: object).filter { occasion.acts(on: $0.dot) }
+            try checkRemoval(occasion.observed, by: occasion.minter.member, of: object)
+            let dropped = try LiveCounterEntry.all(in: object).filter { occasion.acts(on: $0.dot) && $0.entry.isReset }
             let names = Set(dropped.flatMap(\.entry.names)).sorted()
             return TypeChange(
                 drops: dropped.map(\.dot),
@@ -59,6 +69,7 @@ public enum ReplicatedCounter: ReplicatedType {
                     return try CounterEntry(sibling).isOf(id)
                 }
                 if isRepeat { return .repeated }
+                guard occasion.hasRoomForID else { throw .refused(noRoomForID) }
             }
             if mayOverflow(object, adding: amount) { try CounterRange.check(adding: amount, to: try sum(of: object)) }
             return TypeChange(payloads: [CounterEntry.addition(amount, occasion.id).encoded(by: occasion.minter)])
@@ -122,7 +133,7 @@ public enum ReplicatedCounter: ReplicatedType {
         return taken
     }
 
-    /// Drops folds whose anchor was taken away by a reset or a delete, and closings behind which nothing is left: neither can
+    /// Drops folds whose anchor was taken away by a reset or a delete, and closings and dates behind which nothing is left: none can
     /// come back, so they never matter again. Only they are decoded: a counter that is much used has many additions.
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
@@ -140,8 +151,8 @@ public enum ReplicatedCounter: ReplicatedType {
     public static func maySettle(_ sibling: Sibling, in object: CausalObject) -> Bool {
         guard CounterEntry.refersToOthers(sibling) else { return false }
         switch try? CounterEntry(sibling) {
-        case .fold(_, let dot), .closing(let dot, _): return !object.holds(dot)
-        case .addition, .taken, nil: return false
+        case .fold(_, let dot), .closing(let dot, _), .stamp(let dot, _), .expiry(let dot, _): return !object.holds(dot)
+        case .addition, .taken, .exclusion, nil: return false
         }
     }
 
@@ -149,11 +160,11 @@ public enum ReplicatedCounter: ReplicatedType {
     private static func isOrphan(_ entry: CounterEntry, in object: CausalObject) -> Bool {
         switch entry {
         case .fold(_, let anchor): object.context.covers(anchor) && !object.holds(anchor)
-        case .closing(let last, _):
+        case .closing(let last, _), .stamp(let last, _), .expiry(let last, _):
             object.context.covers(last)
                 && object.siblings[object.siblings.position(of: Dot(last.replica, 1))...].lazy
-                    .prefix { $0.dot <= last }.allSatisfy(CounterEntry.isClosing)
-        case .addition, .taken: false
+                    .prefix { $0.dot <= last }.allSatisfy(CounterEntry.refersToOthers)
+        case .addition, .taken, .exclusion: false
         }
     }
 }
@@ -180,7 +191,15 @@ extension CounterEntry {
         switch self {
         case .addition(_, let id): id.map { [$0] } ?? []
         case .taken(let names): names
-        case .fold, .closing: []
+        case .fold, .closing, .exclusion, .stamp, .expiry: []
+        }
+    }
+
+    /// Whether a reset drops it. The ids of earlier resets stay with their dates: restated by each reset, they would never expire.
+    var isReset: Bool {
+        switch self {
+        case .addition, .fold, .exclusion: true
+        case .taken, .closing, .stamp, .expiry: false
         }
     }
 
@@ -188,14 +207,14 @@ extension CounterEntry {
         switch self {
         case .addition(_, let own): own == id
         case .taken(let names): names.contains(id)
-        case .fold, .closing: false
+        case .fold, .closing, .exclusion, .stamp, .expiry: false
         }
     }
 
-    /// Whether a payload is a fold or a closing. Nothing is decoded.
+    /// Whether a payload is a fold, a closing, a stamp or an expiry. Nothing is decoded.
     @inline(__always)
     fileprivate static func refersToOthers(_ sibling: Sibling) -> Bool {
-        sibling.kind.map { $0 == 3 || $0 == 5 || $0 == 6 } ?? false
+        sibling.kind.map { $0 == 3 || $0 == 5 || $0 == 6 || $0 == 9 || $0 == 10 } ?? false
     }
 
     /// Of the amount of an addition or a fold; 0 of other payloads. Nothing else is decoded.
@@ -206,6 +225,5 @@ extension CounterEntry {
         return Int64(zigzag: amount).magnitude
     }
 
-    fileprivate static func isClosing(_ sibling: Sibling) -> Bool { sibling.kind == 6 }
     fileprivate static func isTaken(_ sibling: Sibling) -> Bool { sibling.kind == 7 }
 }

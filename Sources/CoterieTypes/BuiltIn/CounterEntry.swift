@@ -8,6 +8,11 @@
 //     kind 5: a fold of an earlier life's additions; rest: sum, anchor's dot
 //     kind 6: a closing; rest: the last dot that it closes, round varint
 //     kind 7: what a reset took; rest: count varint, names that ascend, each with its round
+//     kind 8: an exclusion (Outage.swift)
+//     kind 9: a stamp (Counter+Retention.swift); rest: the last dot that it dates, milliseconds
+//     kind 10: an expiry; rest: the last dot that it dates, round varint
+//
+// Clients get only the kinds 1 to 7.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -23,6 +28,13 @@ enum CounterEntry: Hashable {
     case closing(upTo: Dot, before: UInt64)
     /// The named operations that a reset took, ascending: made again, they do not count.
     case taken([OperationID])
+    case exclusion(Exclusion)
+    /// One incarnation's entries up to this dot were there at this time.
+    case stamp(upTo: Dot, at: WallTime)
+    /// The retention of the made-up ids up to this dot ended in this round.
+    case expiry(upTo: Dot, round: UInt64)
+
+    static let exclusionKind: UInt8 = 8
 
     /// What it adds to the value; nil where it does not count. `isNew`: whether an addition of that name still does.
     @inline(__always)
@@ -30,7 +42,7 @@ enum CounterEntry: Hashable {
         switch self {
         case .addition(let amount, let id): id.map(isNew) ?? true ? amount : nil
         case .fold(let sum, let anchor): object.holds(anchor) ? sum : nil
-        case .closing, .taken: nil
+        case .closing, .taken, .exclusion, .stamp, .expiry: nil
         }
     }
 
@@ -60,6 +72,9 @@ enum CounterEntry: Hashable {
             for _ in 0 ..< count { names.append(try reader.name(hasRound: nil)) }
             try reader.expectAscending(names, "names", by: <)
             self = .taken(names)
+        case Self.exclusionKind: self = .exclusion(try Exclusion(from: &reader))
+        case 9: self = .stamp(upTo: try reader.dot("last dot"), at: WallTime(milliseconds: try reader.signed("time")))
+        case 10: self = .expiry(upTo: try reader.dot("last dot"), round: try reader.varint("round"))
         case let other: throw reader.fault("there is no entry \(other)")
         }
         try reader.expectEnd()
@@ -93,6 +108,17 @@ enum CounterEntry: Hashable {
                 out.writeName(name)
                 out.writeVarint(name.round)
             }
+        case .exclusion(let exclusion):
+            begin(Self.exclusionKind)
+            exclusion.append(to: &out)
+        case .stamp(let last, let time):
+            begin(9)
+            out.writeDot(last)
+            out.writeSigned(time.milliseconds)
+        case .expiry(let last, let round):
+            begin(10)
+            out.writeDot(last)
+            out.writeVarint(round)
         }
         return out
     }

@@ -2,34 +2,27 @@
 // registers and the estimator of Ertl, "New cardinality estimation algorithms for HyperLogLog sketches" (2017), which
 // needs no tables and no correction by range. The standard error is 1.6 %.
 //
-// An addition drops what its minter holds and restates it with the new elements under its own dot, as extremes do.
+// Each addition is a small sketch of its own, until it is folded (Summary.swift).
 
 import CoterieCausality
 import NIOCore
 
 /// Counts distinct elements without keeping them.
-public enum DistinctCount: ReplicatedType {
+public enum DistinctCount: ReplicatedType, SummaryType {
+    package typealias Part = DistinctSketch
+
     public static let name = "hll"
-    public static let settles = false
     /// The logarithm of the number of registers.
     public static let precision = DistinctSketch.precision
 
     public static func apply(
         _ elements: ElementList, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
-        var sketch = try sketch(of: object)
+        var sketch = DistinctSketch()
         for element in elements.elements { sketch.insert(element) }
-        return TypeChange(drops: object.liveDots, payloads: [sketch.canonicalBytes()])
+        return change(offering: sketch, to: object, occasion)
     }
 
     /// The estimate, rounded to a whole number.
-    public static func value(of object: CausalObject) throws(TypeFault) -> UInt64 { try sketch(of: object).estimate }
-
-    private static func sketch(of object: CausalObject) throws(TypeFault) -> DistinctSketch {
-        var sketch = DistinctSketch()
-        for sibling in object.siblings {
-            sketch.merge(try DistinctSketch(decoding: sibling.payload, as: "a payload of the type hll"))
-        }
-        return sketch
-    }
+    public static func value(of object: CausalObject) throws(TypeFault) -> UInt64 { try joined(object)?.estimate ?? 0 }
 }

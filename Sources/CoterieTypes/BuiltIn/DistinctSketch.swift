@@ -4,7 +4,7 @@ import CoteriePrimitives
 import NIOCore
 
 /// A HyperLogLog sketch: for each register the greatest rank of a hash that fell into it. Small sketches are small.
-public struct DistinctSketch: Canonical, Hashable, Sendable {
+public struct DistinctSketch: Canonical, Hashable, Sendable, Summary {
     /// The logarithm of the number of registers.
     static let precision = 12
     static let registers = 1 << precision
@@ -62,6 +62,18 @@ public struct DistinctSketch: Canonical, Hashable, Sendable {
     @inline(__always)
     private func visitSparse(_ body: (_ number: Int, _ rank: UInt8) -> Void) {
         for place in 0 ..< taken { body(number(at: place), bytes[3 * place + 2]) }
+    }
+
+    /// The names of the sketches that can include a part of this one (`name(in:)`); nil if it is dense.
+    var relatedNames: [ByteBuffer]? {
+        if isDense { return nil }
+        return [ByteBuffer()] + (0 ..< taken).map { ByteBuffer(bytes: bytes[3 * $0 ..< 3 * $0 + 2]) }
+    }
+
+    /// Of an encoded sketch with one register, that register's number; empty of any other. Most additions have one element.
+    @inline(__always)
+    static func name(in encoded: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
+        .init(rebasing: encoded.count == 5 ? encoded[2 ..< 4] : encoded[..<0])
     }
 
     /// Of a dense one. Without a branch, so that the compiler may look at many at once.

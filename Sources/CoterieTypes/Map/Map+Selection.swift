@@ -5,7 +5,7 @@ import CoteriePrimitives
 import NIOCore
 
 /// The kinds of a map's labels.
-private enum MapKind {
+enum MapKind {
     static let malformed: UInt8 = 1
     static let maySettle: UInt8 = 2
     static let folds: UInt8 = 4

@@ -97,10 +97,16 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType, SettlingInParts {
     public static var folds: Bool { Fields.types.contains(where: \.folds) }
 
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
+        try foldFields(of: object) { (type, field) throws(TypeFault) in try type.fold(field, occasion) }
+    }
+
+    private static func foldFields(
+        of object: CausalObject, by fold: (AnyReplicatedType, CausalObject) throws(TypeFault) -> TypeChange?
+    ) throws(TypeFault) -> TypeChange? {
         var whole = TypeChange()
         let leaves = try foldingLeaves(of: object)
         for number in leaves.indices {
-            guard let change = try leaves.type(number).fold(leaves.part(number), occasion) else { continue }
+            guard let change = try fold(leaves.type(number), leaves.part(number)) else { continue }
             whole.drops += change.drops
             whole.payloads += change.payloads.map(MapPath(bytes: leaves.paths[number]).payload)
             if whole.payloads.count >= FoldOccasion.entriesAtOnce { break }
@@ -117,5 +123,41 @@ public enum MapOf<Fields: FieldTypes>: ReplicatedType, SettlingInParts {
     public static func isThere(_ object: CausalObject) -> Bool {
         guard let first = try? firstLeaf(of: object).value(), first.entries.isEmpty else { return true }
         return (try? value(of: object).entries.isEmpty) != true
+    }
+}
+
+extension MapOf: OutageFolding {
+    package static var bookkeepingKinds: UInt8 { MapKind.maySettle }
+
+    package static func exclusion(in entry: Sibling) -> Exclusion? {
+        bookkeeping(entry).flatMap { $0.type.exclusion(in: entry.behind(head: $0.head)) }
+    }
+
+    package static func shown(_ entry: Sibling) -> ByteBuffer? {
+        guard let (type, head) = bookkeeping(entry) else { return entry.payload }
+        let own = entry.behind(head: head)
+        guard let shown = type.shown(own) else { return nil }
+        if shown == own.payload { return entry.payload }
+        var payload = ByteBuffer(bytes: entry.payload.readableBytesView.prefix(head))
+        payload.writeImmutableBuffer(shown)
+        return payload
+    }
+
+    package static func fold(_ object: CausalObject, during outage: Outage) throws(TypeFault) -> TypeChange? {
+        try foldFields(of: object) { (type, field) throws(TypeFault) in
+            try type.outageFolding?.fold(field, during: outage)
+        }
+    }
+
+    /// The field's type and the length of the path, if the entry may be that type's bookkeeping.
+    private static func bookkeeping(_ entry: Sibling) -> (type: any OutageFolding.Type, head: Int)? {
+        entry.payload.withUnsafeReadableBytes { payload in
+            let types = Fields.types
+            guard let head = MapHead(payload),
+                let type = types.place(named: head.type).flatMap({ types[$0].outageFolding }),
+                type.label(of: .init(rebasing: payload[head.size...])).kinds & type.bookkeepingKinds != 0
+            else { return nil }
+            return (type, head.size)
+        }
     }
 }

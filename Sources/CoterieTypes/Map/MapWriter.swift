@@ -76,9 +76,7 @@ struct MapWriter {
         }
         for number in below {
             let part = live(number)
-            if let observed = occasion.observed, (try? leaves.type(number))?.seesFolds(observed, of: part) == false {
-                throw .refused(FoldOccasion.refusal)
-            }
+            try (try? leaves.type(number))?.checkRemoval(occasion.observed, by: occasion.minter.member, of: part)
             let dots = part.siblings.dots(where: occasion.acts)
             change.drops += dots
             removed.formUnion(dots)

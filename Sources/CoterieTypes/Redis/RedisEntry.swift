@@ -7,12 +7,14 @@
 //     kind 4: a member's score; rest: time, is new, name, 8 bytes
 //     kinds 5, 6, 7: a tally of a string, a field, a score; rest: origin varint (0: its own dot), number, name
 //     kind 8: a set's member; rest: is new, member
-//     kind 9: a sketch
+//     kind 9: the sketch of one PFADD
 //     kind 10: what was taken of one replica's tallies; rest: count varint, each: origin, last counter varint, number
 //     kind 11: a lifetime; rest: end varint (0: for ever), the value that it is of (none: of the key)
 //     kind 12: the same with its start; rest: since varint, then as kind 11
 //     kind 13: a mark (RedisTTL.swift); rest: end varint, following dots varint
 //     kind 14: a continuation; rest: since varint, end varint (0: for ever), the dot of the original assignment
+//     kind 15: as kind 9, of a PFADD that changed nothing at its minter
+//     kind 16: a closing, a fold or an exclusion of sketches (Summary.swift)
 
 import CoterieCausality
 import CoteriePrimitives
@@ -44,11 +46,14 @@ public struct RedisCell: Hashable, Sendable {
 extension RedisEntry {
     static let plainKind: UInt8 = 1
     static let endingKind: UInt8 = 2
+    static let sketchKind: UInt8 = 9
     static let takenKind: UInt8 = 10
     static let lifetimeKind: UInt8 = 11
     static let datedLifetimeKind: UInt8 = 12
     static let markKind: UInt8 = 13
     static let continuationKind: UInt8 = 14
+    static let idleSketchKind: UInt8 = 15
+    static let sketchFoldingKind: UInt8 = 16
 
     fileprivate static func tallyKind(_ cell: RedisCell) -> UInt8 {
         switch cell.family {
@@ -58,7 +63,7 @@ extension RedisEntry {
         }
     }
 
-    /// Which field or member a payload is of, without decoding it; nil of other payloads, and of one that is cut off.
+    /// Which field, member or register a payload is of, without decoding it; nil of other payloads, and of one that is cut off.
     @inline(__always)
     static func name(in payload: UnsafeRawBufferPointer) -> (family: RedisFamily, name: UnsafeRawBufferPointer)? {
         guard payload.count >= 3, payload[0] == 1 else { return nil }
@@ -73,6 +78,7 @@ extension RedisEntry {
             for _ in 0 ..< 3 where payload.varint(at: &start) == nil { return nil }
             return (payload[1] == 6 ? .hash : .sortedSet, rest(from: start))
         case 8: return (.set, rest(from: 3))
+        case sketchKind, idleSketchKind: return (.sketch, DistinctSketch.name(in: rest(from: 2)))
         default: return nil
         }
     }
@@ -104,6 +110,8 @@ extension RedisEntry {
                 let number = RedisNumber(in: payload, at: &place)
             else { return nil }
             return .tally(number, origin: origin)
+        case sketchKind, idleSketchKind:
+            return (try? DistinctSketch(decoding: ByteBuffer(bytes: payload[2...]), as: "")).map { _ in .membership }
         default: return isFlag(at: 2) ? .membership : nil
         }
     }
@@ -142,7 +150,9 @@ enum RedisEntry: Hashable {
     /// All that one replica has added, since `origin`: the counter of its first dot; nil: this one.
     case tally(RedisCell, RedisNumber, origin: UInt64?)
     case member(ByteBuffer, isNew: Bool)
-    case sketch(DistinctSketch)
+    case sketch(DistinctSketch, isNew: Bool)
+    /// Any but an offer. A fold has no family of its own: its anchor has.
+    case sketchFolding(SummaryEntry<DistinctSketch>)
     /// Of one replica, ascending.
     case taken([RedisTaken])
     /// Until when the key is there, nil for ever; with `of`, for as long as that string is shown. `since`: see `RedisTTL.since`. The first
@@ -159,7 +169,7 @@ enum RedisEntry: Hashable {
         case .assigned(let cell, _, _, _, _), .tally(let cell, _, _): cell.family
         case .member: .set
         case .sketch: .sketch
-        case .taken, .lifetime, .mark, .continuation: nil
+        case .taken, .lifetime, .mark, .continuation, .sketchFolding: nil
         }
     }
 }
@@ -170,6 +180,15 @@ extension RedisEntry {
         ByteBuffer(atMost: (until == nil ? 10 : 20) + value.readableBytes) {
             beginString(at: time, until: until, in: &$0)
             $0.raw(value)
+        }
+    }
+
+    /// The payload for one that `DistinctCount.fold` wrote.
+    static func sketchFoldingPayload(_ own: ByteBuffer) -> ByteBuffer {
+        ByteBuffer(atMost: 2 + own.readableBytes) {
+            $0.byte(1)
+            $0.byte(sketchFoldingKind)
+            $0.raw(own)
         }
     }
 
@@ -211,9 +230,10 @@ extension RedisEntry {
             begin(8, expecting: member.readableBytes + 3)
             isNew.append(to: &out)
             out.writeImmutableBuffer(member)
-        case .sketch(let sketch):
-            begin(9)
+        case .sketch(let sketch, let isNew):
+            begin(isNew ? Self.sketchKind : Self.idleSketchKind)
             sketch.append(to: &out)
+        case .sketchFolding(let entry): return Self.sketchFoldingPayload(entry.encoded())
         case .taken(let parts):
             begin(Self.takenKind, expecting: 2 + 40 * parts.count)
             out.writeVarint(UInt64(parts.count))
@@ -265,7 +285,12 @@ extension RedisEntry {
         case 8:
             let isNew = try Bool(from: &reader)
             self = .member(reader.rest(), isNew: isNew)
-        case 9: self = .sketch(try DistinctSketch(from: &reader))
+        case Self.sketchKind: self = .sketch(try DistinctSketch(from: &reader), isNew: true)
+        case Self.idleSketchKind: self = .sketch(try DistinctSketch(from: &reader), isNew: false)
+        case Self.sketchFoldingKind:
+            let entry = try SummaryEntry<DistinctSketch>(Sibling(dot: sibling.dot, payload: reader.rest()))
+            if case .offer = entry { throw reader.fault("an offer stands in the place of a fold") }
+            self = .sketchFolding(entry)
         case Self.takenKind: self = .taken(try reader.takenParts())
         case let kind where kind == Self.lifetimeKind || kind == Self.datedLifetimeKind:
             let since = kind == Self.lifetimeKind ? nil : try reader.start()

@@ -10,7 +10,7 @@ import NIOCore
 /// Finds the notes among a key's entries (`RedisEntry.taken`) without decoding them.
 enum RedisNotes {
     /// Of their labels.
-    static let kind: UInt8 = 0b10_0000
+    static let kind: UInt8 = 0b100_0000
 
     /// Named by the origin, or where it tells of several by their replica. Nil of other payloads.
     static func label(of payload: UnsafeRawBufferPointer) -> Label? {

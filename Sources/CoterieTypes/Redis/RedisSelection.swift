@@ -148,7 +148,8 @@ extension RedisOperation {
         case .take(let names, _): .named(names.elements)
         case .setLifetime: .outline
         case .guarded(_, let operation): operation.selection
-        case .assign, .append, .overwrite, .count, .remove, .end: .all
+        case .count(let sketch, let isReplacing): isReplacing ? .all : RedisSelection(names: sketch.relatedNames)
+        case .assign, .append, .overwrite, .remove, .end: .all
         }
     }
 }

@@ -108,7 +108,7 @@ public struct RedisState: Sendable {
         case .tally(_, let number, let origin):
             let dot = Dot(each.dot.replica, origin ?? each.dot.counter)
             reading.add(number, without: taken[dot]?.number ?? .zero)
-        case .member, .sketch, .taken, .lifetime, .mark, .continuation: break
+        case .member, .sketch, .sketchFolding, .taken, .lifetime, .mark, .continuation: break
         }
     }
 
@@ -125,7 +125,12 @@ public struct RedisState: Sendable {
 
     var sketch: DistinctSketch {
         var all = DistinctSketch()
-        for each in live { if case .sketch(let sketch) = each.entry { all.merge(sketch) } }
+        for each in live {
+            switch each.entry {
+            case .sketch(let sketch, _), .sketchFolding(.fold(_, let sketch)): all.merge(sketch)
+            default: break
+            }
+        }
         return all
     }
 }
@@ -179,10 +184,12 @@ struct RedisReading {
 }
 
 extension RedisEntry {
+    var isSketchFolding: Bool { if case .sketchFolding = self { true } else { false } }
+
     var cell: RedisCell? {
         switch self {
         case .assigned(let cell, _, _, _, _), .tally(let cell, _, _): cell
-        case .member, .sketch, .taken, .lifetime, .mark, .continuation: nil
+        case .member, .sketch, .sketchFolding, .taken, .lifetime, .mark, .continuation: nil
         }
     }
 }

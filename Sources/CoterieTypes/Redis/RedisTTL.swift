@@ -99,10 +99,11 @@ extension RedisUnion {
     public static func withoutExpiredAdditions(_ object: CausalObject, at now: WallTime) -> CausalObject {
         let expired = strandedMarks(in: object).filter { $0.until <= now }
         if expired.isEmpty { return object }
-        return object.keeping(
+        let rest = object.keeping(
             object.siblings.filter { sibling in
                 sibling.isNote || sibling.isAboutTTL || !expired.contains { $0.covers(sibling.dot) }
             })
+        return rest.keeping(rest.siblings.filter { !isOrphanedFold($0, in: rest) })
     }
 
     static func strandedMarks(in object: CausalObject) -> [RedisTTL.Mark] {

@@ -11,8 +11,10 @@ import CoteriePrimitives
 extension RedisUnion {
     public static var folds: Bool { true }
 
-    /// All that it folds is handed back.
-    public static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool { false }
+    /// Only a sketch grows with its updates. All else that is folded is handed back.
+    public static func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
+        object.siblings.count >= entries && hasSketch(object)
+    }
 
     /// A note to the member of its tallies; lifetimes of which nothing else is left, to who wrote the first.
     @inline(__always)
@@ -34,6 +36,11 @@ extension RedisUnion {
     }
 
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
+        if let change = try discharge(object, occasion) { return change }
+        return try foldSketch(of: object) { (sketch) throws(TypeFault) in try DistinctCount.fold(sketch, occasion) }
+    }
+
+    private static func discharge(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
         var notes: [Note] = []
         for note in RedisNotes.all(in: object) {
             guard let life = note.notedReplica, occasion.mayFold(life) || occasion.hasLeft(life.member) else {
@@ -49,9 +56,9 @@ extension RedisUnion {
             change.drops.append(dot)
             if !needed.isEmpty { change.payloads.append(RedisEntry.taken(needed).encoded()) }
         }
-        // Without a family only lifetimes are left.
+        // Without a family only lifetimes are left, and exclusions, which are their minters' to drop.
         let outline = try RedisState(object, .outline)
-        if outline.family == nil { change.drops += outline.live.map(\.dot) }
+        if outline.family == nil { change.drops += outline.live.filter { !$0.entry.isSketchFolding }.map(\.dot) }
         return change.drops.isEmpty ? nil : change
     }
 }

@@ -1,7 +1,7 @@
 // A key as Redis' clients know it: a string, a hash, a set, a sorted set or a HyperLogLog, whatever it was first made as
 // (docs/clients/redis.md).
 //
-// What is assigned is a register; members are those of an observed-remove set; sketches restate. Additions are *tallies*: all
+// What is assigned is a register; members are those of an observed-remove set; each PFADD is an entry until it is folded. Additions are *tallies*: all
 // that one replica has added to a cell is one number under one dot, restated with each addition, so that a counter stays as
 // small as its owners are few. A removal that has seen a tally drops it, and notes how much it took, unless the tally is its
 // own: where the replica meanwhile went on adding, its next number comes back less what was taken (INV 9). Nobody else
@@ -44,6 +44,7 @@ public enum RedisUnion: ReplicatedType {
         }
         var writer = try RedisWriter(object, operation.selection, occasion)
         try writer.perform(operation)
+        if writer.removesSketch { try checkExclusions(of: occasion.minter.member, in: object) }
         return writer.change
     }
 
@@ -81,7 +82,7 @@ public enum RedisUnion: ReplicatedType {
 
     public static var ending: RedisOperation? { .end }
 
-    /// How many of the members, fields or scores that an update wrote were not there before. `last` of its dots; it wrote
+    /// How many of the members, fields, scores or sketches that an update wrote were not there before. `last` of its dots; it wrote
     /// `count`.
     public static func added(by last: Dot, count: Int, in object: CausalObject) -> Int {
         let end = object.siblings.position(of: last) + (object.holds(last) ? 1 : 0)
@@ -90,7 +91,7 @@ public enum RedisUnion: ReplicatedType {
                 return false
             }
             switch try? RedisEntry(sibling) {
-            case .assigned(_, _, _, _, let isNew), .member(_, let isNew): return isNew
+            case .assigned(_, _, _, _, let isNew), .member(_, let isNew), .sketch(_, let isNew): return isNew
             default: return false
             }
         }
@@ -109,10 +110,13 @@ public enum RedisUnion: ReplicatedType {
         }
     }
 
-    /// Drops lifetimes of strings that are gone: they cannot come back.
+    /// Drops lifetimes of strings that are gone, and folds of sketches that are gone: they cannot come back.
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
-        if hasUnnamed(object, where: { $0.kind == RedisEntry.lifetimeKind }) { dropOrphans(&object) }
+        if hasUnnamed(object, where: { $0.kind == RedisEntry.lifetimeKind || $0.kind == RedisEntry.sketchFoldingKind })
+        {
+            dropOrphans(&object)
+        }
         return 0
     }
 
@@ -120,8 +124,10 @@ public enum RedisUnion: ReplicatedType {
     @inline(never)
     private static func dropOrphans(_ object: inout CausalObject) {
         var orphans: [Dot] = []
-        for sibling in candidates(in: object, named: NameTable()) where sibling.kind == RedisEntry.lifetimeKind {
-            guard case .lifetime(_, let dot?, _) = try? RedisEntry(sibling) else { continue }
+        for sibling in candidates(in: object, named: NameTable()) {
+            if isOrphanedFold(sibling, in: object) { orphans.append(sibling.dot) }
+            guard sibling.kind == RedisEntry.lifetimeKind, case .lifetime(_, let dot?, _) = try? RedisEntry(sibling)
+            else { continue }
             if object.context.covers(dot), !object.holds(dot) { orphans.append(sibling.dot) }
         }
         object.drop(orphans)

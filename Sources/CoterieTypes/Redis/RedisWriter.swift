@@ -17,6 +17,8 @@ struct RedisWriter {
     private var isRepeat = false
     /// How many of `drops` are due to expiry rather than to the operation.
     private var expiredDrops = 0
+    /// Whether some of `drops` belong to a sketch.
+    private(set) var removesSketch = false
 
     init(_ object: CausalObject, _ selection: RedisSelection, _ occasion: Occasion) throws(TypeFault) {
         context = object.context
@@ -126,6 +128,9 @@ struct RedisWriter {
         guard occasion.hasReadMajority || !isOver && expired.isEmpty else { throw .behind(context) }
         take { each in
             if isOver || ttl.stranded.contains(where: { $0.dot == each.dot }) { return true }
+            if case .sketchFolding(let entry) = each.entry, let anchor = entry.anchor(under: each.dot) {
+                return expired.contains { $0.covers(anchor) }
+            }
             return each.entry.family != nil && expired.contains { $0.covers(each.dot) }
         }
         if state.family == nil { takeAll() }
@@ -146,6 +151,7 @@ struct RedisWriter {
         state.remove { each in
             guard isTaken(each) else { return false }
             drops.append(each.dot)
+            if each.entry.family == .sketch || each.entry.isSketchFolding { removesSketch = true }
             if case .tally(_, let number, let origin) = each.entry, each.dot.replica != occasion.minter {
                 let first = Dot(each.dot.replica, origin ?? each.dot.counter)
                 taken.append(RedisTaken(origin: first, last: each.dot.counter, number: number))
@@ -278,18 +284,13 @@ struct RedisWriter {
         entries += zip(members, isNew).map(RedisEntry.member)
     }
 
-    /// Elements that were counted before change nothing.
+    /// Elements that were counted before are written too: a concurrent `DEL` may be removing the earlier entry.
     private mutating func count(_ sketch: DistinctSketch) throws(TypeFault) {
         try expect(.sketch)
         let known = state.sketch
         var all = known
         all.merge(sketch)
-        if state.family != nil, all == known {
-            isRepeat = true
-            return
-        }
-        take { $0.entry.family == .sketch }
-        entries.append(.sketch(all))
+        entries.append(.sketch(sketch, isNew: state.family == nil || all != known))
     }
 
     private mutating func setLifetime(_ until: WallTime?) throws(TypeFault) {

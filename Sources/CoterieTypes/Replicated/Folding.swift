@@ -16,6 +16,10 @@ public struct FoldOccasion {
     public var isOver: (ReplicaID) -> Bool
     /// The same of all lives of another member, which owns the key no more. Several owners may act on that at once.
     public var hasLeft: (MemberNumber) -> Bool
+    /// Nil while the time is not known.
+    package var retention: IDRetention?
+    /// Whether the minter alone acts for the members that have left, and knows all that its predecessors did for them.
+    package var isHeir = false
 
     public init(
         minter: ReplicaID, closedBefore: UInt64, isSettled: @escaping (Dot) -> Bool,
@@ -29,8 +33,15 @@ public struct FoldOccasion {
     }
 
     /// What will be known once all waiting is over.
-    package static func inTheEnd(minter: ReplicaID, hasLeft: @escaping (MemberNumber) -> Bool) -> Self {
-        Self(minter: minter, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true }, hasLeft: hasLeft)
+    /// Waiting for ids to expire is not meant: that takes hours, and the key's next update notices it.
+    package static func inTheEnd(
+        minter: ReplicaID, retention: IDRetention? = nil, isHeir: Bool = false,
+        hasLeft: @escaping (MemberNumber) -> Bool
+    ) -> Self {
+        var occasion = Self(
+            minter: minter, closedBefore: .max, isSettled: { _ in true }, isOver: { _ in true }, hasLeft: hasLeft)
+        (occasion.retention, occasion.isHeir) = (retention, isHeir)
+        return occasion
     }
 
     /// Whether the minter may fold what this life has written: its own, or an earlier one's of its member.
@@ -48,16 +59,20 @@ extension ReplicatedType {
     public static func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? { nil }
     public static func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool { true }
 
-    /// Refuses an operation that takes away what its client saw, where that is a part of what was folded.
-    static func checkFolds(_ occasion: Occasion, of object: CausalObject) throws(TypeFault) {
-        guard let observed = occasion.observed, !seesFolds(observed, of: object) else { return }
-        throw .refused(FoldOccasion.refusal)
+    /// Throws if a removal by this member could take a part of a fold. `observed` is its client's context, if it has one.
+    package static func checkRemoval(
+        _ observed: VersionVector?, by member: MemberNumber, of object: CausalObject
+    ) throws(TypeFault) {
+        try (Self.self as? any OutageFolding.Type)?.checkExclusions(of: member, in: object)
+        if let observed, !seesFolds(observed, of: object) { throw .refused(FoldOccasion.refusal) }
     }
 }
 
 extension FoldOccasion {
     /// One event has no room for the entries of all fields of a large map, or all notes: the next fold goes on behind so many.
     static let entriesAtOnce = 500
+    /// A fold costs two writes and leaves two entries, so fewer than these are not folded.
+    static let leastEntries = 4
 
     /// Why a context is not taken.
     public static let refusal =

@@ -3,7 +3,6 @@
 import CoterieCausality
 import CoteriePrimitives
 import NIOCore
-import NIOCore
 
 /// What can be told of the payload behind one live dot.
 public struct PayloadSummary: Hashable, Sendable {
@@ -24,6 +23,9 @@ public struct PayloadSummary: Hashable, Sendable {
         case ReplicatedCounter.name:
             text = (try? CounterEntry(sibling)).map(Self.text)
             written = nil
+        case ReplicatedMaximum.name, ReplicatedMinimum.name:
+            (text, written) = ((try? SummaryEntry<ReplicatedMaximum.Part>(sibling))?.text { "\($0.number)" }, nil)
+        case DistinctCount.name: (text, written) = ((try? SummaryEntry(sibling))?.text(of: Self.text(ofSketch:)), nil)
         case RedisUnion.name: (text, written) = (try? RedisEntry(sibling)).map(Self.tell) ?? (nil, nil)
         default:
             text = nil
@@ -43,7 +45,8 @@ public struct PayloadSummary: Hashable, Sendable {
             return ("\(place(cell))\(value.readableBytes) bytes assigned\(end)", time)
         case .tally(let cell, let number, _): return ("\(place(cell))\(number) added in all", nil)
         case .member(let member, _): return ("\"\(String(buffer: member))\"", nil)
-        case .sketch(let sketch): return ("about \(sketch.estimate) elements", nil)
+        case .sketch(let sketch, _): return (text(ofSketch: sketch), nil)
+        case .sketchFolding(let entry): return (entry.text(of: text(ofSketch:)), nil)
         case .taken(let parts): return ("\(parts.count) sums of one owner were removed", nil)
         case .lifetime(let until, _, _): return (until.map { "until \($0.milliseconds)" } ?? "for ever", nil)
         case .mark(let until, _): return ("this owner's additions expire at \(until.milliseconds)", nil)
@@ -57,8 +60,29 @@ public struct PayloadSummary: Hashable, Sendable {
         case .fold(let sum, let anchor): "\(signed(sum)) folded, while #\(anchor.counter) is live"
         case .closing(let last, _): "up to #\(last.counter) about to be folded"
         case .taken(let names): "a reset took \(names.count) with names"
+        case .exclusion(let exclusion): exclusion.text
+        case .stamp(let last, let time): "up to #\(last.counter) there at \(time.milliseconds)"
+        case .expiry(let last, let round): "ids up to #\(last.counter) expired in round \(round)"
         }
     }
 
+    private static func text(ofSketch sketch: DistinctSketch) -> String { "about \(sketch.estimate) elements" }
+
     private static func signed(_ amount: Int64) -> String { amount < 0 ? "\(amount)" : "+\(amount)" }
+}
+
+extension SummaryEntry {
+    /// Nil of an offer, whose value says it all.
+    fileprivate func text(of describe: (Part) -> String) -> String? {
+        switch self {
+        case .offer: nil
+        case .closing: "earlier offers about to be folded"
+        case .fold(_, let part): "\(describe(part)) folded"
+        case .exclusion(let exclusion): exclusion.text
+        }
+    }
+}
+
+extension Exclusion {
+    fileprivate var text: String { "folds without \(members.map { "\($0)" }.joined(separator: ", "))" }
 }

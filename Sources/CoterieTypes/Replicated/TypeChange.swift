@@ -11,7 +11,7 @@ public struct OperationID: Hashable, Comparable, Sendable, CustomStringConvertib
     /// The client's count of its operations.
     public let number: UInt64
     /// The latest round of the cluster that the client had been told when it gave the name; 0 where it knew none. It says
-    /// how long the name is recognised: one of round 0 for ever, at the cost of an entry for each operation.
+    /// how long the name is recognised: one of round 0 for 24 hours, or for 10 minutes in a key that is a quarter full.
     public let round: UInt64
 
     public init(client: UInt64, number: UInt64, round: UInt64 = 0) {
@@ -45,6 +45,8 @@ public struct Occasion: Hashable, Sendable {
     /// The bytes that the object may have. The node sees to that afterwards: only a type that can make much of a short operation looks here.
     public var maxObjectBytes: Int
     package var expiry = ExpiryRules()
+    /// See `ReplicatedCounter.hasRoomForID`.
+    package var hasRoomForID = true
 
     public init(
         minter: ReplicaID, observed: VersionVector? = nil, now: WallTime, id: OperationID? = nil,

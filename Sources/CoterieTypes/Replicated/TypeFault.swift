@@ -16,6 +16,8 @@ public enum TypeFault: Error, Hashable, Sendable {
     case behind(VersionVector)
     /// The operation can be performed here once one of these has been performed elsewhere: why, and what to ask for.
     case demands(String, [TypeDemand])
+    /// This owner may not perform the operation now, and another one may: why.
+    case elsewhere(String)
     /// No type of this name is registered; the names that are.
     case unknownType(String, known: [String])
 }
@@ -46,7 +48,9 @@ public struct TypeDemand: Hashable, Sendable {
 extension TypeFault: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .malformed(let what), .refused(let what), .unmet(_, let what), .demands(let what, _): what
+        case .malformed(let what), .refused(let what), .unmet(_, let what), .demands(let what, _),
+            .elsewhere(let what):
+            what
         case .behind(let context): "the replica has not yet seen all that the client saw: \(context)"
         case .unknownType(let name, let known):
             "there is no type \"\(name)\"; known are: \(known.joined(separator: ", "))"

@@ -18,6 +18,7 @@ public final class AnyReplicatedType: Sendable {
     package let labelling: any Labelling.Type
     package let projecting: (any Projecting.Type)?
     package let assigning: (any Assigning.Type)?
+    package let outageFolding: (any OutageFolding.Type)?
     private let inParts: (any SettlingInParts.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
     private let applying: @Sendable (ByteBuffer, CausalObject, Occasion) throws(TypeFault) -> TypeChange
@@ -27,6 +28,7 @@ public final class AnyReplicatedType: Sendable {
     private let doubting: @Sendable (Sibling, CausalObject) -> Bool
     private let folding: @Sendable (CausalObject, FoldOccasion) throws(TypeFault) -> TypeChange?
     private let seeing: @Sendable (VersionVector, CausalObject) -> Bool
+    private let checking: @Sendable (VersionVector?, MemberNumber, CausalObject) throws(TypeFault) -> Void
     private let finding: @Sendable (CausalObject) -> Bool
     private let findingAt: @Sendable (CausalObject, WallTime) -> Bool
     private let findingEnd: @Sendable (CausalObject) -> WallTime?
@@ -43,6 +45,7 @@ public final class AnyReplicatedType: Sendable {
         labelling = type
         projecting = type as? any Projecting.Type
         assigning = type as? any Assigning.Type
+        outageFolding = type as? any OutageFolding.Type
         inParts = type as? any SettlingInParts.Type
         let what = "an operation of the type \(type.name)"
         inspecting = { (bytes) throws(TypeFault) in T.traits(of: try T.Operation(decoding: bytes, as: what)) }
@@ -60,6 +63,9 @@ public final class AnyReplicatedType: Sendable {
         doubting = { T.maySettle($0, in: $1) }
         folding = { (object, occasion) throws(TypeFault) in try T.fold(object, occasion) }
         seeing = { T.seesFolds($0, of: $1) }
+        checking = { (observed, member, object) throws(TypeFault) in
+            try T.checkRemoval(observed, by: member, of: object)
+        }
         finding = { T.isThere($0) }
         findingAt = { T.isThere($0, at: $1) }
         findingEnd = { T.end(of: $0) }
@@ -121,9 +127,14 @@ public final class AnyReplicatedType: Sendable {
     /// See `ReplicatedType.seesFolds`.
     public func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool { seeing(observed, object) }
 
-    /// See `ReplicatedType.isWorthFolding`.
+    /// See `ReplicatedType.checkRemoval`.
+    package func checkRemoval(
+        _ observed: VersionVector?, by member: MemberNumber, of object: CausalObject
+    ) throws(TypeFault) { try checking(observed, member, object) }
+
+    /// See `ReplicatedType.isWorthFolding`. An exclusion must be dropped however small the object is.
     public func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
-        folds && judging(object, minter, entries)
+        folds && (judging(object, minter, entries) || outageFolding?.hasExclusion(object) == true)
     }
 
     /// See `ReplicatedType.isThere`.
