@@ -51,13 +51,20 @@ extension NodeMachine {
 
     /// Passes such a write to another owner.
     func forwardForClock(_ coordination: Coordination, _ slot: UInt64, _ now: Now, _ effects: inout Effects) {
+        let why = "the key has a TTL, and a majority of the members has not confirmed this node's clock"
+        leaveToAnotherOwner(coordination, because: why, slot, now, &effects)
+    }
+
+    /// Forwards a write that this owner may not take, or tells the member that sent it to try the next owner.
+    func leaveToAnotherOwner(
+        _ coordination: Coordination, because why: String, _ slot: UInt64, _ now: Now, _ effects: inout Effects
+    ) {
         switch coordination.target {
         case .door, .connection:
             guard coordination.owners(where: { isReachable($0) }) > 0 else { break }
             return startForward(coordination, slot, now, &effects)
         case .member, .none: break
         }
-        let why = "the key has a TTL, and a majority of the members has not confirmed this node's clock"
         reject(coordination, slot, Failure(.notInSync, why), now, &effects)
     }
 }

@@ -18,6 +18,9 @@ struct Folding {
     private var epoch: Epoch?
     private(set) var epochSince: UInt64 = 0
 
+    /// The time at the last tick; nil unless a majority had confirmed it.
+    var time: WallTime?
+
     /// More are not remembered.
     static let limit = 65_536
     /// So many are looked at in a tick where the budget has room, and in any case one for each so many updates. Each update of a small object

@@ -36,6 +36,7 @@ extension NodeMachine {
     /// The tick.
     func tendFolds(_ now: Now) {
         folding.look(at: minter.identity, under: layout.epoch, in: rounds.current)
+        folding.time = isClockAgreed ? now.wall : nil
         handedBack.lookAgain()
         let someWait = folding.candidates.count > 0 && mayFold
         folding.lookAgain(hasBudget: someWait && mayBegin(.reclaim, now))
@@ -89,15 +90,23 @@ extension NodeMachine {
         _ effects: inout Effects
     ) -> FoldOutcome {
         let group = candidate.group
-        // Nothing is settled meanwhile, and the object grows: to find that out at each tick would keep all requests waiting.
-        let isHeldUp = engine.isLarge(object) && layout.holders(of: group).contains(where: isAway)
+        // No ordinary fold is settled meanwhile: to find that out at each tick would keep all requests waiting.
+        let absent = layout.holders(of: group).filter(isAway)
+        let isHeldUp = engine.isLarge(object) && !absent.isEmpty
         if isHandedBack || !isHeldUp, !minter.isAhead(object.context, in: group),
-            let occasion = occasion(in: group) ?? (isHandedBack ? occasionAlone : nil),
+            let occasion = occasion(for: object, in: group) ?? (isHandedBack ? occasionAlone : nil),
             let change = try? type.fold(object, occasion)
         {
             return write(change, over: object, type, candidate, &effects)
         }
-        if isHeldUp { return .waits }
+        if isHeldUp {
+            guard Outage.isUrgent(object, foldedEntries: settings.foldedEntries, maxObjectBytes: limits.maxObjectBytes),
+                !minter.isAhead(object.context, in: group), let isSettled = settled(in: group, without: absent)?.test,
+                let change = try? type.outageFolding?.fold(
+                    object, during: Outage(minter: minter.identity, absent: absent, isSettled: isSettled))
+            else { return .waits }
+            return write(change, over: object, type, candidate, &effects)
+        }
         // An event whose note all owners have lost is in no clock, and would never be settled.
         handled(object.liveDots, of: candidate.key, group, &effects)
         return foldsInTheEnd(object, type, in: group) ? .waits : .nothing
@@ -105,7 +114,15 @@ extension NodeMachine {
 
     /// Whether waiting leads to anything.
     func foldsInTheEnd(_ object: CausalObject, _ type: AnyReplicatedType, in group: Group) -> Bool {
-        (try? type.fold(object, .inTheEnd(minter: minter.identity) { self.isLeaving($0, group) })) != nil
+        let occasion = FoldOccasion.inTheEnd(
+            minter: minter.identity, retention: retention(of: object), isHeir: layout.holders(of: group).first == me,
+            hasLeft: { self.isLeaving($0, group) })
+        return (try? type.fold(object, occasion)) != nil
+    }
+
+    private func retention(of object: CausalObject) -> IDRetention? {
+        guard let now = folding.time, rounds.current > 0 else { return nil }
+        return IDRetention(of: object, maxObjectBytes: limits.maxObjectBytes, now: now, round: rounds.current)
     }
 
     /// Whether the member is no owner, or hands its slot over.
@@ -120,24 +137,34 @@ extension NodeMachine {
         FoldOccasion(minter: minter.identity, closedBefore: 0, isSettled: { _ in false }, isOver: { _ in false })
     }
 
-    /// What is known of a group's owners; nil where one of them has told nothing, or something that is not here yet.
-    private func occasion(in group: Group) -> FoldOccasion? {
+    /// Which dots are settled among a group's owners, and the oldest round of their adverts. Nil where one of them has told nothing, or
+    /// something that is not here yet.
+    private func settled(in group: Group, without absent: [MemberNumber] = []) -> (test: (Dot) -> Bool, toldIn: UInt64)?
+    {
         let known = knowledge[group]
-        let round = rounds.current
-        var (clocks, toldIn) = ([known.durable], round)
-        for owner in layout.holders(of: group) where owner != me {
+        var (clocks, toldIn) = ([known.durable], rounds.current)
+        for owner in layout.holders(of: group) where owner != me && !absent.contains(owner) {
             guard let heard = known.heard[owner], heard.clock.isSubset(of: known.clock) else { return nil }
             clocks.append(heard.clock)
             toldIn = min(toldIn, heard.round)
         }
+        return ({ dot in clocks.allSatisfy { $0.contains(dot) } }, toldIn)
+    }
+
+    private func occasion(for object: CausalObject, in group: Group) -> FoldOccasion? {
+        guard let (isSettled, toldIn) = settled(in: group) else { return nil }
+        let round = rounds.current
         // Either may have changed since the tick.
         folding.look(at: minter.identity, under: layout.epoch, in: round)
         func isLongAgo(_ since: UInt64) -> Bool { since > 0 && toldIn >= since + Self.closingRounds }
         let (isOldLife, isOldLayout) = (isLongAgo(folding.since), isLongAgo(folding.epochSince))
-        return FoldOccasion(
+        var occasion = FoldOccasion(
             minter: minter.identity, closedBefore: round < Self.closingRounds ? 0 : round - Self.closingRounds + 1,
-            isSettled: { dot in clocks.allSatisfy { $0.contains(dot) } },
-            isOver: { _ in isOldLife }, hasLeft: { isOldLayout && !self.layout.isOwner($0, of: group) })
+            isSettled: isSettled, isOver: { _ in isOldLife },
+            hasLeft: { isOldLayout && !self.layout.isOwner($0, of: group) })
+        occasion.retention = retention(of: object)
+        occasion.isHeir = isOldLife && layout.holders(of: group).first == me
+        return occasion
     }
 
     /// Writes the change as an event of this node's own, and tells the other owners. Who does not hear it gets it by

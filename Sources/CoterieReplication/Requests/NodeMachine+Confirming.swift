@@ -181,7 +181,7 @@ extension NodeMachine {
             coordinator: me, epoch: layout.epoch, asked: read.plan.options.asked, met: met, metPrimary: met,
             responders: read.object.isEmpty ? responders.notFound : responders.found, duration: duration,
             round: rounds.current)
-        let object = wanted(of: read.object, by: read.request, read.plan.rule)
+        let object = wanted(of: read.plan.rule.shown(read.object), by: read.request, read.plan.rule)
         deliver(ClientReply(result: .object(object), receipt: receipt), to: read.target, &effects)
     }
 }

@@ -65,7 +65,7 @@ extension NodeMachine {
                     .insufficientReplicas,
                     "no owner can be reached, and the update rests on more than this fallback knows (\(observed))")
             case .lacksRoom: throw noRoom
-            case .demands(let why, _): throw Failure(.operationRefused, why)
+            case .demands(let why, _), .elsewhere(let why): throw Failure(.operationRefused, why)
             }
             let encoded = object.encoded()
             let (key, partition) = (coordination.key, coordination.plan.group.partition)

@@ -18,6 +18,8 @@ enum MintedWrite {
     case behind(VersionVector)
     /// Other replicas must perform something first: why, and what.
     case demands(String, [TypeDemand])
+    /// Another owner must take it: why.
+    case elsewhere(String)
     /// The disk has no room for it now.
     case lacksRoom(RoomDemand)
 }
@@ -36,7 +38,7 @@ extension NodeMachine {
         case .get: preconditionFailure("a get mints nothing")
         case .put(let content, _, _): put(content, observing: context, &object, &write, coordination.rule, now)
         case .delete:
-            try coordination.rule.check(context, over: local)
+            if let other = try checkDelete(observing: context, over: local, coordination) { return other }
             if !settings.omitted.contains(.deletingHidden) {
                 object.drop(coordination.rule.outranked(by: context, in: local))
             }
@@ -47,11 +49,14 @@ extension NodeMachine {
                 folding.note(local, coordination.rule, minter.identity, group, coordination.key, settings)
             }
             let observed = coordination.actsOn ?? context
-            let occasion = Occasion(
+            var occasion = Occasion(
                 minter: first.replica,
                 observed: asFallback ? observed : observed.map { notGone($0, over: local, in: group) },
                 now: now.wall, id: settings.omitted.contains(.recognising) ? nil : id,
                 hasReadMajority: coordination.hasReadMajority, maxObjectBytes: limits.maxObjectBytes)
+            if id != nil {
+                occasion.hasRoomForID = ReplicatedCounter.hasRoomForID(local, maxObjectBytes: limits.maxObjectBytes)
+            }
             if let other = try update(operation, of: local, &object, &write, occasion, coordination.rule) {
                 return other
             }
@@ -154,13 +159,39 @@ extension NodeMachine {
             if object.siblings.count == count, engine.isLarge(object) { write.event = event }
             return nil
         } catch {
-            switch error {
-            case .behind(let observed): return .behind(observed)
-            case .demands(let why, let demands): return .demands(why, demands)
-            case .refused(let why): throw Failure(.operationRefused, why)
-            case .unmet(let unmet, let why): throw Failure(.operationRefused, why, unmet: unmet)
-            case .malformed, .unknownType: throw Failure(.badOperation, "\(error)")
-            }
+            return try outcome(of: error)
+        }
+    }
+
+    /// A delete must not take a part of a fold (Outage.swift in CoterieTypes).
+    /// - Returns: what it comes to instead, if it cannot be minted here now.
+    private func checkDelete(
+        observing context: VersionVector, over local: CausalObject, _ coordination: Coordination
+    ) throws(Failure) -> MintedWrite? {
+        guard case .typed(let type) = coordination.rule else { return nil }
+        let group = coordination.plan.group
+        if type.outageFolding != nil, !coordination.hasFetched {
+            let observed = notGone(context, over: local, in: group)
+            if !local.context.descends(observed) { return .behind(observed) }
+        }
+        do throws(TypeFault) {
+            try type.checkRemoval(context, by: me, of: local)
+            return nil
+        } catch {
+            // This owner may have an exclusion of its own to drop.
+            folding.note(local, coordination.rule, minter.identity, group, coordination.key, settings)
+            return try outcome(of: error)
+        }
+    }
+
+    private func outcome(of fault: TypeFault) throws(Failure) -> MintedWrite {
+        switch fault {
+        case .behind(let observed): return .behind(observed)
+        case .demands(let why, let demands): return .demands(why, demands)
+        case .elsewhere(let why): return .elsewhere(why)
+        case .refused(let why): throw Failure(.operationRefused, why)
+        case .unmet(let unmet, let why): throw Failure(.operationRefused, why, unmet: unmet)
+        case .malformed, .unknownType: throw Failure(.badOperation, "\(fault)")
         }
     }
 

@@ -269,6 +269,9 @@ extension NodeMachine {
                 return
             }
             coordination.request.operation = .delete(context: context ?? found.context, condition: nil)
+            if coordination.rule.outageFolding != nil, !machine.merged.isEmpty {
+                coordination.found = (machine.merged, machine.round)
+            }
         case .update(_, let context, _):
             // What is met and not covered was deleted, and its marker is gone: nothing of it is left to act on.
             coordination.actsOn = context.map { VersionVector($0.lastDots.filter { found.context.covers($0) }) }

@@ -103,6 +103,7 @@ extension NodeMachine {
                 counters.repeatedUpdates += 1
                 spread(coordination, local, local.encoded(), nil, keptFor: nil, slot, now, &effects)
             case .behind(let observed): try fetchWhatWasSeen(observed, over: local, coordination, slot, now, &effects)
+            case .elsewhere(let why): leaveToAnotherOwner(coordination, because: why, slot, now, &effects)
             case .lacksRoom(let demand): awaitRoom(demand, coordination, slot, now, &effects)
             case .demands(let why, let demands): try demand(demands, why, coordination, slot, now, &effects)
             }

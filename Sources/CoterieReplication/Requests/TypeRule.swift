@@ -83,6 +83,14 @@ enum TypeRule: Sendable {
         }
     }
 
+    /// Nil unless the type folds while owners are away.
+    var outageFolding: (any OutageFolding.Type)? {
+        switch self {
+        case .siblings, .lastWriterWins: nil
+        case .typed(let type): type.outageFolding
+        }
+    }
+
     /// See `Projecting`; nil where the type is not.
     func project(_ object: CausalObject, _ projection: Projection) -> CausalObject? {
         guard case .typed(let type) = self else { return projection.omitsValues ? omittingValues(of: object) : nil }
@@ -138,6 +146,7 @@ enum TypeRule: Sendable {
 
     /// The object as a client sees it. Its context covers what is not shown: a write that brings it replaces that too.
     func shown(_ object: CausalObject) -> CausalObject {
+        if let folding = outageFolding { return folding.shown(object) }
         guard case .lastWriterWins = self, object.siblings.count > 1 else { return object }
         var shown = object
         let latest = LastWriterWins.latest(in: object)
@@ -194,13 +203,6 @@ enum TypeRule: Sendable {
         case .typed(let type) where type.name == ReplicatedRegister.name:
             ReplicatedRegister.outranked(by: observed, in: object)
         case .siblings, .typed: []
-        }
-    }
-
-    /// Whether what a client saw is no part of what was folded.
-    func check(_ observed: VersionVector, over object: CausalObject) throws(Failure) {
-        if case .typed(let type) = self, !type.seesFolds(observed, of: object) {
-            throw Failure(.operationRefused, FoldOccasion.refusal)
         }
     }
 
