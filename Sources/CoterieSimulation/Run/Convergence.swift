@@ -221,6 +221,7 @@ extension World {
             let latest = LastWriterWins.latest(in: held)
             held.retain { $0.dot == latest?.dot }
         }
+        if let folding = try? TypeRegistry.builtIn[kind(of: key).rawValue].outageFolding { held = folding.shown(held) }
         return held == found
     }
 

@@ -95,9 +95,7 @@ struct ExpiryCase {
             return "it cannot be read: \(object)"
         }
         let content = value.content(at: now)
-        var found = (0 ... 2).filter { holds($0, content) }
-        // A sketch restates what its minter held, which a concurrent `DEL` does not take back.
-        if story == .deleted, shape == .sketch { found.removeAll { $0 == 0 } }
+        let found = (0 ... 2).filter { holds($0, content) }
         let until = content == .nothing ? nil : value.until
         let expected: (elements: [Int], until: WallTime?) =
             switch story {
