@@ -1,6 +1,6 @@
 // Production's code in virtual time finds the staleness that the closed model of the laboratory predicts from the same delays.
 
-import CoterieLab
+import CoterieLatency
 import CoteriePrimitives
 import Testing
 
