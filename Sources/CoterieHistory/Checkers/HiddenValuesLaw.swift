@@ -36,7 +36,9 @@ enum HiddenValuesLaw {
         guard isOutranked else { return nil }
         return history.writes.first { winner in
             guard isAtMajority(winner), let won = winner.dot, answer.context.covers(won),
-                rank < history.lanes.order(of: won)
+                rank < history.lanes.order(of: won),
+                // A write that has seen the other one replaces it, also with an earlier time.
+                loser.replaces?.covers(won) != true
             else { return false }
             let bothAcknowledged = max(winner.record.returnOrder, loser.record.returnOrder)
             return history.writes.allSatisfy { other in
