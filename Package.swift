@@ -26,7 +26,7 @@ let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", packa
 /// too, and keeps their assertions and exclusivity checks.
 let footing: Set = ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"]
 /// These change often and are slow to optimise, so only a build that is made once does it (`make test ONCE=yes`).
-let simulated: Set = ["Replication", "Simulation"]
+let simulated: Set = ["NodeBase", "Control", "Replica", "Coordinator", "Repair", "Replication", "Simulation"]
 let isBuiltOnce = Context.environment["COTERIE_OPTIMISE_FOR_TESTS"] != nil
 
 /// From tools version 6.2 on, SwiftPM lets other packages depend by version on one that has unsafe flags.
@@ -105,9 +105,30 @@ let package = Package(
             "Wire", uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring"], [nioCore],
             exclude: ["control.proto", "coterie.proto"]),
         module("Storage", uses: ["Primitives", "C_CZlib"], [nioCore]),
+        // A node: four machines on a common vocabulary, and the router between them.
         module(
-            "Replication", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"],
+            "NodeBase", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"],
+            [nioCore, containers, deque]),
+        module(
+            "Control", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "NodeBase"],
             [nioCore, deque]),
+        module(
+            "Replica", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control"],
+            [nioCore, deque]),
+        module(
+            "Coordinator",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
+            [nioCore, deque]),
+        module(
+            "Repair",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
+            [nioCore, deque]),
+        module(
+            "Replication",
+            uses: [
+                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "NodeBase", "Control",
+                "Replica", "Coordinator", "Repair",
+            ], [nioCore]),
         module(
             "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
             [nioCore, deque]),

@@ -26,7 +26,7 @@ public struct CausalSummary: Hashable, Sendable {
         liveDots.reduce(CausalDigest.hash(context)) { $0 ^ CausalDigest.hash(liveDot: $1) }
     }
 
-    public var isMarker: Bool { liveDots.isEmpty && !context.isEmpty }
+    public var isTombstone: Bool { liveDots.isEmpty && !context.isEmpty }
 }
 
 extension CausalObject {

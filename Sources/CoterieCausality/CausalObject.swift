@@ -33,7 +33,7 @@ public struct CausalObject: Hashable, Sendable {
     }
 
     /// Deleted: nothing is live, and what was seen is still known.
-    public var isMarker: Bool { siblings.isEmpty && !context.isEmpty }
+    public var isTombstone: Bool { siblings.isEmpty && !context.isEmpty }
 
     /// Of all siblings together. O(siblings).
     public var payloadBytes: Int { siblings.payloadBytes }

@@ -68,7 +68,7 @@ extension Fetched {
         let (values, vtags) = try object.contents(of: key)
         self.init(
             values: values, vtags: vtags, context: KeyContext(key: key, vector: object.context),
-            isDeleted: object.isMarker, receipt: receipt)
+            isDeleted: object.isTombstone, receipt: receipt)
     }
 }
 

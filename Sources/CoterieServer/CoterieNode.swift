@@ -75,14 +75,14 @@ public final class CoterieNode: Sendable {
         for note in layout.moves.isEmpty ? layout.placementNotes : [] {
             logger.warning("placement", metadata: ["note": "\(note)"])
         }
-        let phase = NodeMachine.Birth.phase(of: member.number)
+        let phase = NodeMachine.Configuration.phase(of: member.number)
         store.log?.staggerCheckpoints(phase: phase)
         let machine = NodeMachine(
-            NodeMachine.Birth(
+            NodeMachine.Configuration(
                 member: member.number, nonce: nonce, layout: layout, settings: settings.replication,
                 limits: settings.limits, types: settings.types, storeIsDoubtful: store.isDoubtful,
-                knowledge: store.knowledge, phase: phase,
-                patience: settings.transport.patience),
+                clocks: store.knowledge, phase: phase,
+                linger: settings.transport.patience),
             engine: store.engine)
         if let owner = machine.foreignStoreOwner {
             try? await group.shutdownGracefully()

@@ -106,7 +106,7 @@ final class LargeRequests {
     /// To wait for room in a healthy cluster is back-pressure, and costs a request none of its default timeout. A client that has
     /// stated its timeout is not kept longer, and nobody sits out the timeouts of others before its own.
     private func timeSpent(by request: DeferredRequest, in lane: Lane, since: Instant, _ now: Instant) -> TimeSpan {
-        guard case .door = request.origin, request.request.options.timeout == nil else { return now - since }
+        guard case .listener = request.origin, request.request.options.timeout == nil else { return now - since }
         guard let stall else { return .zero }
         return max(.zero, stall.upperBound - max(stall.lowerBound, since, lane.unblockedAt ?? since))
     }

@@ -43,7 +43,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var isHandling = false
     /// When the first and the last input of this tick were handled.
     private var tick: (began: Instant, last: Instant)?
-    /// That of the last input, where it was a plain write: eight in a row share a look at the clock, which takes a tenth of one.
+    /// The time of the last input, if that was an accepted write. Eight in a row share one look at the clock.
     private var keptTime: Now?
     private var commit: CommitDelay
     private var commitTimer: Scheduled<Void>?
@@ -235,7 +235,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private func enqueue(_ request: DeferredRequest) {
         var flow: ClientFlow?
         switch request.origin {
-        case .door(let token):
+        case .listener(let token):
             guard let asker = waiting.take(token.rawValue) else { return }
             flow = asker.client
             waiting.put(asker, at: token.rawValue)
@@ -284,7 +284,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             feed(request.admitted(after: waited))
             network.touch()
         case .drop(let request):
-            if case .door(let token) = request.origin { _ = waiting.remove(token.rawValue) }
+            if case .listener(let token) = request.origin { _ = waiting.remove(token.rawValue) }
         }
         admitSoon()
     }
@@ -455,11 +455,11 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     private func handle(_ input: Input) {
         let now = keptTime.take().flatMap { input.isRequest ? $0 : nil } ?? now
-        let (accepted, plainWrites) = (machine.acceptedWrites, machine.plainWrites)
+        let accepted = machine.acceptedWrites
         machine.handle(input, at: now, into: &effects)
         noteForCommit(input, isAccepted: machine.acceptedWrites != accepted, at: now.monotonic)
         tick = (tick?.began ?? now.monotonic, now.monotonic)
-        keptTime = machine.plainWrites != plainWrites && !machine.plainWrites.isMultiple(of: 8) ? now : nil
+        keptTime = machine.acceptedWrites != accepted && !machine.acceptedWrites.isMultiple(of: 8) ? now : nil
         while let effect = effects.next() { perform(effect) }
     }
 
@@ -475,7 +475,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             }
             _ = network.send(message, to: client)
         case .reply(let token, let reply):
-            answered(.door(token), with: reply)
+            answered(.listener(token), with: reply)
             if let asker = waiting.remove(token.rawValue) { outbox.add(.reply(reply, to: asker.done)) }
         case .deferred(let request): enqueue(request)
         case .listed(let token, let status):

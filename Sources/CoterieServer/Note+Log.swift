@@ -13,7 +13,7 @@ extension Note {
         case .serving: logger.info("in service")
         case .quarantined:
             logger.warning("the store was lost: nothing is served until it is rebuilt from the other owners")
-        case .refillProgress(let done, let of):
+        case .rebuildProgress(let done, let of):
             // Some twenty lines, however many parts there are.
             if done == of || done % max(1, of / 20) == 0 {
                 logger.info("rebuilding", metadata: ["done": "\(done)", "of": "\(of)"])

@@ -16,7 +16,7 @@ struct OpenedStore {
     /// Opening met losses that do not tell which keys they touch.
     let isDoubtful: Bool
     /// What the records say of the events that were handled.
-    let knowledge = Knowledge()
+    let knowledge = ReplicaClocks()
 
     /// Locks the data directory and opens what is in it, blocking.
     init(settings: NodeSettings, logger: Logger) throws(NodeStartError) {

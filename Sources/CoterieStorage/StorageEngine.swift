@@ -157,10 +157,6 @@ public protocol StorageEngine: AnyObject {
     /// Reads one key. Never blocks.
     func get(_ group: Group, _ key: ByteBuffer) -> ReadResult
 
-    /// Shows `body` the key's value where it lies, or nil where it is absent. Where `get` would answer otherwise, and perhaps at other
-    /// times, `body` is not called. It must not use the engine.
-    func look(_ group: Group, _ key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer?) -> Void)
-
     /// As `get` from the disk, also where the engine has the record in memory: for whoever looks for rot.
     func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult
 

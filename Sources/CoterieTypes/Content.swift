@@ -228,20 +228,6 @@ extension Content {
         return nil
     }
 
-    /// The same of a payload as `encode` makes it; nil also where its fields stand in another order.
-    package static func written(inUsual payload: UnsafeRawBufferPointer) -> HybridTime? {
-        var place = 1
-        guard payload.count > place, payload[0] == formatVersion else { return nil }
-        if payload[place] == 1 << 3 | ProtobufWireType.lengthDelimited.rawValue {
-            place += 1
-            guard payload.lengthPrefixed(at: &place) != nil else { return nil }
-        }
-        guard payload.count - place >= 9, payload[place] == 2 << 3 | ProtobufWireType.fixed64.rawValue else {
-            return nil
-        }
-        return HybridTime(rawValue: payload.loadUnaligned(fromByteOffset: place + 1, as: UInt64.self).littleEndian)
-    }
-
     private mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
         var entries = 0
         while try reader.next() {

@@ -12,7 +12,7 @@ public enum Abridgement: Hashable, Sendable {
     package var projection: Projection? { if case .projection(let projection) = self { projection } else { nil } }
 
     /// As a field.
-    var mostBytes: Int {
+    package var mostBytes: Int {
         switch self {
         case .projection(let projection): projection.mostBytes
         case .delta(let seen): 20 + ByteWriter.size(seen)

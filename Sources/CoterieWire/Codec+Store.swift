@@ -215,6 +215,13 @@ extension FetchReply {
         }
         status.encode(into: &out)
         if !handled.isEmpty { out.writeOptional(8, handled) }
+        if !others.isEmpty {
+            out.write(atMost: 20 + 8 * others.count) {
+                $0.prefix(11, length: 8 * others.count)
+                for other in others { $0.integer(other, .little) }
+            }
+        }
+        out.writeField(12, bool: hasLosses)
         out.writeField(15, varint: UInt64(storedBytes))
     }
 
@@ -225,19 +232,22 @@ extension FetchReply {
         var status: Status?
         var handled = VersionVector()
         var storedBytes: UInt32 = 0
+        var (others, hasLosses) = ([UInt64](), false)
         while try reader.next() {
             switch reader.field {
             case 1: exchange = try reader.varint()
             case 2: epoch = try reader.epoch()
             case 3: round = try reader.varint()
             case 8: handled = try reader.vector()
+            case 11: others = try reader.packed()
+            case 12: hasLosses = try reader.bool()
             case 15: storedBytes = try reader.integer()
             default: if let read = try Status(of: &reader) { status = read }
             }
         }
         guard let status else { throw .missingField(4) }
         self.init(exchange: exchange, epoch: epoch, round: round, status: status, handled: handled)
-        self.storedBytes = storedBytes
+        (self.storedBytes, self.others, self.hasLosses) = (storedBytes, others, hasLosses)
     }
 }
 

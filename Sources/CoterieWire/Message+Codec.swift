@@ -42,8 +42,7 @@ extension Message {
         case .storeReply(let reply): out.writeFrame(.storeReply) { reply.encode(into: &$0) }
         case .fetch(let fetch): out.writeFrame(.fetch) { fetch.encode(into: &$0) }
         case .fetchReply(let reply): out.writeFrame(.fetchReply) { reply.encode(into: &$0) }
-        case .confirm(let confirm): out.writeFrame(.confirm) { confirm.encode(into: &$0) }
-        case .confirmed(let confirmed): out.writeFrame(.confirmed) { confirmed.encode(into: &$0) }
+        case .fetchBatch(let batch): out.writeFrame(.fetchBatch) { batch.encode(into: &$0) }
         case .contextQuery(let query): out.writeFrame(.contextQuery) { query.encode(into: &$0) }
         case .contextReply(let reply): out.writeFrame(.contextReply) { reply.encode(into: &$0) }
         case .request(let request): out.writeFrame(.request) { request.encode(into: &$0) }
@@ -89,8 +88,7 @@ extension Message {
             case .storeReply: return .storeReply(try StoreReply(decoding: reader))
             case .fetch: return .fetch(try Fetch(decoding: reader))
             case .fetchReply: return .fetchReply(try FetchReply(decoding: reader))
-            case .confirm: return .confirm(try Confirm(decoding: reader))
-            case .confirmed: return .confirmed(try Confirmed(decoding: reader))
+            case .fetchBatch: return .fetchBatch(try FetchBatch(decoding: reader))
             case .contextQuery: return .contextQuery(try ContextQuery(decoding: reader))
             case .contextReply: return .contextReply(try ContextReply(decoding: reader))
             case .request: return .request(try Request(decoding: reader))

@@ -22,8 +22,7 @@ public indirect enum Message: Hashable, Sendable {
     case storeReply(StoreReply)
     case fetch(Fetch)
     case fetchReply(FetchReply)
-    case confirm(Confirm)
-    case confirmed(Confirmed)
+    case fetchBatch(FetchBatch)
     case contextQuery(ContextQuery)
     case contextReply(ContextReply)
     // Anyone to a node.
@@ -338,6 +337,10 @@ public struct FetchReply: Hashable, Sendable {
     public var handled: VersionVector
     /// With a refusal: the size of the object, if it exceeds the fetch's allowance; otherwise 0.
     package var storedBytes: UInt32 = 0
+    /// More fetches that get the same answer.
+    public var others: [UInt64] = []
+    /// The replica has lost a record of the group at some time, so it may lack events that it has advertised.
+    public var hasLosses = false
 
     public init(
         exchange: UInt64, epoch: Epoch, round: UInt64 = 0, status: Status, handled: VersionVector = VersionVector()

@@ -25,8 +25,7 @@ public enum MessageKind: UInt8, Hashable, Sendable, CaseIterable {
     case fetchReply = 35
     case scan = 36
     case scanReply = 37
-    case confirm = 38
-    case confirmed = 39
+    case fetchBatch = 38
     case adverts = 40
     case pull = 41
     case offer = 42
@@ -54,8 +53,7 @@ extension Message {
         case .storeReply: .storeReply
         case .fetch: .fetch
         case .fetchReply: .fetchReply
-        case .confirm: .confirm
-        case .confirmed: .confirmed
+        case .fetchBatch: .fetchBatch
         case .contextQuery: .contextQuery
         case .contextReply: .contextReply
         case .layoutRequest: .layoutRequest

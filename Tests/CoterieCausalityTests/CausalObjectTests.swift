@@ -19,7 +19,7 @@ import Testing
 
     @Test func aKeyThatWasNeverWrittenIsEmptyAndNoMarker() {
         let object = CausalObject()
-        #expect(object.isEmpty && !object.isMarker && object.digest == 0)
+        #expect(object.isEmpty && !object.isTombstone && object.digest == 0)
         #expect(!object.holdsOrCovers(a(1)) && !object.holds(a(1)))
     }
 
@@ -27,7 +27,7 @@ import Testing
         let object = written(a(5))
         #expect(Array(object.siblings) == [Sibling(dot: a(5), payload: apple)])
         #expect(object.context == vector(a(5)))
-        #expect(!object.isEmpty && !object.isMarker)
+        #expect(!object.isEmpty && !object.isTombstone)
         #expect(object.holds(a(5)) && object.holdsOrCovers(a(3)) && !object.holds(a(3)))
     }
 
@@ -57,7 +57,7 @@ import Testing
     @Test func aDeleteMintsADotOfItsOwn() {
         var object = written(a(1))
         object.write(dot: b(1), payload: nil, observed: vector(a(1)))
-        #expect(object.isMarker && object.context == vector(a(1), b(1)))
+        #expect(object.isTombstone && object.context == vector(a(1), b(1)))
     }
 
     @Test func aDeleteLeavesWhatItHasNotSeen() {
@@ -124,7 +124,7 @@ import Testing
         let onlyA = object(vector(a(1), b(1)), live: [a(1)])
         let onlyB = object(vector(a(1), b(1)), live: [b(1)])
         #expect(onlyA.compare(with: onlyB) == .concurrent)
-        #expect(onlyA.merged(with: onlyB).isMarker)
+        #expect(onlyA.merged(with: onlyB).isTombstone)
         #expect(both.compare(with: onlyA) == .before)
         #expect(both.compare(with: both) == .same)
         #expect(both.digest != onlyA.digest && onlyA.digest != onlyB.digest)

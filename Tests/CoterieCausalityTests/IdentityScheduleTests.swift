@@ -124,7 +124,7 @@ import Testing
         let oldMarkerAtC = atA
         var again = CausalObject()
         again.write(dot: a(1), payload: second, observed: nothing)
-        #expect(again.merged(with: oldMarkerAtC).isMarker, "the old delete kills the new value")
+        #expect(again.merged(with: oldMarkerAtC).isTombstone, "the old delete kills the new value")
     }
 
     /// INV 6, riak_core#613: a hundred lives of three members, each merges and deletes: no entry ever goes.
@@ -154,7 +154,7 @@ import Testing
         whole.checkInvariants()
         var survivor = whole
         survivor.write(dot: replica(9)(1), payload: nil, observed: whole.context)
-        #expect(survivor.isMarker && survivor.context.count == 301, "nor when the key is deleted")
+        #expect(survivor.isTombstone && survivor.context.count == 301, "nor when the key is deleted")
     }
 
     /// Design, section 4, rule 13 (directed schedule 4): a fallback that mints twice on one key, the second time without

@@ -69,7 +69,7 @@ import Testing
         let state = random.object(over: [a, b, c, replica(1, life: 9)], upTo: 3)
         let summary = try CausalObject.peekContextAndDots(state.encoded())
         #expect(summary.context == state.context && summary.liveDots == state.liveDots, "seed \(seed)")
-        #expect(summary.digest == state.digest && summary.isMarker == state.isMarker)
+        #expect(summary.digest == state.digest && summary.isTombstone == state.isTombstone)
         #expect(try CausalObject.digest(ofEncoded: state.encoded()) == state.digest)
     }
 

@@ -21,7 +21,7 @@ import Testing
         cluster[3].engine.barrierFailure = .io("told so")
         #expect(cluster.call(1, delete("k", context: written.context)).failure == nil)
         cluster.settle()
-        #expect(cluster.held(3, "k")?.isMarker == true, "it has come, and is not durable")
+        #expect(cluster.held(3, "k")?.isTombstone == true, "it has come, and is not durable")
         for other in [1, 2] {
             cluster.disconnect(MemberNumber(UInt32(other)), MemberNumber(3))
             cluster.connect(MemberNumber(UInt32(other)), MemberNumber(3))

@@ -36,7 +36,7 @@ import Testing
 
     /// Seed 890022583.
     @Test func anEventThatWasLostBeforeItWasDurableIsDurableOnlyWithTheRecordThatBringsItBack() {
-        let (knowledge, group) = (Knowledge(), Group(partition: PartitionIndex(0), n: 2))
+        let (knowledge, group) = (ReplicaClocks(), Group(partition: PartitionIndex(0), n: 2))
         let dots = (1 ... 3).map { Dot(ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 7)), $0) }
         for (dot, name) in zip(dots, ["a", "lost", "b"]) { knowledge.handle([dot], of: key(name).bytes, in: group) }
         let barrier = knowledge.journalEnd

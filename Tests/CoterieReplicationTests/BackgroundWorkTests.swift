@@ -65,7 +65,7 @@ import Testing
         cluster.pass(.seconds(2))
         cluster.restart(3, wiped: true)
         cluster.pass(.seconds(3))
-        #expect(cluster.status(3).service == .refilling)
+        #expect(cluster.status(3).service == .rebuilding)
         #expect(held(cluster, 100) < 90)
         cluster.pass(.seconds(60))
         #expect(cluster.status(3).service == .serving)

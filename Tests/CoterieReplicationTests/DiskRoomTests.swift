@@ -49,7 +49,7 @@ import Testing
         #expect(cluster.call(1, delete("old", context: context, type: type) { $0.w = .all }).isStored)
         for node in 1 ... 3 {
             #expect(cluster.held(node, "new", type: type) == nil)
-            #expect(cluster.held(node, "old", type: type)?.isMarker == true)
+            #expect(cluster.held(node, "old", type: type)?.isTombstone == true)
             cluster[node].engine.room = nil
         }
         #expect(cluster.call(1, put("new", large, type: type)).isStored)
@@ -125,7 +125,7 @@ import Testing
         cluster.pass(.seconds(5))
         let sent = countBytes(to: 3, in: cluster)
         cluster.pass(.seconds(10))
-        #expect(sent() == 0 && cluster[3].machine.service == .refilling)
+        #expect(sent() == 0 && cluster[3].machine.service == .rebuilding)
         cluster[3].engine.room = nil
         cluster.pass(.seconds(10))
         #expect(cluster[3].machine.service == .serving && cluster.held(3, "k7")?.values == [large])

@@ -16,7 +16,7 @@ import Testing
 
     @Test func eachIsTakenOnceWhenItsSecondHasCome() {
         let keys = (0 ..< 2_500).map(candidate)
-        var endings = Endings(limit: keys.count)
+        var endings = ExpiryQueue(limit: keys.count)
         for key in keys { endings.note(key, at: 7) }
         endings.look(at: WallTime(milliseconds: 6_999))
         #expect(!endings.hasWork)
@@ -27,7 +27,7 @@ import Testing
 
     @Test(arguments: [1, 9, 3_600, 86_400_000] as [Int64]) func oneWithoutRoomIsOverdueSoonAfterItsEnd(_ second: Int64)
     {
-        var endings = Endings(limit: 1)
+        var endings = ExpiryQueue(limit: 1)
         for number in 0 ... 1 { endings.note(candidate(number), at: second) }
         endings.look(at: WallTime(milliseconds: 1_000 * second - 1))
         #expect(endings.overdue == 0)

@@ -19,7 +19,7 @@ import Testing
         cluster.restart(3)
         cluster.pass(.seconds(10))
         for i in 0 ..< 100 where i != 7 { #expect(cluster.held(3, "k\(i)")?.values == ["v\(i)"]) }
-        #expect(cluster.held(3, "k7")?.isMarker == true)
+        #expect(cluster.held(3, "k7")?.isTombstone == true)
         for node in 1 ... 3 {
             #expect(cluster.status(node).exchange.lackedEvents == 0)
             #expect(cluster[node].machine.counters.readRepairs == 0)

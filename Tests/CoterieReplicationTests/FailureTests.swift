@@ -171,9 +171,9 @@ import Testing
         cluster.restart(owners[2])
         cluster.settle()
         #expect(cluster.held(owners[2], "k")?.values == ["v"])
-        #expect(cluster.call(owners[2], get("k")).object?.isMarker == true)
+        #expect(cluster.call(owners[2], get("k")).object?.isTombstone == true)
         cluster.settle()
-        #expect(cluster.held(owners[2], "k")?.isMarker == true)
+        #expect(cluster.held(owners[2], "k")?.isTombstone == true)
     }
 
     @Test func repairsBeyondTheBudgetAreLeftAndCounted() throws {

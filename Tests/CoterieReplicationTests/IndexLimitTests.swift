@@ -73,7 +73,7 @@ import Testing
     @Test func aMarkerStaysThoughItsEventIsForgotten() throws {
         let cluster = try cluster(room: 0)
         outrunTheThird(cluster) { _ = cluster.call(1, delete("k")) }
-        for node in 1 ... 2 { #expect(cluster.held(node, "k")?.isMarker == true) }
+        for node in 1 ... 2 { #expect(cluster.held(node, "k")?.isTombstone == true) }
         cluster.onSend = nil
         cluster.pass(.seconds(60))
         #expect(cluster.copies("k") == 0)

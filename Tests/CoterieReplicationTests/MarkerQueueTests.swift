@@ -15,7 +15,7 @@ import Testing
                 UInt64(1 + random.below(1 << 20))
             )
         }
-        return Marker(
+        return Tombstone(
             group: Group(partition: PartitionIndex(UInt16(random.below(4_096))), n: UInt8(1 + random.below(5))),
             key: ByteBuffer(repeating: UInt8(random.below(256)), count: random.below(1_000)),
             context: VersionVector(dots))
@@ -23,7 +23,7 @@ import Testing
 
     @Test(arguments: 1 ... 5 as ClosedRange<UInt64>) func itDoesWhatAnArrayDoes(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
-        var (queue, model) = (MarkerQueue(), [Marker]())
+        var (queue, model) = (TombstoneQueue(), [Tombstone]())
         for _ in 0 ..< 300 {
             let fresh = (0 ..< random.below(40)).map { _ in marker(&random) }
             switch random.below(4) {
@@ -31,7 +31,7 @@ import Testing
                 for marker in fresh { queue.append(marker) }
                 model += fresh
             case 1:
-                queue.append(contentsOf: fresh.reduce(into: MarkerQueue()) { $0.append($1) })
+                queue.append(contentsOf: fresh.reduce(into: TombstoneQueue()) { $0.append($1) })
                 model += fresh
             case 2:
                 #expect(fresh.compactMap { _ in queue.popFirst() } == Array(model.prefix(fresh.count)))
@@ -49,7 +49,7 @@ import Testing
 
     @Test func longKeysCountAsSeveral() {
         var random = SeededGenerator(seed: 1)
-        var markers = Markers(limit: 16_384)
+        var markers = Tombstones(limit: 16_384)
         while markers.hasRoom { markers.add(marker(&random)) }
         #expect((2_000_000 ... 2_100_000).contains(markers.waiting.bytes))
     }

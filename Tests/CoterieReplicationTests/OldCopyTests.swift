@@ -55,7 +55,7 @@ import Testing
         for owner in owners { cluster.kill(owner) }
         cluster.restart(owners[2], from: copies[2])
         cluster.pass(.seconds(2))
-        try #require(cluster[owners[2]].machine.service == .refilling)
+        try #require(cluster[owners[2]].machine.service == .rebuilding)
         cluster.restart(owners[2])
         for (owner, copy) in zip(owners.prefix(2), copies) { cluster.restart(owner, from: copy) }
         cluster.pass(.seconds(30))

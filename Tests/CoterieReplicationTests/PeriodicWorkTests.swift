@@ -16,9 +16,9 @@ import Testing
         settings.durability = .interval(.seconds(1))
         var waits: [TimeSpan] = []
         for member in cluster.numbers {
-            let birth = NodeMachine.Birth(
+            let birth = NodeMachine.Configuration(
                 member: member, nonce: 1, layout: cluster.layout, settings: settings,
-                phase: NodeMachine.Birth.phase(of: member))
+                phase: NodeMachine.Configuration.phase(of: member))
             var effects = Effects()
             NodeMachine(birth, engine: ToyEngine()).handle(.start, at: cluster.now, into: &effects)
             while let effect = effects.next() {

@@ -144,7 +144,7 @@ private final class RandomRun {
             #expect(Set(objects).count == 1, "seed \(seed): \(name) differs: \(objects)")
             let found = objects[0]?.values ?? []
             #expect(
-                objects[0]?.isMarker != true,
+                objects[0]?.isTombstone != true,
                 "seed \(seed): \(name) is deleted, and its marker is there still: \(reclaims)")
             #expect(Set(found).count == found.count, "seed \(seed): \(name): one write has two dots: \(found)")
             explain(name, Set(found))

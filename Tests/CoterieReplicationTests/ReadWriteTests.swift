@@ -65,7 +65,7 @@ import Testing
         _ = cluster.call(1, put("k", "a"))
         #expect(cluster.call(cluster.stranger(to: "k"), delete("k")).isStored)
         let read = cluster.call(2, get("k"))
-        #expect(read.object?.isMarker == true)
+        #expect(read.object?.isTombstone == true)
     }
 
     @Test func aDeleteOfNothingSaysSo() throws {
@@ -145,7 +145,7 @@ import Testing
         #expect(cluster.call(3, put("k", "b")).isStored)
         #expect(cluster.call(1, get("k")).values == ["a", "b"])
         #expect(cluster.call(1, delete("k")).isStored)
-        #expect(cluster.call(1, get("k")).object?.isMarker == true)
+        #expect(cluster.call(1, get("k")).object?.isTombstone == true)
     }
 
     @Test func twoWritesThatWaitForTheSameRecordBothCount() throws {

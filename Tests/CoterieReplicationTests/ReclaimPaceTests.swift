@@ -109,7 +109,7 @@ import Testing
 
     /// Steps grow with it.
     @Test func theBacklogIsAllWhoseTimeHasCome() {
-        var endings = Endings(limit: 10_000)
+        var endings = ExpiryQueue(limit: 10_000)
         for number in 0 ..< 3_000 {
             let key = ObjectKey(type: "redis", bucket: "b", key: "\(number)")
             endings.note(KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key), at: Int64(1 + number % 3))

@@ -29,7 +29,7 @@ import Testing
         cluster.kill(3)
         _ = cluster.call(1, delete("k"))
         cluster.pass(.seconds(120))
-        #expect(cluster.held(1, "k")?.isMarker == true)
+        #expect(cluster.held(1, "k")?.isTombstone == true)
         #expect(cluster.reclaim(1).unadvertised == [MemberNumber(3)])
         // INV 13: back after so long, with what was deleted.
         cluster.restart(3)
@@ -45,7 +45,7 @@ import Testing
         cluster.kill(stranger)
         _ = cluster.call(owner, delete("k"))
         cluster.pass(.seconds(60))
-        #expect(cluster.held(owner, "k")?.isMarker == true)
+        #expect(cluster.held(owner, "k")?.isTombstone == true)
         #expect(cluster.reclaim(owner).behind == [MemberNumber(UInt32(stranger))])
         cluster.restart(stranger)
         cluster.pass(.seconds(30))
@@ -298,7 +298,7 @@ import Testing
 
     @Test func aMarkerRestsUntilNothingThatIsOnItsWayCanContradictIt() throws {
         let cluster = try putThatIsLateByNoRound(without: [])
-        #expect(cluster.held(3, "k")?.isMarker == true)
+        #expect(cluster.held(3, "k")?.isTombstone == true)
         #expect(cluster[3].machine.counters.causalityFaults == 0)
         cluster.onSend = nil
         cluster.pass(.seconds(30))

@@ -11,7 +11,7 @@ import Testing
     /// Requests of three senders, of which some overtake others and some come again.
     @Test(arguments: [1, 7, 300], [false, true]) func theLatestAreRemembered(limit: Int, sendersGoOn: Bool) {
         var generator = SeededGenerator(seed: UInt64(limit))
-        var remembered = RememberedRequests(limit: limit, bytes: 0)
+        var remembered = DeduplicationCache(limit: limit, bytes: 0)
         var (list, gone): ([(id: RequestID, slot: UInt64)?], [UInt64: UInt64]) = ([], [:])
         func forget(_ place: Int) {
             if let id = list[place].take()?.id { gone[id.origin] = max(gone[id.origin] ?? 0, id.sequence) }
@@ -49,7 +49,7 @@ import Testing
     }
 
     @Test func shortLivedClientsAreForgottenButNoneThatMayStillRepeatAWrite() {
-        var remembered = RememberedRequests(limit: 10, bytes: 0, originLimit: 50)
+        var remembered = DeduplicationCache(limit: 10, bytes: 0, originLimit: 50)
         func write(from origin: UInt64, timeLeft: TimeSpan, at milliseconds: Int64) {
             let id = RequestID(origin: origin, sequence: 8)
             let request = Request(id: id, epoch: Epoch(1), timeLeft: timeLeft, request: put("k", "v"))
@@ -72,9 +72,9 @@ import Testing
     /// Mostly in the order of the requests; some overtake others, and some come when their request has fallen out.
     @Test(arguments: [1, 7, 300]) func anAnswerIsThatOfItsOwnRequest(limit: Int) throws {
         var generator = SeededGenerator(seed: UInt64(limit))
-        var remembered = RememberedRequests(limit: limit, bytes: 0)
+        var remembered = DeduplicationCache(limit: limit, bytes: 0)
         var (begun, waiting): ([RequestID], [Int]) = ([], [])
-        var answers: [Int: RememberedRequests.Memory] = [:]
+        var answers: [Int: DeduplicationCache.Memory] = [:]
         for step in 0 ..< 1_000 {
             // Each sequence is that of two senders.
             begun.append(RequestID(origin: UInt64(step % 2), sequence: UInt64(step / 2)))

@@ -16,9 +16,9 @@ import Testing
     ) throws -> String? {
         let engine = cluster[owner].engine.backup()
         try engine.apply(Batch(metadata: names.map { MetadataChange(name: $0, value: ByteBuffer()) }))
-        let knowledge = Knowledge()
+        let knowledge = ReplicaClocks()
         for record in engine.log { knowledge.replay(record) }
-        let birth = NodeMachine.Birth(
+        let birth = NodeMachine.Configuration(
             member: MemberNumber(starter), nonce: 99, layout: cluster.layout, knowledge: knowledge)
         return NodeMachine(birth, engine: engine).foreignStoreOwner
     }

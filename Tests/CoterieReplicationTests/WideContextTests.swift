@@ -22,7 +22,7 @@ import Testing
             exchange: 0, epoch: cluster.layout.epoch, round: cluster.reclaim(1).round,
             group: cluster.layout.group(for: key, n: 3), key: key, object: object.encoded(), event: nil, durable: false)
         // One record handles a limited number of dots.
-        for _ in 0 ... object.context.count / KnowledgeNote.maxDots {
+        for _ in 0 ... object.context.count / ClockAnnotation.maxDots {
             for node in 1 ... 3 { cluster.deliver(.store(store), from: node % 3 + 1, to: node) }
         }
     }

@@ -37,7 +37,7 @@ import Testing
             for member in members.map(\.number) {
                 let disk = SimulatedDisk(seed: 1)
                 let engine = try LogEngine.open(disk: disk, settings: .init())
-                let birth = NodeMachine.Birth(
+                let birth = NodeMachine.Configuration(
                     member: member, nonce: UInt64(member.rawValue), layout: layout, settings: settings)
                 voters[member] = Voter(
                     member: member, disk: disk, engine: engine, machine: NodeMachine(birth, engine: engine))

@@ -72,31 +72,6 @@ import Testing
     }
 
     /// From memory, the write queue and the system's cache; neither what has to be waited for nor what has rotted.
-    @Test(arguments: [0, 1 << 20]) func aLookShowsWhatIsAtHandAndSound(recentBytes: Int) throws {
-        let disk = SimulatedDisk(seed: 1)
-        try reopened(disk).settle(on: disk)
-        var settings = LogEngine.Settings.still
-        settings.recentBytes = recentBytes
-        let engine = try LogEngine.open(disk: disk, settings: settings)
-        engine.settle(on: disk)
-        func look(_ key: String) -> [String?] {
-            var shown: [String?] = []
-            bytes(key).withUnsafeReadableBytes { key in
-                engine.look(group(0), key) { shown.append($0.map { String(decoding: $0, as: UTF8.self) }) }
-            }
-            return shown
-        }
-        try engine.apply(Batch([put("new", "unwritten"), remove("other")]))
-        #expect(["k", "new", "other", "never"].map(look) == [["value"], ["unwritten"], [nil], [nil]])
-        engine.settle(on: disk)
-        disk.faults.blockingReads = 1_000
-        #expect(look("k") == [] && engine.nextWork() == nil)
-        disk.faults.blockingReads = 0
-        let place = try #require(bytes("k").withUnsafeReadableBytes { engine.index.find(group(0), $0) })
-        _ = disk.rot(LogFormat.file(of: place.segment), at: Int(place.offset + place.length) - 1)
-        #expect(look("k") == [])
-    }
-
     @Test(arguments: ["new", String(repeating: "too long to be kept", count: 300), nil], [false, true])
     func whatWasReadGivesWayToWhatIsStored(value: String?, isReadOvertaken: Bool) throws {
         let disk = SimulatedDisk(seed: 1)

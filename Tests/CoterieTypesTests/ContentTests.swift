@@ -33,7 +33,6 @@ struct ContentTests {
             let payload = content.encoded()
             #expect(try Content(decoding: payload) == content, "seed \(seed)")
             #expect(Content.written(in: payload) == content.written, "seed \(seed)")
-            #expect(payload.withUnsafeReadableBytes(Content.written(inUsual:)) == content.written, "seed \(seed)")
             var behind = ByteBuffer(string: "x")
             content.encode(into: &behind)
             #expect(behind.getSlice(at: 1, length: payload.readableBytes) == payload, "seed \(seed)")

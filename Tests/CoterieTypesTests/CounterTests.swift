@@ -84,9 +84,9 @@ import Testing
         b.merge(c)
         c.merge(b)
         #expect(try b.value == 0 && c.value == 0)
-        #expect(!ReplicatedCounter.isThere(b.object) && !b.object.isMarker)
+        #expect(!ReplicatedCounter.isThere(b.object) && !b.object.isTombstone)
         #expect(try b.fold())
-        #expect(b.object.isMarker, "nobody has to remember it any more: \(b.object)")
+        #expect(b.object.isTombstone, "nobody has to remember it any more: \(b.object)")
     }
 
     @Test mutating func aFoldDoesNotUndoAResetThatDidNotSeeIt() throws {
@@ -110,7 +110,7 @@ import Testing
         a.merge(b)
         b.merge(a)
         #expect(try a.value == 0)
-        #expect(a.object.isMarker && b.object.isMarker)
+        #expect(a.object.isTombstone && b.object.isTombstone)
     }
 
     @Test mutating func ofAnOperationThatWasAppliedTwiceOneIsFolded() throws {

@@ -64,9 +64,9 @@ import Testing
         var told = a.object
         told.apply(removal)
         AnyReplicatedType(ReplicatedMap.self).settle(&told, since: a.object)
-        #expect(told.isMarker)
+        #expect(told.isTombstone)
         a.merge(b)
-        #expect(a.object.isMarker)
+        #expect(a.object.isTombstone)
     }
 
     @Test func aMapIsThereWhereAnyFieldIs() throws {
@@ -75,7 +75,7 @@ import Testing
         try keeper.perform(.update("first", ReplicatedCounter.self, .add(1)), as: 1)
         #expect(ReplicatedMap.isThere(keeper.object))
         try keeper.perform(.update("first", ReplicatedCounter.self, .reset))
-        #expect(!keeper.object.isMarker && !ReplicatedMap.isThere(keeper.object))
+        #expect(!keeper.object.isTombstone && !ReplicatedMap.isThere(keeper.object))
         try keeper.perform(.update("second", ReplicatedRegister.self, "v"))
         #expect(ReplicatedMap.isThere(keeper.object))
     }

@@ -70,7 +70,7 @@ import Testing
         #expect(RedisUnion.isHandedBack(a.object) { $0 == a.identity.member })
         #expect(!RedisUnion.isHandedBack(a.object) { $0 == b.identity.member })
         #expect(try a.fold())
-        #expect(a.object.isMarker)
+        #expect(a.object.isTombstone)
     }
 
     @Test mutating func aCounterStaysSmall() throws {

@@ -68,7 +68,7 @@ import Testing
         try a.perform(.reset)
         try fold(at: 96 * Self.hour)
         try fold(at: 120 * Self.hour)
-        #expect(a.object.isMarker, "\(a.object)")
+        #expect(a.object.isTombstone, "\(a.object)")
     }
 
     /// The fallback knows nothing of the key, and its copy has the least dot. It is an owner later.

@@ -37,7 +37,7 @@ final class MachineCircle {
         for member in members {
             let disk = SimulatedDisk(seed: 1)
             let engine = try LogEngine.open(disk: disk)
-            let birth = NodeMachine.Birth(
+            let birth = NodeMachine.Configuration(
                 member: member.number, nonce: UInt64(member.number.rawValue) << 32 | 1, layout: layout)
             nodes.append(
                 Node(

@@ -110,7 +110,7 @@ extension Routes {
     private static func nothing(of type: AnyReplicatedType, _ object: CausalObject, _ key: ObjectKey) -> Answer {
         var answer = Answer(.notFound, json: ["type": type.name, "error": "notfound"])
         answer.headers[.errorCode] = "not_found"
-        if object.isMarker { answer.headers[.vclock] = CausalContext(object.context, of: key).vclock }
+        if object.isTombstone { answer.headers[.vclock] = CausalContext(object.context, of: key).vclock }
         return answer
     }
 

@@ -95,7 +95,7 @@ extension Routes {
     /// 404; where a delete is still known, with its context, so that a store can follow it causally.
     static func notFound(_ object: CausalObject, _ key: ObjectKey) -> Problem {
         var problem = Problem.notFound()
-        if object.isMarker {
+        if object.isTombstone {
             let context = CausalContext(object.context, of: key)
             problem.deletedContext = context.text
             problem.headers[.vclock] = context.vclock

@@ -176,7 +176,7 @@ extension World {
         if plan.replication.scrubInterval == .zero, probes[.corruptRecord] > 0 { return false }
         return owners(of: key).contains {
             let held = object(key, at: $0)
-            return held.isMarker || kind(of: key) == .redis && hasIdleNotes(held)
+            return held.isTombstone || kind(of: key) == .redis && hasIdleNotes(held)
         }
     }
 

@@ -20,7 +20,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     // Requests.
     case forwarded, replayed, digestHit, confirmedRead, hedgedRead, readRepair, repairSkipped, siblings, manySiblings,
         discardedSibling
-    case plainWrite, storeBatch
+    case storeBatch
     case markerRead, projectedRead, projectionMismatch, deltaRead, repeatedRead
     case unknownOutcome, overloaded, timeout, insufficientReplicas, preconditionFailed, tooManySiblings, ownerLost
     case notInSync, shuttingDown, gracefulStop, expired
@@ -96,7 +96,7 @@ extension ProbeCounts {
         case .slotTakenOver: reach(.slotTakenOver)
         case .clockIsWrong: reach(.wrongClock)
         case .dismissed: reach(.memberLeft)
-        case .serving, .refillProgress, .lossEnded, .layoutLearnt, .layoutRefused, .malformedGossip, .hintsDropped,
+        case .serving, .rebuildProgress, .lossEnded, .layoutLearnt, .layoutRefused, .malformedGossip, .hintsDropped,
             .hintRefused,
             .proposalEnded, .joinOffered, .clockIsRight, .partitionEmptied:
             break
@@ -114,7 +114,6 @@ extension ProbeCounts {
     mutating func reach(counters: Counters, since old: Counters) {
         reach(.forwarded, times: counters.forwarded - old.forwarded)
         reach(.replayed, times: counters.replayed - old.replayed)
-        reach(.plainWrite, times: counters.plainWrites - old.plainWrites)
         reach(.storeBatch, times: counters.storeBatches - old.storeBatches)
         reach(.digestHit, times: counters.digestHits - old.digestHits)
         reach(.confirmedRead, times: counters.confirmedReads - old.confirmedReads)

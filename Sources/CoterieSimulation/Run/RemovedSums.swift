@@ -34,6 +34,7 @@ extension World {
     @inline(__always)
     func watchSums(in message: Message) {
         if !removedSums.isEmpty, case .store(let store) = message { watchSums(in: store) }
+        if !removedSums.isEmpty, case .storeBatch(let batch) = message { batch.stores.forEach(watchSums) }
     }
 
     private func watchSums(in store: Store) {

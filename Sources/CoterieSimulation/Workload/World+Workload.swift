@@ -223,7 +223,7 @@ extension World {
             statistics.succeeded += 1
             if object.siblings.count > 1 { probes.reach(.siblings) }
             if plan.workload.embedding?.isProjected != true { watchSums(in: object, of: keys[call.key]) }
-            if object.isMarker { probes.reach(.markerRead) }
+            if object.isTombstone { probes.reach(.markerRead) }
         case .stored: statistics.succeeded += 1
         case .failed(let failure):
             count(failure)

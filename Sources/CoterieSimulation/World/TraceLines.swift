@@ -31,8 +31,7 @@ extension Message {
             case .projection(let bytes): "#\(reply.exchange) a projection: \(Self.object(bytes))"
             case .same, .absent, .refused: "#\(reply.exchange) \(reply.status)"
             }
-        case .confirm(let confirm): "#\(confirm.exchange) \(confirm.keys.count) keys"
-        case .confirmed(let confirmed): "#\(confirmed.exchange) all but \(confirmed.exceptions.count)"
+        case .fetchBatch(let batch): batch.fetches.map { Message.fetch($0).line }.joined(separator: "; ")
         case .contextQuery(let query): "\(query.keys.count) keys"
         case .contextReply(let reply): reply.answers.map { $0.context?.description ?? "unknown" }.joined(separator: " ")
         case .layoutRequest(let request): "\(request.epoch)"

@@ -108,14 +108,21 @@ extension World {
             guard canaryDraws.chance(1, in: 8) else { return false }
             let reply = FetchReply(exchange: fetch.exchange, epoch: fetch.epoch, status: .absent)
             return sendBack(.fetchReply(reply), to: member, from: node)
-        case (.forgottenRead, .confirm(let confirm)):
-            guard canaryDraws.chance(1, in: 8) else { return false }
-            let exceptions = confirm.keys.indices.map { Confirmed.Exception(place: UInt32($0), status: .absent) }
-            let confirmed = Confirmed(
-                exchange: confirm.exchange, epoch: confirm.epoch, round: 0, exceptions: exceptions)
-            return sendBack(.confirmed(confirmed), to: member, from: node)
+        // The parts of a batch are spoiled one by one, and the others arrive by themselves.
+        case (.inventedAcknowledgement, .storeBatch(let batch)):
+            return spoil(batch.stores.map { .store($0) }, from: member, at: node, canary)
+        case (.forgottenRead, .fetchBatch(let batch)):
+            return spoil(batch.fetches.map { .fetch($0) }, from: member, at: node, canary)
         default: return false
         }
+    }
+
+    private func spoil(_ parts: [Message], from member: MemberNumber, at node: SimulatedNode, _ canary: Canary) -> Bool
+    {
+        let intact = parts.filter { !spoils($0, from: member, at: node, canary) }
+        guard intact.count < parts.count else { return false }
+        for part in intact { feed(node, .peer(part, from: member)) }
+        return true
     }
 
     private func sendBack(_ message: Message, to member: MemberNumber, from node: SimulatedNode) -> Bool {

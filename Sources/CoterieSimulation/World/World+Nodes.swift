@@ -52,7 +52,7 @@ extension World {
     func start(_ node: SimulatedNode) {
         guard !node.isDestroyed else { return }
         let engine: LogEngine
-        let knowledge = Knowledge()
+        let knowledge = ReplicaClocks()
         do throws(StorageOpenError) {
             engine = try LogEngine.open(
                 disk: node.disk, settings: plan.storage, secret: ~UInt64(bitPattern: now), replay: knowledge.replay)
@@ -81,10 +81,10 @@ extension World {
         node.engine = engine
         node.epoch = known.epoch
         node.machine = NodeMachine(
-            NodeMachine.Birth(
+            NodeMachine.Configuration(
                 member: node.member.number, nonce: node.nonce, layout: known, settings: plan.replication,
-                limits: plan.limits, storeIsDoubtful: report.hasUnknownLosses, knowledge: knowledge,
-                patience: plan.network.patience), engine: engine)
+                limits: plan.limits, storeIsDoubtful: report.hasUnknownLosses, clocks: knowledge,
+                linger: plan.network.patience), engine: engine)
         node.counted = Counters()
         // It may have learnt a version just before it ended.
         if let stored, stored.epoch > newest.epoch { adopted(stored, by: node) }
@@ -282,7 +282,7 @@ extension World {
         case .quarantined:
             refillNews = now
             node.isIncomplete = true
-        case .refillProgress: refillNews = now
+        case .rebuildProgress: refillNews = now
         case .slotTakenOver(let move, _, _): node.takenOver[move.partition] = node.epoch
         case .layoutLearnt(let epoch): node.epoch = epoch
         case .partitionEmptied(let partition): hasEmptied(partition, node)
@@ -339,9 +339,10 @@ extension Input {
     /// How many requests it speaks of: each costs a process as much as a message of its own.
     fileprivate var weight: Int {
         switch self {
-        case .peer(.confirm(let confirm), _): confirm.keys.count
+        case .peer(.fetchBatch(let batch), _): batch.fetches.count
+        case .peer(.fetchReply(let reply), _): 1 + reply.others.count
         case .peer(.contextQuery(let query), _): query.keys.count
-        case .peer(.storeBatch(let batch), _): batch.writes.list.count
+        case .peer(.storeBatch(let batch), _): batch.stores.count
         case .peer(.storeReply(let reply), _): 1 + reply.others.count
         default: 1
         }

@@ -42,15 +42,6 @@ extension LogEngine {
         return read(group, key, passesMemory: false)
     }
 
-    public func look(_ group: Group, _ key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer?) -> Void) {
-        if queue.recent.look(at: key, in: group, body) { return }
-        guard let location = index.find(group, key) else { return body(nil) }
-        // What is wrong with a record is for `get` to tell.
-        (queue.bytes(at: location) ?? readFromCache(location))?.withUnsafeReadableBytes { raw in
-            if case .whole(let record) = location.verify(raw, of: key, in: group) { body(record.value(in: raw)) }
-        }
-    }
-
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { read(group, key, passesMemory: true) }
 
     private func read(_ group: Group, _ key: ByteBuffer, passesMemory: Bool) -> ReadResult {

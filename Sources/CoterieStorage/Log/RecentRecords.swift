@@ -124,16 +124,6 @@ struct RecentRecords: ~Copyable {
         copy(of: key, in: group) { record, raw in record.value(in: raw) }
     }
 
-    /// Shows it to `body` where it lies; false where it is not found here.
-    @inline(__always)
-    func look(at key: UnsafeRawBufferPointer, in group: Group, _ body: (UnsafeRawBufferPointer?) -> Void) -> Bool {
-        ring.withVeryUnsafeBytes { raw in
-            guard let record = find(key, in: group, raw) else { return false }
-            body(record.value(in: raw))
-            return true
-        }
-    }
-
     /// As `value` with head, key and note, as the log has it.
     mutating func record(of key: ByteBuffer, in group: Group) -> ByteBuffer? {
         copy(of: key, in: group) { record, raw in raw.part(record.start, record.head.length) }

@@ -32,11 +32,6 @@ public final class MemoryEngine: StorageEngine {
         return .found(values[Int(location.offset)])
     }
 
-    public func look(_ group: Group, _ key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer?) -> Void) {
-        guard let location = index.find(group, key) else { return body(nil) }
-        values[Int(location.offset)].withUnsafeReadableBytes { body($0) }
-    }
-
     public func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
         index.keys(in: group, from: start, limit: limit)
     }

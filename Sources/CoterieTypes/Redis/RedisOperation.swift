@@ -171,19 +171,12 @@ extension RedisOperation: Canonical {
         }
     }
 
-    /// Value and end of an encoded `assign` that has no condition and keeps no lifetime; nil of all other bytes.
-    @inline(__always)
-    static func assignment(in bytes: UnsafeRawBufferPointer) -> (value: UnsafeRawBufferPointer, until: WallTime?)? {
-        var place = 2
-        guard bytes.count > place, bytes[0] == 1, bytes[1] == Condition.none.rawValue,
-            let lifetime = bytes.shortestVarint(at: &place).flatMap({ Lifetime(number: $0) }),
-            let value = bytes.lengthPrefixed(at: &place), place == bytes.count
-        else { return nil }
-        switch lifetime {
-        case .forEver: return (value, nil)
-        case .until(let end): return (value, end)
-        case .kept: return nil
+    /// Whether the encoded operation is an `assign` that has no condition and keeps no TTL, and so does the same to an expired key.
+    package static func ignoresExpiry(_ encoded: ByteBuffer) -> Bool {
+        guard case .assign(_, let lifetime, .none)? = try? RedisOperation(decoding: encoded, as: "an operation") else {
+            return false
         }
+        return lifetime != .kept
     }
 
     public init(from reader: inout TypeReader) throws(TypeFault) {

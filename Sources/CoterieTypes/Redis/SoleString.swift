@@ -64,26 +64,3 @@ extension RedisUnion {
         return TypeChange(drops: object.liveDots, payloads: [RedisEntry.string(value, at: time, until: until)])
     }
 }
-
-extension RedisUnion: Assigning {
-    package static func entry(plain payload: UnsafeRawBufferPointer) -> PlainEntry? {
-        SoleString(payload).map { PlainEntry(end: $0.until) }
-    }
-
-    package static func isAssignment(_ operation: UnsafeRawBufferPointer) -> Bool {
-        RedisOperation.assignment(in: operation) != nil
-    }
-
-    package static func assign(
-        _ operation: UnsafeRawBufferPointer, over payload: UnsafeRawBufferPointer?, at now: WallTime,
-        into writer: inout ByteWriter
-    ) -> Bool {
-        let sole = payload.flatMap { SoleString($0) }
-        guard sole != nil || payload == nil, let (value, until) = RedisOperation.assignment(in: operation) else {
-            return false
-        }
-        RedisEntry.beginString(at: .next(at: now, after: sole?.time), until: until, in: &writer)
-        writer.raw(value)
-        return true
-    }
-}

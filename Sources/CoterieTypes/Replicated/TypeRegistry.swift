@@ -17,7 +17,6 @@ public final class AnyReplicatedType: Sendable {
     public let ending: ByteBuffer?
     package let labelling: any Labelling.Type
     package let projecting: (any Projecting.Type)?
-    package let assigning: (any Assigning.Type)?
     package let outageFolding: (any OutageFolding.Type)?
     private let inParts: (any SettlingInParts.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
@@ -44,7 +43,6 @@ public final class AnyReplicatedType: Sendable {
         folds = type.folds
         labelling = type
         projecting = type as? any Projecting.Type
-        assigning = type as? any Assigning.Type
         outageFolding = type as? any OutageFolding.Type
         inParts = type as? any SettlingInParts.Type
         let what = "an operation of the type \(type.name)"

@@ -110,7 +110,7 @@ final class TestCluster {
     }
 
     private func birth(_ member: MemberNumber, life: UInt64, _ engine: ToyEngine) -> NodeMachine {
-        let knowledge = Knowledge()
+        let knowledge = ReplicaClocks()
         for record in engine.log { knowledge.replay(record) }
         let stored = engine.metadata("layout").flatMap { try? Layout(decoding: $0) }
         return NodeMachine(

@@ -59,14 +59,6 @@ final class ToyEngine: StorageEngine {
         return now(Place(group: group, key: key))
     }
 
-    func look(_ group: Group, _ key: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer?) -> Void) {
-        switch now(Place(group: group, key: ByteBuffer(copying: key))) {
-        case .found(let value) where !readsAreSlow: value.withUnsafeReadableBytes { body($0) }
-        case .absent: body(nil)
-        case .found, .pending, .corrupt: break
-        }
-    }
-
     private func now(_ place: Place) -> ReadResult {
         if corrupt.contains(place.key) {
             return .corrupt(RecordFault(file: "toy", offset: 0, reason: "told so"))

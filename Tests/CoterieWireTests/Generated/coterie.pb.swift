@@ -1156,40 +1156,17 @@ nonisolated struct ProtoStore: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// Kind 45. Several of Store, each with an event of one dot; they are answered one by one.
+/// Stores for one peer, all under one epoch. It means what they mean, one after the other.
 nonisolated struct ProtoStoreBatch: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var epoch: UInt64 = 0
-
-  var round: UInt64 = 0
-
-  var n: UInt32 = 0
-
-  /// One behind the other: exchange (8 bytes, little-endian), partition varint, dot, previous varint, key length varint, key,
-  /// object length (4 bytes, little-endian), object.
-  var writes: Data {
-    get {_writes ?? Data()}
-    set {_writes = newValue}
-  }
-  /// Returns true if `writes` has been explicitly set.
-  var hasWrites: Bool {self._writes != nil}
-  /// Clears the value of `writes`. Subsequent reads from it will return its default value.
-  mutating func clearWrites() {self._writes = nil}
-
-  var durable: Bool = false
-
-  var patient: Bool = false
-
-  var mayPutOffFsync: Bool = false
+  var stores: [ProtoStore] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
-
-  fileprivate var _writes: Data? = nil
 }
 
 /// Kind 33.
@@ -1424,6 +1401,12 @@ nonisolated struct ProtoFetchReply: Sendable {
   /// with a refusal: the size of an object that exceeds the allowance
   var storedBytes: UInt32 = 0
 
+  /// More fetches that get the same answer.
+  var others: [UInt64] = []
+
+  /// The replica has lost a record of the group at some time.
+  var hasLosses_p: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Status: Equatable, Sendable {
@@ -1445,171 +1428,15 @@ nonisolated struct ProtoFetchReply: Sendable {
   fileprivate var _handled: Data? = nil
 }
 
-/// Kind 38. A read of one replica whose asker has the keys itself: whether it has the same of them all.
-nonisolated struct ProtoConfirm: Sendable {
+/// The same of fetches.
+nonisolated struct ProtoFetchBatch: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var exchange: UInt64 = 0
-
-  var epoch: UInt64 = 0
-
-  /// nanoseconds of patience with the requests that it is for
-  var timeLeft: Int64 = 0
-
-  var keys: [ProtoConfirm.KeyAndDigest] = []
+  var fetches: [ProtoFetch] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  nonisolated struct KeyAndDigest: Sendable {
-    // SwiftProtobuf.Message conformance is added in an extension below. See the
-    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-    // methods supported on all messages.
-
-    var partition: UInt32 = 0
-
-    var key: Data {
-      get {_key ?? Data()}
-      set {_key = newValue}
-    }
-    /// Returns true if `key` has been explicitly set.
-    var hasKey: Bool {self._key != nil}
-    /// Clears the value of `key`. Subsequent reads from it will return its default value.
-    mutating func clearKey() {self._key = nil}
-
-    /// of the object that the asker holds
-    var digest: UInt64 {
-      get {_digest ?? 0}
-      set {_digest = newValue}
-    }
-    /// Returns true if `digest` has been explicitly set.
-    var hasDigest: Bool {self._digest != nil}
-    /// Clears the value of `digest`. Subsequent reads from it will return its default value.
-    mutating func clearDigest() {self._digest = nil}
-
-    /// as in Fetch
-    var projection: ProtoProjection {
-      get {_projection ?? ProtoProjection()}
-      set {_projection = newValue}
-    }
-    /// Returns true if `projection` has been explicitly set.
-    var hasProjection: Bool {self._projection != nil}
-    /// Clears the value of `projection`. Subsequent reads from it will return its default value.
-    mutating func clearProjection() {self._projection = nil}
-
-    var seen: Data {
-      get {_seen ?? Data()}
-      set {_seen = newValue}
-    }
-    /// Returns true if `seen` has been explicitly set.
-    var hasSeen: Bool {self._seen != nil}
-    /// Clears the value of `seen`. Subsequent reads from it will return its default value.
-    mutating func clearSeen() {self._seen = nil}
-
-    var unknownFields = SwiftProtobuf.UnknownStorage()
-
-    init() {}
-
-    fileprivate var _key: Data? = nil
-    fileprivate var _digest: UInt64? = nil
-    fileprivate var _projection: ProtoProjection? = nil
-    fileprivate var _seen: Data? = nil
-  }
-
-  init() {}
-}
-
-/// Kind 39. It has the same of all keys but for the exceptions.
-nonisolated struct ProtoConfirmed: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  var exchange: UInt64 = 0
-
-  var epoch: UInt64 = 0
-
-  var round: UInt64 = 0
-
-  var exceptions: [ProtoConfirmed.Exception] = []
-
-  var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  nonisolated struct Exception: Sendable {
-    // SwiftProtobuf.Message conformance is added in an extension below. See the
-    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-    // methods supported on all messages.
-
-    /// of the key in the question, from 0
-    var place: UInt32 = 0
-
-    /// as in FetchReply; none: the key is to be asked for by itself
-    var status: ProtoConfirmed.Exception.OneOf_Status? = nil
-
-    var same: Bool {
-      get {
-        if case .same(let v)? = status {return v}
-        return false
-      }
-      set {status = .same(newValue)}
-    }
-
-    var object: Data {
-      get {
-        if case .object(let v)? = status {return v}
-        return Data()
-      }
-      set {status = .object(newValue)}
-    }
-
-    var absent: Bool {
-      get {
-        if case .absent(let v)? = status {return v}
-        return false
-      }
-      set {status = .absent(newValue)}
-    }
-
-    var refused: CoterieProtobuf.ProtoErrorCode {
-      get {
-        if case .refused(let v)? = status {return v}
-        return .errorUnspecified
-      }
-      set {status = .refused(newValue)}
-    }
-
-    var projection: Data {
-      get {
-        if case .projection(let v)? = status {return v}
-        return Data()
-      }
-      set {status = .projection(newValue)}
-    }
-
-    var delta: Data {
-      get {
-        if case .delta(let v)? = status {return v}
-        return Data()
-      }
-      set {status = .delta(newValue)}
-    }
-
-    var unknownFields = SwiftProtobuf.UnknownStorage()
-
-    /// as in FetchReply; none: the key is to be asked for by itself
-    nonisolated enum OneOf_Status: Equatable, Sendable {
-      case same(Bool)
-      case object(Data)
-      case absent(Bool)
-      case refused(CoterieProtobuf.ProtoErrorCode)
-      case projection(Data)
-      case delta(Data)
-
-    }
-
-    init() {}
-  }
 
   init() {}
 }
@@ -3536,7 +3363,7 @@ nonisolated extension ProtoStore.Event: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoStoreBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StoreBatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}round\0\u{1}n\0\u{1}writes\0\u{1}durable\0\u{1}patient\0\u{3}may_put_off_fsync\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stores\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3544,55 +3371,21 @@ nonisolated extension ProtoStoreBatch: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.round) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.n) }()
-      case 4: try { try decoder.decodeSingularBytesField(value: &self._writes) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.durable) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.patient) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.mayPutOffFsync) }()
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.stores) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.epoch != 0 {
-      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
-    }
-    if self.round != 0 {
-      try visitor.visitSingularUInt64Field(value: self.round, fieldNumber: 2)
-    }
-    if self.n != 0 {
-      try visitor.visitSingularUInt32Field(value: self.n, fieldNumber: 3)
-    }
-    try { if let v = self._writes {
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 4)
-    } }()
-    if self.durable != false {
-      try visitor.visitSingularBoolField(value: self.durable, fieldNumber: 5)
-    }
-    if self.patient != false {
-      try visitor.visitSingularBoolField(value: self.patient, fieldNumber: 6)
-    }
-    if self.mayPutOffFsync != false {
-      try visitor.visitSingularBoolField(value: self.mayPutOffFsync, fieldNumber: 7)
+    if !self.stores.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.stores, fieldNumber: 1)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: ProtoStoreBatch, rhs: ProtoStoreBatch) -> Bool {
-    if lhs.epoch != rhs.epoch {return false}
-    if lhs.round != rhs.round {return false}
-    if lhs.n != rhs.n {return false}
-    if lhs._writes != rhs._writes {return false}
-    if lhs.durable != rhs.durable {return false}
-    if lhs.patient != rhs.patient {return false}
-    if lhs.mayPutOffFsync != rhs.mayPutOffFsync {return false}
+    if lhs.stores != rhs.stores {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3773,7 +3566,7 @@ nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension ProtoFetchReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".FetchReply"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}round\0\u{1}same\0\u{1}object\0\u{1}absent\0\u{1}refused\0\u{1}handled\0\u{1}projection\0\u{1}delta\0\u{4}\u{5}stored_bytes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}round\0\u{1}same\0\u{1}object\0\u{1}absent\0\u{1}refused\0\u{1}handled\0\u{1}projection\0\u{1}delta\0\u{1}others\0\u{3}has_losses\0\u{4}\u{3}stored_bytes\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3833,6 +3626,8 @@ nonisolated extension ProtoFetchReply: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.status = .delta(v)
         }
       }()
+      case 11: try { try decoder.decodeRepeatedFixed64Field(value: &self.others) }()
+      case 12: try { try decoder.decodeSingularBoolField(value: &self.hasLosses_p) }()
       case 15: try { try decoder.decodeSingularUInt32Field(value: &self.storedBytes) }()
       default: break
       }
@@ -3886,6 +3681,12 @@ nonisolated extension ProtoFetchReply: SwiftProtobuf.Message, SwiftProtobuf._Mes
     }()
     default: break
     }
+    if !self.others.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.others, fieldNumber: 11)
+    }
+    if self.hasLosses_p != false {
+      try visitor.visitSingularBoolField(value: self.hasLosses_p, fieldNumber: 12)
+    }
     if self.storedBytes != 0 {
       try visitor.visitSingularUInt32Field(value: self.storedBytes, fieldNumber: 15)
     }
@@ -3899,14 +3700,16 @@ nonisolated extension ProtoFetchReply: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.status != rhs.status {return false}
     if lhs._handled != rhs._handled {return false}
     if lhs.storedBytes != rhs.storedBytes {return false}
+    if lhs.others != rhs.others {return false}
+    if lhs.hasLosses_p != rhs.hasLosses_p {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension ProtoConfirm: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".Confirm"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{3}time_left\0\u{1}keys\0")
+nonisolated extension ProtoFetchBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".FetchBatch"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}fetches\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3914,245 +3717,21 @@ nonisolated extension ProtoConfirm: SwiftProtobuf.Message, SwiftProtobuf._Messag
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.exchange) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 3: try { try decoder.decodeSingularSInt64Field(value: &self.timeLeft) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.keys) }()
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.fetches) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.exchange != 0 {
-      try visitor.visitSingularUInt64Field(value: self.exchange, fieldNumber: 1)
-    }
-    if self.epoch != 0 {
-      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
-    }
-    if self.timeLeft != 0 {
-      try visitor.visitSingularSInt64Field(value: self.timeLeft, fieldNumber: 3)
-    }
-    if !self.keys.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.keys, fieldNumber: 4)
+    if !self.fetches.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.fetches, fieldNumber: 1)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: ProtoConfirm, rhs: ProtoConfirm) -> Bool {
-    if lhs.exchange != rhs.exchange {return false}
-    if lhs.epoch != rhs.epoch {return false}
-    if lhs.timeLeft != rhs.timeLeft {return false}
-    if lhs.keys != rhs.keys {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension ProtoConfirm.KeyAndDigest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = ProtoConfirm.protoMessageName + ".KeyAndDigest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}partition\0\u{1}key\0\u{1}digest\0\u{1}projection\0\u{1}seen\0")
-
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.partition) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self._key) }()
-      case 3: try { try decoder.decodeSingularFixed64Field(value: &self._digest) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._projection) }()
-      case 5: try { try decoder.decodeSingularBytesField(value: &self._seen) }()
-      default: break
-      }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.partition != 0 {
-      try visitor.visitSingularUInt32Field(value: self.partition, fieldNumber: 1)
-    }
-    try { if let v = self._key {
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._digest {
-      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._projection {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    try { if let v = self._seen {
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
-    } }()
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: ProtoConfirm.KeyAndDigest, rhs: ProtoConfirm.KeyAndDigest) -> Bool {
-    if lhs.partition != rhs.partition {return false}
-    if lhs._key != rhs._key {return false}
-    if lhs._digest != rhs._digest {return false}
-    if lhs._projection != rhs._projection {return false}
-    if lhs._seen != rhs._seen {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension ProtoConfirmed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".Confirmed"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}round\0\u{1}exceptions\0")
-
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.exchange) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.round) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.exceptions) }()
-      default: break
-      }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.exchange != 0 {
-      try visitor.visitSingularUInt64Field(value: self.exchange, fieldNumber: 1)
-    }
-    if self.epoch != 0 {
-      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
-    }
-    if self.round != 0 {
-      try visitor.visitSingularUInt64Field(value: self.round, fieldNumber: 3)
-    }
-    if !self.exceptions.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.exceptions, fieldNumber: 4)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: ProtoConfirmed, rhs: ProtoConfirmed) -> Bool {
-    if lhs.exchange != rhs.exchange {return false}
-    if lhs.epoch != rhs.epoch {return false}
-    if lhs.round != rhs.round {return false}
-    if lhs.exceptions != rhs.exceptions {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension ProtoConfirmed.Exception: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = ProtoConfirmed.protoMessageName + ".Exception"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{2}\u{3}same\0\u{1}object\0\u{1}absent\0\u{1}refused\0\u{2}\u{2}projection\0\u{1}delta\0")
-
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.place) }()
-      case 4: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.status != nil {try decoder.handleConflictingOneOf()}
-          self.status = .same(v)
-        }
-      }()
-      case 5: try {
-        var v: Data?
-        try decoder.decodeSingularBytesField(value: &v)
-        if let v = v {
-          if self.status != nil {try decoder.handleConflictingOneOf()}
-          self.status = .object(v)
-        }
-      }()
-      case 6: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.status != nil {try decoder.handleConflictingOneOf()}
-          self.status = .absent(v)
-        }
-      }()
-      case 7: try {
-        var v: CoterieProtobuf.ProtoErrorCode?
-        try decoder.decodeSingularEnumField(value: &v)
-        if let v = v {
-          if self.status != nil {try decoder.handleConflictingOneOf()}
-          self.status = .refused(v)
-        }
-      }()
-      case 9: try {
-        var v: Data?
-        try decoder.decodeSingularBytesField(value: &v)
-        if let v = v {
-          if self.status != nil {try decoder.handleConflictingOneOf()}
-          self.status = .projection(v)
-        }
-      }()
-      case 10: try {
-        var v: Data?
-        try decoder.decodeSingularBytesField(value: &v)
-        if let v = v {
-          if self.status != nil {try decoder.handleConflictingOneOf()}
-          self.status = .delta(v)
-        }
-      }()
-      default: break
-      }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.place != 0 {
-      try visitor.visitSingularUInt32Field(value: self.place, fieldNumber: 1)
-    }
-    switch self.status {
-    case .same?: try {
-      guard case .same(let v)? = self.status else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
-    }()
-    case .object?: try {
-      guard case .object(let v)? = self.status else { preconditionFailure() }
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
-    }()
-    case .absent?: try {
-      guard case .absent(let v)? = self.status else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
-    }()
-    case .refused?: try {
-      guard case .refused(let v)? = self.status else { preconditionFailure() }
-      try visitor.visitSingularEnumField(value: v, fieldNumber: 7)
-    }()
-    case .projection?: try {
-      guard case .projection(let v)? = self.status else { preconditionFailure() }
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 9)
-    }()
-    case .delta?: try {
-      guard case .delta(let v)? = self.status else { preconditionFailure() }
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 10)
-    }()
-    case nil: break
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: ProtoConfirmed.Exception, rhs: ProtoConfirmed.Exception) -> Bool {
-    if lhs.place != rhs.place {return false}
-    if lhs.status != rhs.status {return false}
+  static func ==(lhs: ProtoFetchBatch, rhs: ProtoFetchBatch) -> Bool {
+    if lhs.fetches != rhs.fetches {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

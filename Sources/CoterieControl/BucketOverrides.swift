@@ -1,0 +1,50 @@
+// Sets, stores and spreads the properties that operators give to buckets and bucket types.
+
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieRing
+import CoterieStorage
+import CoterieTypes
+import CoterieWire
+
+/// Publishes `ClusterView.properties`.
+final class BucketOverrides: NodePart {
+    let view: ClusterView
+    private let log: ControlLog
+
+    init(_ view: ClusterView, _ log: ControlLog) {
+        self.view = view
+        self.log = log
+    }
+
+    func restore() { view.properties = PropertiesTable(restoring: log.store.metadata(MetadataName.properties)) }
+
+    func tellAll(to member: MemberNumber, _ effects: inout Effects) {
+        for update in view.properties.updates { effects.append(.send(.properties(update), to: member)) }
+    }
+
+    /// An operator's change is durable here, and on its way to all peers, before it is acknowledged.
+    func set(_ change: PropertiesChange, for token: ReplyToken, _ now: Now, _ effects: inout Effects) {
+        let seen = view.properties[change.bucket].map { HybridTime(rawValue: $0.time) }
+        let update = PropertiesUpdate(
+            bucket: change.bucket, properties: change.properties ?? BucketProperties(),
+            time: HybridTime.next(at: now.wall, after: seen).rawValue, author: me)
+        let before = view.properties
+        guard learn(update, &effects) else {
+            view.properties = before
+            return refuse(token, Failure(.readOnly, "the properties could not be stored"), &effects)
+        }
+        log.whenDurable(.change(token))
+        for member in view.otherMembers where view.isConnected(member) {
+            effects.append(.send(.properties(update), to: member))
+        }
+    }
+
+    /// Returns whether the update was newer, and is stored.
+    @discardableResult
+    func learn(_ update: PropertiesUpdate, _ effects: inout Effects) -> Bool {
+        view.properties.take(update)
+            && log.store.record(
+                [MetadataChange(name: MetadataName.properties, value: view.properties.encoded())], &effects)
+    }
+}

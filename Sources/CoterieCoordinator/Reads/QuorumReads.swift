@@ -1,0 +1,423 @@
+// The one read path. The own replica answers first. The other owners get its digest, and an equal replica only confirms it. The
+// client is answered at the quorum, and late answers still count for the repair.
+//
+// A request that names entries of a large object is sent only those (a *projection*). A read of a whole large object says what it has
+// seen, and is sent a *delta*. A node that is no owner builds on what it has read last. What must hold:
+//   - **A projection is never stored.** If projections cannot tell the answer, or show a stale replica, the read begins anew with
+//     whole objects, as Cassandra's does after a digest mismatch.
+//   - **The last read counts for no quorum**, and is part of an answer only if the quorum has seen all of it.
+//   - A large object is repaired once in a tick: while it is written, its owners always differ by what is on its way.
+//   - No fallback is asked while owners will do. A hint beside its returning owner would make a quorum that lacks the last writes.
+
+import CoterieCausality
+import CoterieControl
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieReplica
+import CoterieRing
+import CoterieWire
+import DequeModule
+
+/// A read that was made for a write, and is decided.
+struct ReadForWrite {
+    let coordination: Coordination
+    let machine: ReadMachine
+    let purpose: ReadPurpose
+}
+
+/// Runs quorum reads.
+final class QuorumReads: NodePart {
+    let view: ClusterView
+    private let replica: Replica
+    private let events: EventQueue<CoordinatorEvent>
+    private let requests: RequestTable
+    private let peers: Peers
+    private let hedging: Hedging
+    private var lastReads = LastReads()
+    /// Large objects whose repair has begun in this tick.
+    private var repairedWhole: Set<ObjectKey> = []
+    /// Their writes go on next.
+    private var decidedForWrites: Deque<ReadForWrite> = []
+
+    init(
+        _ view: ClusterView, _ replica: Replica, _ events: EventQueue<CoordinatorEvent>, _ requests: RequestTable,
+        _ peers: Peers
+    ) {
+        self.view = view
+        self.replica = replica
+        self.events = events
+        self.requests = requests
+        self.peers = peers
+        hedging = Hedging(view, replica, requests, peers)
+    }
+
+    func nextDecidedForWrite() -> ReadForWrite? { decidedForWrites.popFirst() }
+
+    func tick() {
+        repairedWhole = []
+        lastReads.tick()
+    }
+
+    // MARK: Asking
+
+    /// - Parameter afresh: the read does not build on the last one.
+    func start(
+        _ coordination: Coordination, _ options: ResolvedOptions, _ purpose: ReadPurpose, afresh: Bool = false,
+        _ now: Now, _ effects: inout Effects
+    ) {
+        let machine = ReadMachine(
+            owners: coordination.plan.owners, fallbacks: options.sloppy ? coordination.plan.fallbacks : [],
+            quorum: ReadQuorum(asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum),
+            projection: purpose == .answer ? coordination.request.options.projection : nil)
+        coordination.asked = now.monotonic
+        coordination.phase = .reading(machine, purpose)
+        if coordination.plan.owners.contains(me) {
+            readOwnReplica(machine, coordination, &effects)
+        } else if purpose == .answer, !afresh, machine.projection == nil,
+            let last = lastReads.state(of: coordination.key, pagedBy: coordination.rule.labelling)
+        {
+            machine.build(on: last)
+        }
+        machine.lossesBefore = replica.store.lost.found
+        if purpose == .answer { hedging.leaveOut(machine, coordination, now) }
+        for place in machine.owners.indices where machine.owners[place] != me {
+            let owner = machine.owners[place]
+            if !view.isWell(owner) {
+                machine.missing += 1
+                if !view.isReachable(owner) {
+                    machine.add(.failed(.insufficientReplicas), from: owner, rule: coordination.rule)
+                }
+            }
+            if machine.isWaiting(for: owner) { fetch(from: owner, machine, coordination, now) }
+        }
+        progress(coordination, machine, purpose, now, &effects)
+    }
+
+    /// Reads a key at all owners, for repair.
+    func readAllOwners(
+        _ group: Group, _ key: ObjectKey, _ purpose: OwnersReadPurpose, _ now: Now, _ effects: inout Effects
+    ) {
+        guard layout.bucketType(of: key) != nil, requests.underWay < limits.maxRequestsInFlight else {
+            return events.append(.readEnded(key, purpose, nil))
+        }
+        let options = ResolvedOptions(
+            asked: AskedQuorum(n: Int(group.n), quorum: Int(group.n)), notfoundOK: true, basicQuorum: false,
+            sloppy: false,
+            returnBody: false, head: false, timeout: settings.repairTimeout)
+        let coordination = Coordination(
+            target: .none, request: ClientRequest(key: key, operation: .get), plan: view.plan(for: group, options),
+            rule: view.rule(of: key),
+            started: now.monotonic, deadline: now.monotonic + settings.repairTimeout)
+        requests.begin(coordination)
+        start(coordination, options, .allOwners(purpose), now, &effects)
+    }
+
+    private func readOwnReplica(_ machine: ReadMachine, _ coordination: Coordination, _ effects: inout Effects) {
+        if let code = replica.reader.objection { return ownAnswered(.failed(code), machine, coordination) }
+        let local = replica.store.load(coordination.plan.group, coordination.key, &effects)
+        guard case .pending(let ticket) = local else { return ownAnswered(ReplicaAnswer(local), machine, coordination) }
+        replica.store.awaitLoad(ticket, coordination.plan.group, coordination.key, for: .read(coordination.id))
+    }
+
+    private func ownAnswered(_ answer: ReplicaAnswer, _ machine: ReadMachine, _ coordination: Coordination) {
+        var (answer, digest) = (answer, nil as UInt64?)
+        if case .object(let object) = answer {
+            if let part = replica.store.project(object, of: coordination.key, machine.projection) {
+                answer = .projection(part)
+            } else {
+                digest = replica.store.digest(ofAnyState: object, coordination.plan.group, coordination.key)
+            }
+        }
+        let handled =
+            coordination.request.options.floor.map { replica.store.clocks.handled(of: $0, in: coordination.plan.group) }
+            ?? VersionVector()
+        machine.own(
+            answer, digest: digest, round: view.rounds.current, handled: handled, of: me, rule: coordination.rule)
+    }
+
+    private func fetch(from owner: MemberNumber, _ machine: ReadMachine, _ coordination: Coordination, _ now: Now) {
+        var fetch = Fetch(
+            exchange: coordination.id, epoch: layout.epoch, group: coordination.plan.group, key: coordination.key,
+            digest: machine.ownDigest,
+            floor: coordination.request.options.floor ?? VersionVector(),
+            timeLeft: coordination.deadline - now.monotonic,
+            abridgement: machine.projection.map { .projection($0) }
+                ?? (replica.store.isLarge(machine.merged) ? .delta(beyond: machine.merged.context) : nil))
+        if !coordination.isWrite { fetch.allowance = requests.allowance(of: coordination) }
+        peers.outbox.add(fetch, for: owner)
+    }
+
+    private func askLeftOut(_ machine: ReadMachine, _ coordination: Coordination, _ now: Now) {
+        for owner in machine.askLeftOut() { fetch(from: owner, machine, coordination, now) }
+    }
+
+    /// Reads that have waited too long ask the other owners too.
+    func hedge(_ now: Now) {
+        while let (coordination, machine) = hedging.nextLate(now) { askLeftOut(machine, coordination, now) }
+    }
+
+    var nextHedge: Instant? { hedging.due }
+
+    /// Begins anew with whole objects. A read that is answered does so only for its repair.
+    private func readWhole(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
+        if coordination.request.options.projection.take() != nil { counters.projectionMismatches += 1 }
+        requests.stopLingering(coordination)
+        requests.renumber(coordination, from: now.monotonic)
+        start(
+            coordination, coordination.plan.options, coordination.isAnswered ? .allOwners(.repair) : .answer,
+            afresh: true, now, &effects)
+    }
+
+    // MARK: Answers
+
+    func receive(_ reply: FetchReply, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        // These reads begin anew under the newer layout, which has been asked for.
+        if reply.epoch > layout.epoch, reply.status == .refused(.wrongEpoch) { return }
+        for place in 0 ... reply.others.count {
+            guard let coordination = requests[place == 0 ? reply.exchange : reply.others[place - 1]],
+                case .reading(let machine, _) = coordination.phase
+            else { continue }
+            if reply.storedBytes > 0, !coordination.isWrite,
+                requests.defers(coordination, storedBytes: reply.storedBytes, now, &effects)
+            {
+                continue
+            }
+            let answer = ReplicaAnswer(reply.status)
+            if !reply.hasLosses, answer.isOfAStore, machine.owners.contains(member) { machine.hasIntactOwner = true }
+            answered(coordination, by: member, answer, round: reply.round, handled: reply.handled, now, &effects)
+        }
+    }
+
+    /// Feeds an answer to a request, if that request is still reading.
+    /// - Parameter round: in which the answer left its store.
+    func answered(
+        _ coordination: Coordination, by member: MemberNumber, _ answer: ReplicaAnswer, round: UInt64 = 0,
+        handled: VersionVector = VersionVector(), _ now: Now, _ effects: inout Effects
+    ) {
+        guard case .reading(let machine, let purpose) = coordination.phase else { return }
+        let owns = machine.owners.contains(member)
+        if owns, answer.isOfAStore, !machine.askedLate.contains(member) {
+            peers.noteTime(.read, of: coordination, by: member, now)
+        }
+        if owns, case .failed(.insufficientReplicas) = answer { machine.missing += 1 }
+        if member == me, owns {
+            ownAnswered(answer, machine, coordination)
+        } else {
+            machine.add(answer, round: round, handled: handled, from: member, rule: coordination.rule)
+        }
+        progress(coordination, machine, purpose, now, &effects)
+    }
+
+    func ownHintsCollected(_ coordination: Coordination, _ found: HintContent, _ now: Now, _ effects: inout Effects) {
+        answered(
+            coordination, by: me, found.object.map { .object($0) } ?? .absent, round: view.rounds.current, now, &effects
+        )
+    }
+
+    /// Decides what can be decided, and keeps or ends the read.
+    private func progress(
+        _ coordination: Coordination, _ machine: ReadMachine, _ purpose: ReadPurpose, _ now: Now,
+        _ effects: inout Effects
+    ) {
+        if machine.needsWhole { return readWhole(coordination, now, &effects) }
+        var asksItself = false
+        if !machine.isDecided, purpose.needsQuorum {
+            if purpose == .catchUp, machine.quorum.verdict != .waiting {
+                return handOver(coordination, machine, purpose)
+            }
+            let floorIsMet = omits(.floors) || coordination.request.options.floor.map(machine.meets) ?? true
+            if machine.missing > 0,
+                !ownersWillDo(coordination, machine, now) || machine.quorum.verdict == .enough && !floorIsMet
+            {
+                asksItself = askFallbacksOfMissing(coordination, machine, now)
+            }
+            switch machine.quorum.verdict {
+            case .enough where floorIsMet:
+                machine.decide()
+                if purpose == .write { return handOver(coordination, machine, purpose) }
+                answer(coordination, machine, now, &effects)
+            case .enough where machine.waiting + machine.leftOut == 0:
+                // What the session has seen may still be a hint, so all fallbacks are asked before the read fails.
+                if purpose == .answer || coordination.preparation.hasFetched {
+                    while askNextFallback(coordination, machine, now) {}
+                    asksItself = askItself(coordination, machine)
+                }
+                if machine.waiting > 0 { break }
+                fail(
+                    coordination, machine,
+                    Failure(
+                        .insufficientReplicas,
+                        "no \(machine.quorum.asked.quorum) replicas cover the context asked as floor"), now, &effects)
+            case .failed: fail(coordination, machine, machine.failure(timedOut: false), now, &effects)
+            case .waiting, .enough: break
+            }
+        }
+        if machine.wantsWholeToRepair, repairedWhole.insert(coordination.key.detached).inserted {
+            return readWhole(coordination, now, &effects)
+        }
+        if machine.needsLeftOut, !putsOffRepair(machine, coordination, purpose) {
+            askLeftOut(machine, coordination, now)
+        }
+        if machine.waiting == 0 || !requests.linger(coordination, holding: machine.merged) {
+            end(coordination, machine, purpose)
+        } else if asksItself {
+            readOwnHints(coordination, now, &effects)
+        }
+    }
+
+    /// The read is decided, or has taken too long. Its write goes on next.
+    func handOver(_ coordination: Coordination, _ machine: ReadMachine, _ purpose: ReadPurpose) {
+        coordination.phase = .arrived
+        decidedForWrites.append(ReadForWrite(coordination: coordination, machine: machine, purpose: purpose))
+    }
+
+    func answer(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now, _ effects: inout Effects) {
+        if machine.quorum.fallbacks > 0 { counters.fallbackReads += 1 }
+        if machine.buildsOnLastRead { counters.repeatedReads += 1 }
+        if machine.hasDelta { counters.deltaReads += 1 }
+        if machine.isProjected { counters.projectedReads += 1 }
+        if machine.isConfirmed { counters.confirmedReads += 1 }
+        if machine.projection == nil, !machine.owners.contains(me) { keepAsLastRead(machine, of: coordination.key) }
+        var object = coordination.rule.shown(machine.merged)
+        if coordination.request.options.head, !machine.isProjected, !object.siblings.isEmpty {
+            object =
+                coordination.request.options.projection.flatMap { coordination.rule.project(object, $0) }
+                ?? coordination.rule.omittingValues(of: object)
+        }
+        requests.answer(coordination, .object(object), receipt(coordination, machine, now), &effects)
+    }
+
+    func fail(
+        _ coordination: Coordination, _ machine: ReadMachine, _ failure: Failure, _ now: Now, _ effects: inout Effects
+    ) {
+        machine.decide()
+        requests.answer(coordination, .failed(failure), receipt(coordination, machine, now), &effects)
+    }
+
+    private func receipt(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Receipt {
+        requests.receipt(
+            of: coordination, machine.quorum.asked, met: machine.quorum.met, metPrimary: machine.quorum.primary,
+            responders: machine.responders, now)
+    }
+
+    private func keepAsLastRead(_ machine: ReadMachine, of key: ObjectKey) {
+        let state =
+            replica.store.isLarge(machine.merged)
+            ? LastReads.State(object: machine.merged, digest: machine.mergedDigest) : nil
+        if let state, machine.buildsOnLastRead {
+            lastReads.advance(to: state, of: key, limit: settings.lastReadBytes)
+        } else {
+            lastReads.keep(state, of: key, limit: settings.lastReadBytes)
+        }
+    }
+
+    // MARK: Ending
+
+    /// The read fails, or its repair goes without the silent owners.
+    func timedOut(
+        _ coordination: Coordination, _ machine: ReadMachine, _ purpose: ReadPurpose, _ now: Now,
+        _ effects: inout Effects
+    ) {
+        if !machine.isDecided, purpose.needsQuorum {
+            fail(coordination, machine, machine.failure(timedOut: true), now, &effects)
+        }
+        for owner in machine.owners where machine.isWaiting(for: owner) { requests.noteTimeout(of: owner) }
+        machine.giveUp()
+        end(coordination, machine, purpose)
+    }
+
+    /// Ends a read without a repair: what was read under an older layout is not stored under a newer one (rule 8).
+    func abandon(_ coordination: Coordination, _ purpose: ReadPurpose) {
+        if case .allOwners(let purpose) = purpose { events.append(.readEnded(coordination.key, purpose, nil)) }
+        requests.end(coordination)
+    }
+
+    private func putsOffRepair(_ machine: ReadMachine, _ coordination: Coordination, _ purpose: ReadPurpose) -> Bool {
+        machine.mayPutOffRepair && purpose == .answer
+            && (machine.buildsOnLastRead || repairedWhole.contains(coordination.key))
+    }
+
+    private func end(_ coordination: Coordination, _ machine: ReadMachine, _ purpose: ReadPurpose) {
+        defer { requests.end(coordination) }
+        var reason = OwnersReadPurpose.repair
+        if case .allOwners(let asked) = purpose { reason = asked }
+        guard reason != .repair || machine.hasSomethingToRepair && !putsOffRepair(machine, coordination, purpose) else {
+            return
+        }
+        var read = FinishedRead(
+            group: coordination.plan.group, key: coordination.key, epoch: coordination.plan.epoch,
+            merged: machine.merged, round: machine.round)
+        (read.stale, read.silent, read.lossesBefore) = (machine.stale, machine.silent, machine.lossesBefore)
+        (read.hasAllOtherOwners, read.hasIntactOwner) = (machine.isComplete(but: me), machine.hasIntactOwner)
+        read.isLostEverywhere = machine.isLostEverywhere
+        if machine.hasDelta, !read.stale.isEmpty { repairedWhole.insert(coordination.key.detached) }
+        events.append(.readEnded(coordination.key, reason, read))
+    }
+
+    // MARK: Fallbacks
+
+    /// A share of the read's time is over: the owners that were left out are asked, and fallbacks for those that are silent.
+    func lookForSilent(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now, _ effects: inout Effects) {
+        if machine.leftOut > 0 { askLeftOut(machine, coordination, now) }
+        let silent = machine.owners.filter(machine.isWaiting)
+        if machine.missing > 0 { for owner in silent { requests.noteOwedAnswer(of: owner) } }
+        let asksItself = machine.missing > 0 && askFallbacksOfMissing(coordination, machine, now)
+        for _ in silent { askNextFallback(coordination, machine, now) }
+        if asksItself { readOwnHints(coordination, now, &effects) }
+    }
+
+    /// Whether enough owners have answered, or are expected to.
+    private func ownersWillDo(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Bool {
+        let expected = zip(machine.owners, machine.standings).count { owner, standing in
+            guard coordination.lookAt != nil, standing == .waiting || standing == .leftOut else { return false }
+            return owner == me ? !replica.disk.readsAreStalled : view.isResponsive(owner, now)
+        }
+        return machine.quorum.primary + expected >= machine.quorum.asked.most
+    }
+
+    /// Asks one fallback for each missing owner. Returns whether this node is to read its own hints.
+    private func askFallbacksOfMissing(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Bool {
+        for _ in 0 ..< exchange(&machine.missing, with: 0) { askNextFallback(coordination, machine, now) }
+        return askItself(coordination, machine)
+    }
+
+    @discardableResult
+    private func askNextFallback(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Bool {
+        guard let member = machine.nextFallback(where: { view.isWell($0) }) else { return false }
+        let fetch = Fetch(
+            exchange: coordination.id, epoch: layout.epoch, group: coordination.plan.group, key: coordination.key,
+            digest: nil, hints: true,
+            timeLeft: coordination.deadline - now.monotonic, abridgement: machine.projection.map { .projection($0) })
+        peers.outbox.add(fetch, for: member)
+        return true
+    }
+
+    private func askItself(_ coordination: Coordination, _ machine: ReadMachine) -> Bool {
+        guard !machine.hasAskedItself, coordination.plan.options.sloppy, !replica.disk.isBacklogged,
+            !machine.owners.contains(me),
+            replica.hints.mayHaveHints(in: coordination.plan.group)
+        else { return false }
+        machine.askItself(me)
+        return true
+    }
+
+    private func readOwnHints(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
+        if let found = replica.hints.collect(
+            coordination.plan.group, coordination.key, for: .read(coordination.id), &effects)
+        {
+            ownHintsCollected(coordination, found, now, &effects)
+        }
+    }
+}
+
+extension ReplicaAnswer {
+    /// The own replica's answer. The record must not be pending.
+    init(_ local: LocalObject) {
+        switch local {
+        case .object(let object): self = .object(object)
+        case .absent: self = .absent
+        case .corrupt: self = .failed(.corrupt)
+        case .pending: preconditionFailure("a pending read is no answer")
+        }
+    }
+}

@@ -1,0 +1,21 @@
+/// The numbers of writes that are acknowledged alike, in their order: one at least. One alone takes no allocation.
+package struct Exchanges {
+    package let first: UInt64
+    package private(set) var others: [UInt64] = []
+
+    package init(_ only: UInt64) { first = only }
+
+    package var count: Int { 1 + others.count }
+
+    package mutating func append(_ exchange: UInt64) { others.append(exchange) }
+
+    package mutating func append(_ more: Exchanges) {
+        others.append(more.first)
+        others.append(contentsOf: more.others)
+    }
+
+    @inline(__always)
+    package func visit(_ body: (UInt64) -> Void) {
+        for place in 0 ..< count { body(place == 0 ? first : others[place - 1]) }
+    }
+}

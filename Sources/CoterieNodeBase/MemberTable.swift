@@ -1,0 +1,49 @@
+// Values by member: two arrays in the order of the numbers. A request looks its owners up a dozen times, and hashing a
+// number takes longer than finding it among the few that there are.
+
+import CoteriePrimitives
+
+/// A dictionary of few members. Its order is that of the members' numbers.
+package struct MemberTable<Value> {
+    /// Ascending.
+    package private(set) var keys: [MemberNumber] = []
+    package private(set) var values: [Value] = []
+
+    package init() {}
+
+    package var count: Int { keys.count }
+    package var isEmpty: Bool { keys.isEmpty }
+
+    /// O(log members); to insert and to remove, O(members).
+    package subscript(member: MemberNumber) -> Value? {
+        @inline(__always) get {
+            let (place, isThere) = find(member)
+            return isThere ? values[place] : nil
+        }
+        set {
+            let (place, isThere) = find(member)
+            switch (newValue, isThere) {
+            case (let value?, true): values[place] = value
+            case (let value?, false):
+                keys.insert(member, at: place)
+                values.insert(value, at: place)
+            case (nil, true):
+                keys.remove(at: place)
+                values.remove(at: place)
+            case (nil, false): break
+            }
+        }
+    }
+
+    @inline(__always)
+    private func find(_ member: MemberNumber) -> (place: Int, isThere: Bool) {
+        // To count takes no branch that could be guessed wrong.
+        let place =
+            keys.count <= 8
+            ? keys.reduce(0) { $0 &+ ($1 < member ? 1 : 0) } : keys.indices.partitionPoint { keys[$0] < member }
+        return (place, place < keys.count && keys[place] == member)
+    }
+}
+
+extension MemberTable: Equatable where Value: Equatable {}
+extension MemberTable: Sendable where Value: Sendable {}

@@ -1,0 +1,44 @@
+// The metadata records of a store. The names are part of the stored format.
+
+import CoteriePrimitives
+import CoterieStorage
+import NIOCore
+
+/// Names of the metadata records.
+package enum MetadataName {
+    package static let layout = "layout"
+    package static let nonce = "nonce"
+    /// A `ServiceMark`.
+    package static let service = "service"
+    /// Present once the store was opened with lost records: its layout may have gone back then.
+    package static let doubted = "doubted"
+    /// The nonce of the store's first start, which names the store.
+    package static let store = "store"
+    /// The member that the store belongs to: its number (4 bytes), then its name.
+    package static let member = "member"
+    /// See `ClusterView.clusterID`.
+    package static let cluster = "cluster"
+    /// The round that this member has reached.
+    package static let round = "round"
+    package static let properties = "properties"
+    /// What this member has promised and accepted for the next layout.
+    package static let votes = "votes"
+    /// What operators have staged.
+    package static let staging = "staging"
+    /// Names the state of the store that its clocks vouch for, unless that is the first state.
+    package static let vouching = "vouching"
+
+    /// The first store under which that member was met.
+    package static func known(_ member: MemberNumber) -> String { "known/\(member.rawValue)" }
+
+    /// The progress of this node's takeover of a slot.
+    package static func takeover(_ partition: PartitionIndex) -> String { "takeover/\(partition.rawValue)" }
+
+    /// The epoch and the attempt (8 bytes each) in which this owner's successor had everything.
+    package static func handover(_ partition: PartitionIndex) -> String { "handover/\(partition.rawValue)" }
+}
+
+extension MetadataChange {
+    /// A record of one number.
+    package init(name: String, number: UInt64) { self.init(name: name, value: ByteBuffer(integer: number)) }
+}

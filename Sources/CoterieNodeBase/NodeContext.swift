@@ -1,0 +1,34 @@
+// What all machines of one node have in common. None of it is protocol state.
+
+import CoteriePrimitives
+import CoterieTypes
+import CoterieWire
+
+/// A node's identity, its configuration, its metrics and its source of correlation ids.
+package final class NodeContext {
+    package let me: MemberNumber
+    /// Random, and new at each start: it names this incarnation.
+    package let nonce: UInt64
+    package let settings: ReplicationSettings
+    package let limits: Limits
+    package let types: TypeRegistry
+    /// Written by all machines, and read only for the status.
+    package var counters = Counters()
+    private var lastCorrelationID: UInt64
+
+    package init(me: MemberNumber, nonce: UInt64, settings: ReplicationSettings, limits: Limits, types: TypeRegistry) {
+        self.me = me
+        self.nonce = nonce
+        self.settings = settings
+        self.limits = limits
+        self.types = types.omitting(settings.omitted)
+        lastCorrelationID = nonce
+    }
+
+    /// A number that is never 0. Ids count from the nonce, so that no reply to an earlier incarnation fits one.
+    package func nextCorrelationID() -> UInt64 {
+        lastCorrelationID &+= 1
+        if lastCorrelationID == 0 { lastCorrelationID = 1 }
+        return lastCorrelationID
+    }
+}

@@ -1,0 +1,125 @@
+// Rules of the design that tests leave out, one at a time, to show that a schedule or a checker finds it: a rule whose
+// absence nobody notices is not tested.
+
+import CoterieTypes
+
+/// Rules of section 4 that are not kept. Always empty but in tests: the configuration has no name for it.
+public struct OmittedRules: OptionSet, Hashable, Sendable {
+    public let rawValue: UInt64
+
+    public init(rawValue: UInt64) { self.rawValue = rawValue }
+
+    /// Rule 1: a node lives on under its store's first identity, with the counters that the store knows (INV 1).
+    public static let incarnation = OmittedRules(rawValue: 1 << 8)
+    /// Rule 1: an identity outlives the loss of what was minted under it (INV 2).
+    public static let renewal = OmittedRules(rawValue: 1 << 9)
+    /// Rule 2: what was read from disk is gone over, whatever was stored meanwhile.
+    public static let reloading = OmittedRules(rawValue: 1 << 10)
+    /// Rule 3: a write is taken although its minter has forgotten an event of its own.
+    public static let memory = OmittedRules(rawValue: 1 << 11)
+    /// Rule 4: all events up to those that an object names are handled with it.
+    public static let namedEvents = OmittedRules(rawValue: 1 << 12)
+    /// Rule 5: an object is taken although it shows that the own one went back.
+    public static let regression = OmittedRules(rawValue: 1 << 13)
+    /// Rule 6: a clock is told before it is durable.
+    public static let durableClock = OmittedRules(rawValue: 1 << 14)
+    /// Rule 6: events are offered, and taken, with an object that knows nothing of them.
+    public static let provenEvents = OmittedRules(rawValue: 1 << 15)
+    /// Rule 7: an event is forgotten, and taken to be everywhere, as soon as one other owner has it.
+    public static let forgetting = OmittedRules(rawValue: 1)
+    /// Rule 8: objects of every age are taken.
+    public static let rounds = OmittedRules(rawValue: 2)
+    /// Rule 9: a tombstone goes as soon as all owners have its events.
+    public static let rest = OmittedRules(rawValue: 4)
+    /// Rule 9: a tombstone goes whatever has become of it meanwhile (INV 14).
+    public static let exactState = OmittedRules(rawValue: 8)
+    /// Rule 10: a tombstone is stored where nothing is left of its key.
+    public static let absence = OmittedRules(rawValue: 16)
+    /// Rule 11: a store whose digest disagrees is believed.
+    public static let vouching = OmittedRules(rawValue: 1 << 16)
+    /// Rule 12: what is stored is read, and not compared with another owner's.
+    public static let comparison = OmittedRules(rawValue: 1 << 17)
+    /// Rule 13: a fallback goes on minting under an identity of which a hint was delivered.
+    public static let fallbackIdentity = OmittedRules(rawValue: 1 << 18)
+    /// Rule 14: a read does not look at its floor.
+    public static let floors = OmittedRules(rawValue: 1 << 19)
+    /// Rule 16: what the source has handled and has not stays.
+    public static let dropping = OmittedRules(rawValue: 32)
+    /// Section 7: a slot that is handed over acknowledges when its owner has a write.
+    public static let bothOfASlot = OmittedRules(rawValue: 1 << 23)
+    /// Section 7, rule 3: reads ask a slot's successor before it has everything.
+    public static let readsFromOwners = OmittedRules(rawValue: 1 << 24)
+    /// Section 7, rule 5: a new owner acknowledges although the former one may not have learnt the version.
+    public static let fences = OmittedRules(rawValue: 1 << 25)
+    /// Section 7, rule 2: a scan is worth what its source had handled when it ended.
+    public static let startClock = OmittedRules(rawValue: 1 << 26)
+    /// Section 7, rule 3: a slot is said to be taken over, and recorded as such, before that is durable.
+    public static let durableFlag = OmittedRules(rawValue: 1 << 27)
+    /// Section 7, rule 8: the slot of a lost owner is rebuilt from one of the others.
+    public static let allSurvivors = OmittedRules(rawValue: 1 << 28)
+    /// Section 7, rule 7: an owner removes what it has as soon as its successor has it too.
+    public static let keepingUntilDropped = OmittedRules(rawValue: 1 << 29)
+    /// Section 7, rule 7: a listing goes on where it was begun, whatever that node owns by then.
+    public static let listingsOfOwners = OmittedRules(rawValue: 1 << 31)
+    /// Section 8: an update's operation id is not looked at where it is performed (INV 11).
+    public static let recognising = OmittedRules(rawValue: 1 << 20)
+    /// Section 8: an update acts on what its owner holds, although its client saw more (INV 8).
+    public static let takingIn = OmittedRules(rawValue: 1 << 21)
+    /// Section 8: of the dots of one event only the first is handled at its minter.
+    public static let wholeRuns = OmittedRules(rawValue: 1 << 22)
+    /// Section 8: an event that comes by itself is applied whatever was seen here (INV 12).
+    public static let base = OmittedRules(rawValue: 1 << 30)
+    /// Section 5: requests that nobody waits for any more are served.
+    public static let shedding = OmittedRules(rawValue: 64)
+    /// Section 5: background work goes on as fast as it may, whatever becomes of requests (INV 30).
+    public static let yielding = OmittedRules(rawValue: 128)
+
+    /// Voters that have lost their votes together wait for each other, although all members are there.
+    public static let regainingVotes = OmittedRules(rawValue: 1 << 58)
+    /// A layout is forced after one survey, although a voter may have regained its vote during it.
+    public static let secondSurvey = OmittedRules(rawValue: 1 << 59)
+    /// A move goes on copying from an owner that is declared lost.
+    public static let sourcesAfterLoss = OmittedRules(rawValue: 1 << 60)
+
+    /// A node starts on the data directory of another member.
+    public static let storeOwner = OmittedRules(rawValue: 1 << 52)
+    /// Each lost record costs a new identity.
+    public static let oneIdentityPerLoss = OmittedRules(rawValue: 1 << 53)
+    /// Lost records come back only with reads and the scrub.
+    public static let restoringLostRecords = OmittedRules(rawValue: 1 << 54)
+    /// An old copy begins its rebuild in its old round, and so takes what another old copy still vouches for.
+    public static let roundBeforeRebuild = OmittedRules(rawValue: 1 << 55)
+    /// An old copy gives up its clocks, and with them the evidence of the deletes that it has seen.
+    public static let clocksOfOldCopies = OmittedRules(rawValue: 1 << 56)
+    /// An old copy drops its hints, also those that it has taken since it was restored.
+    public static let hintsOfOldCopies = OmittedRules(rawValue: 1 << 57)
+
+    /// A TTL that was left without content applies to the next key of that name.
+    public static let droppingOrphanedTTLs = OmittedRules(rawValue: 1 << 40)
+    /// An addition outlives an expiry that has not seen it.
+    public static let markingAdditions = OmittedRules(rawValue: 1 << 41)
+    /// A node expires keys by its own clock before it has compared that with the others'.
+    public static let agreeingOnTime = OmittedRules(rawValue: 1 << 42)
+
+    /// An assignment is minted over what its owner happens to hold, and claims to be ranked.
+    public static let ranks = OmittedRules(rawValue: 1 << 32)
+    /// A delete leaves the values that the deleted one hid.
+    public static let deletingHidden = OmittedRules(rawValue: 1 << 33)
+    /// An index query finds the terms of hidden values.
+    public static let hidingTerms = OmittedRules(rawValue: 1 << 34)
+
+    /// An owner lists what it holds, although acknowledged writes are on their way to it.
+    public static let flushedListings = OmittedRules(rawValue: 1 << 35)
+    /// A lost record is replaced under the same identity, although the other owners have lost records too.
+    public static let renewalAfterSharedLoss = OmittedRules(rawValue: 1 << 61)
+}
+
+extension TypeRegistry {
+    /// The same types, with that of Redis' keys as a mutant where one of its rules is omitted.
+    func omitting(_ omitted: OmittedRules) -> TypeRegistry {
+        var rules = ExpiryRules()
+        rules.dropsOrphanedTTL = !omitted.contains(.droppingOrphanedTTLs)
+        rules.marksAdditions = !omitted.contains(.markingAdditions)
+        return rules == ExpiryRules() ? self : replacing(AnyReplicatedType(RedisUnion.self, keeping: rules))
+    }
+}

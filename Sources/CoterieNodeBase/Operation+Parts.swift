@@ -1,0 +1,25 @@
+// What every kind of write brings.
+
+import CoterieCausality
+import CoterieTypes
+import CoterieWire
+import NIOCore
+
+extension Operation {
+    /// What a write's client has seen, where it says so.
+    package var context: VersionVector? {
+        switch self {
+        case .get: nil
+        case .put(_, let context, _), .delete(let context, _), .update(_, let context, _): context
+        }
+    }
+
+    /// The bytes that a write brings.
+    package var valueBytes: Int {
+        switch self {
+        case .get, .delete: 0
+        case .put(let content, _, _): content.bytes
+        case .update(let operation, _, _): operation.readableBytes
+        }
+    }
+}

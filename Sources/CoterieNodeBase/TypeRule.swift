@@ -1,0 +1,241 @@
+// What a bucket type's one setting `type` makes of its keys: which requests they take, and what becomes of an object after
+// a merge.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieRing
+import CoterieTypes
+import CoterieWire
+import NIOCore
+
+/// The rule of one type. The two types that hold contents as they are have cases of their own: they are the hot path.
+///
+/// What each request asks is a `switch`, which looks at the type in place; `if case` would count a reference to it.
+package enum TypeRule: Sendable {
+    /// All siblings stay.
+    case siblings
+    /// A put replaces all that its owner holds; of concurrent ones that stay beside each other readers see the latest
+    /// (`LastWriterWins`).
+    case lastWriterWins
+    /// Operations, performed by a replicated type.
+    case typed(AnyReplicatedType)
+
+    /// Traps where the type is not known: no layout with such a one is ever acted on (`TypeRegistry.objection`).
+    package init(_ kind: TypeKind, in types: TypeRegistry) {
+        switch kind {
+        case .siblings: self = .siblings
+        case .lww: self = .lastWriterWins
+        default:
+            do throws(TypeFault) {
+                self = .typed(try types[kind.rawValue])
+            } catch {
+                preconditionFailure("a layout was adopted whose types are not all known: \(error)")
+            }
+        }
+    }
+
+    package var name: String {
+        switch self {
+        case .siblings: ReplicatedSiblings.name
+        case .lastWriterWins: LastWriterWins.name
+        case .typed(let type): type.name
+        }
+    }
+
+    /// Drops what can never matter again, after a merge; says how many values were discarded. O(siblings).
+    @discardableResult
+    package func settle(_ object: inout CausalObject) -> Int {
+        switch self {
+        case .siblings, .lastWriterWins: 0
+        case .typed(let type): type.settle(&object)
+        }
+    }
+
+    /// The same after an event on an object that was settled.
+    package func settle(_ object: inout CausalObject, since settled: CausalObject) -> Int {
+        switch self {
+        case .siblings, .lastWriterWins: 0
+        case .typed(let type): type.settle(&object, since: settled)
+        }
+    }
+
+    /// How many live values readers are not shown.
+    package func hidden(in object: CausalObject) -> Int {
+        switch self {
+        case .siblings, .typed: 0
+        case .lastWriterWins: LastWriterWins.hidden(in: object)
+        }
+    }
+
+    /// Whether keys take operations, and not values.
+    package var isTyped: Bool {
+        switch self {
+        case .siblings, .lastWriterWins: false
+        case .typed: true
+        }
+    }
+
+    /// How payloads are labelled in the pages of a large object; nil: it is not kept in pages.
+    package var labelling: (any Labelling.Type)? {
+        switch self {
+        case .siblings, .lastWriterWins: nil
+        case .typed(let type): type.labelling
+        }
+    }
+
+    /// Nil unless the type folds while owners are away.
+    package var outageFolding: (any OutageFolding.Type)? {
+        switch self {
+        case .siblings, .lastWriterWins: nil
+        case .typed(let type): type.outageFolding
+        }
+    }
+
+    /// See `Projecting`; nil where the type is not.
+    package func project(_ object: CausalObject, _ projection: Projection) -> CausalObject? {
+        guard case .typed(let type) = self else { return projection.omitsValues ? omittingValues(of: object) : nil }
+        let part = type.projecting?.projection(of: object, onto: projection.names)
+        return projection.omitsValues ? part.map(omittingValues) : part
+    }
+
+    /// See `Projecting.omittingValues`. A content keeps its metadata.
+    package func omittingValues(of object: CausalObject) -> CausalObject {
+        if case .typed(let type) = self { return type.projecting?.omittingValues(of: object) ?? object }
+        return object.keeping(
+            object.siblings.map { sibling in
+                guard var content = try? Content(decoding: sibling.payload) else { return sibling }
+                content.value = ByteBuffer()
+                return Sibling(dot: sibling.dot, payload: content.encoded())
+            })
+    }
+
+    /// See `Projecting.merge`.
+    package func merge(_ part: CausalObject, _ other: CausalObject, _ projection: Projection) -> CausalObject? {
+        guard case .typed(let type) = self else { return nil }
+        return type.projecting?.merge(part, other, onto: projection.names)
+    }
+
+    /// See `ReplicatedType.end(of:)`.
+    package func end(of object: CausalObject) -> WallTime? {
+        switch self {
+        case .siblings, .lastWriterWins: nil
+        case .typed(let type): type.end(of: object)
+        }
+    }
+
+    /// See `ReplicatedType.isWorthFolding`.
+    package func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
+        switch self {
+        case .siblings, .lastWriterWins: false
+        case .typed(let type): type.isWorthFolding(object, by: minter, entries: entries)
+        }
+    }
+
+    /// See `ReplicatedType.isHandedBack`.
+    package func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool {
+        switch self {
+        case .siblings, .lastWriterWins: false
+        case .typed(let type): type.isHandedBack(object, to: isMeant)
+        }
+    }
+
+    /// Whether a client finds anything there at a time.
+    package func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
+        if case .typed(let type) = self { type.isThere(object, at: time) } else { !object.siblings.isEmpty }
+    }
+
+    /// The object as a client sees it. Its context covers what is not shown: a write that brings it replaces that too.
+    package func shown(_ object: CausalObject) -> CausalObject {
+        if let folding = outageFolding { return folding.shown(object) }
+        guard case .lastWriterWins = self, object.siblings.count > 1 else { return object }
+        var shown = object
+        let latest = LastWriterWins.latest(in: object)
+        shown.retain { $0.dot == latest?.dot }
+        return shown
+    }
+
+    /// Throws why the type has no such request, naming it and what it takes.
+    package func check(_ operation: Operation) throws(Failure) {
+        switch (self, operation) {
+        case (_, .get), (.siblings, .put), (.siblings, .delete), (.lastWriterWins, .put), (.lastWriterWins, .delete):
+            return
+        case (.siblings, .update), (.lastWriterWins, .update):
+            throw Failure(
+                .wrongType, "a key of the type \(name) holds values: it takes put and delete, and no operations")
+        case (.typed, .put):
+            throw Failure(
+                .wrongType, "a key of the type \(name) takes the operations of \(name), and no put of a value")
+        case (.typed(let type), .delete):
+            guard type.allowsDelete else {
+                throw Failure(.operationRefused, "a key of the type \(name) cannot be deleted")
+            }
+        case (.typed, .update(let bytes, _, _)): _ = try traits(of: bytes)
+        }
+    }
+
+    /// Whether a write, whose outcome nobody knows, may be made again through another owner.
+    package func mayRepeat(_ operation: Operation) -> Bool {
+        guard case .update(let bytes, _, _?) = operation else { return false }
+        return (try? traits(of: bytes).mayRepeat) ?? false
+    }
+
+    /// Whether a write is left to owners. What takes away is: a fallback knows a part of what is there, or nothing.
+    package func needsOwner(_ operation: Operation) -> Bool {
+        if case .delete = operation, case .typed = self { return true }
+        guard case .update(let bytes, _, _) = operation else { return false }
+        return (try? traits(of: bytes).needsOwner) ?? false
+    }
+
+    /// Whether the write's result depends on whether the key has expired .
+    package func judgesExpiry(_ operation: Operation) -> Bool {
+        guard case .update(let bytes, _, _) = operation else { return false }
+        return name != RedisUnion.name || !RedisOperation.ignoresExpiry(bytes)
+    }
+
+    /// Whether a write must win over those that were acknowledged before it began (`OperationTraits.overwrites`).
+    package func overwrites(_ operation: Operation) -> Bool {
+        switch (self, operation) {
+        case (.siblings, _), (_, .get): false
+        case (.lastWriterWins, _): true
+        case (.typed, .update(let bytes, _, _)): (try? traits(of: bytes).overwrites) ?? false
+        case (.typed(let type), _): type.name == ReplicatedRegister.name
+        }
+    }
+
+    /// The values that a delete with this context would uncover (`LastWriterWins.outranked`).
+    package func outranked(by observed: VersionVector, in object: CausalObject) -> [Dot] {
+        switch self {
+        case .lastWriterWins: LastWriterWins.outranked(by: observed, in: object)
+        case .typed(let type) where type.name == ReplicatedRegister.name:
+            ReplicatedRegister.outranked(by: observed, in: object)
+        case .siblings, .typed: []
+        }
+    }
+
+    private func traits(of operation: ByteBuffer) throws(Failure) -> OperationTraits {
+        guard case .typed(let type) = self else { return OperationTraits(mayRepeat: false, needsOwner: false) }
+        do throws(TypeFault) {
+            return try type.traits(of: operation)
+        } catch {
+            throw Failure(.badOperation, "\(error)")
+        }
+    }
+}
+
+extension TypeRule: Equatable {
+    /// Types are one where their names are.
+    package static func == (a: Self, b: Self) -> Bool { a.name == b.name }
+}
+
+extension TypeRegistry {
+    /// Why a node with these types cannot serve under this layout, naming the type and the known ones; nil where it can.
+    public func objection(to layout: Layout) -> String? {
+        let known = names
+        for type in layout.bucketTypes where !known.contains(type.kind.rawValue) {
+            return
+                "the bucket type '\(type.name)' has the type '\(type.kind)', which this program does not know; known "
+                + "are: \(known.joined(separator: ", "))"
+        }
+        return nil
+    }
+}

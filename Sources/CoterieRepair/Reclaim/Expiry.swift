@@ -1,0 +1,111 @@
+// Removes keys whose TTL has passed and that nobody asks for any more. The first owner of a key does it. Each further owner waits a
+// little longer, and usually finds it done.
+//
+// What must hold:
+//   - **A key whose TTL was extended, with an acknowledgement, is not removed.** So the coordinator makes the removal an update like
+//     others: a quorum is read first, and a tombstone stays.
+//   - **No key is removed by a clock that only a minority has** (`ClusterView.isClockAgreed`).
+
+import CoterieCausality
+import CoterieControl
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieReplica
+import CoterieTypes
+
+/// Knows which keys expire when, and has them removed.
+final class Expiry: RepairPart {
+    let context: RepairContext
+    var prepaid = Prepaid()
+    private var queue: ExpiryQueue
+    /// Keys that were stored in this tick with a TTL of `WallTime.immediately`.
+    private var urgent: [KeptKey] = []
+    private var underWay = 0
+
+    private static let removalsAtOnce = 64
+    /// The store is walked when one of so many keys has expired without being in the queue.
+    private static let keysPerOverdue = 8
+    /// Seconds between one owner's turn and the next one's.
+    private static let turn: Int64 = 5
+
+    init(_ context: RepairContext) {
+        self.context = context
+        queue = ExpiryQueue(limit: context.view.node.settings.endingsRemembered)
+    }
+
+    var hasWork: Bool { queue.hasWork }
+    var backlog: Int { queue.backlog }
+    var isCrowded: Bool { queue.isCrowded }
+    var hasUrgentKeys: Bool { !urgent.isEmpty }
+
+    /// O(groups) if any key is overdue.
+    var needsWalk: Bool {
+        queue.overdue > 0 && queue.overdue * Self.keysPerOverdue >= store.groups.reduce(0) { $0 + store.count(in: $1) }
+    }
+
+    func look(at now: Now) { queue.look(at: now.wall) }
+    func walkBegins() { queue.forgetMissed() }
+
+    /// - Parameter bytes: what the write pays for the removal, if writes pay now.
+    /// - Returns: whether it has paid.
+    func stored(_ key: KeptKey, expiring end: WallTime, paying bytes: Int?) -> Bool {
+        note(key, end)
+        if end == .immediately { urgent.append(key) }
+        // A key that has expired already comes with a repair, not with a write.
+        guard let bytes, end.milliseconds / 1_000 >= queue.present else { return false }
+        prepaid.pay(bytes: bytes)
+        return true
+    }
+
+    private func note(_ key: KeptKey, _ end: WallTime) {
+        guard let place = view.owners(of: key.group).firstIndex(of: me) else { return }
+        queue.note(key, at: end.milliseconds / 1_000 + 1 + Int64(place) * Self.turn)
+    }
+
+    /// All owners' turns may be long past, so the first owner that is well removes an expired key.
+    func found(_ object: CausalObject, _ group: Group, _ key: ObjectKey, _ now: Now) {
+        guard let end = view.rule(of: key).end(of: object) else { return }
+        if now.wall < end || !view.isClockAgreed {
+            note(KeptKey(group: group, key: key), end)
+        } else if view.owners(of: group).first(where: { $0 == me || view.isWell($0) }) == me {
+            queue.add(KeptKey(group: group, key: key))
+        }
+    }
+
+    /// Looks at so many keys whose time has come. The scrub finds a key again that cannot be removed now.
+    func step(atMost count: Int, _ now: Now, _ effects: inout Effects) {
+        look(at: now)
+        for _ in 0 ..< count {
+            guard service == .serving, replica.disk.takesMore, view.isClockAgreed, underWay < Self.removalsAtOnce,
+                prepaid.hasCredit(or: context.budget), let kept = queue.next()
+            else { return }
+            guard view.owns(kept.group) else { continue }
+            switch store.load(kept.group, kept.key, &effects) {
+            case .object(let object) where view.rule(of: kept.key).end(of: object) != nil:
+                prepaid.spend(bytes: object.payloadBytes, or: &context.budget)
+            case .pending: prepaid.spend(bytes: 0, or: &context.budget)
+            case .object, .absent, .corrupt: continue
+            }
+            underWay += 1
+            events.append(.expire(kept, isUrgent: false))
+        }
+    }
+
+    func removalEnded() { underWay -= 1 }
+
+    /// Two concurrent removals may leave a TTL without content, and some owner acknowledges both. That owner drops the TTL before it
+    /// acknowledges, so a write that begins after both cannot inherit the TTL, whichever owner mints that write.
+    func removeUrgent(_ effects: inout Effects) {
+        for kept in exchange(&urgent, with: [])
+        where service == .serving && replica.disk.takesMore && !omits(.droppingOrphanedTTLs) {
+            let rule = view.rule(of: kept.key)
+            guard case .object(let object) = store.load(kept.group, kept.key, &effects),
+                rule.end(of: object) == .immediately
+            else { continue }
+            // A TTL without content is dropped whatever the time is.
+            if view.isClockAgreed || !rule.isThere(object, at: .immediately) {
+                events.append(.expire(kept, isUrgent: true))
+            }
+        }
+    }
+}

@@ -1,0 +1,117 @@
+// What a record of the log says beside its value: the events that its replica has handled with it. Clock and index are
+// rebuilt from these notes behind the last checkpoint (design, section 4).
+//
+//     note := kind (1 byte), rest
+//     kind 1: handled, of the record's own key; rest: dots
+//     kind 2: handled, of another key: the record is there only for its note; rest: key length varint, key, dots
+//     kind 3: the record's own key is gone, with this context; rest: version vector
+//     kind 4: handled, of a key that is gone: nothing is left that could be offered; rest: dots
+//     kind 5: of a partition that was taken over; rest: its tenure (8 bytes, big-endian), note of another kind
+
+import CoterieCausality
+import CoteriePrimitives
+import NIOCore
+
+/// What a record tells of events.
+package struct ClockAnnotation: Equatable {
+    package enum Kind: Equatable {
+        /// Events were handled. `key`: nil for the record's own.
+        case handled([Dot], key: ByteBuffer? = nil)
+        /// The record removes its key: of its events up to here nothing is left.
+        case gone(VersionVector)
+        /// Events of a key that is gone were handled.
+        case handledAbsent([Dot])
+    }
+
+    let kind: Kind
+    /// Of which tenure of its partition it speaks (`ReplicaClocks`); 0: the first.
+    let tenure: UInt64
+
+    /// So many bytes of dots fit: a note's limit, less a key. What does not fit is not handled yet; anti-entropy brings it
+    /// again.
+    package static let maxDots = 1_000
+
+    /// The dots in parts that each fit into a note; one empty part where there are none.
+    static func parts(of dots: [Dot]) -> [[Dot]] {
+        stride(from: 0, to: max(1, dots.count), by: maxDots).map { Array(dots[$0...].prefix(maxDots)) }
+    }
+
+    /// The key of records that are there only for their notes: no `ObjectKey` begins so.
+    static let bareKey = ByteBuffer(bytes: [0xff])
+
+    init(_ kind: Kind, tenure: UInt64 = 0) {
+        self.kind = kind
+        self.tenure = tenure
+    }
+
+    @inline(__always)
+    func encode(into out: inout ByteBuffer) {
+        switch kind {
+        case .handled(let dots, let key): write(key == nil ? 1 : 2, key, dots, into: &out)
+        case .gone(let context):
+            write(3, nil, [], into: &out)
+            out.writeVersionVector(context)
+        case .handledAbsent(let dots): write(4, nil, dots, into: &out)
+        }
+    }
+
+    @inline(__always)
+    private func write(_ number: UInt8, _ key: ByteBuffer?, _ dots: [Dot], into out: inout ByteBuffer) {
+        out.write(atMost: 20 + (key?.readableBytes ?? 0) + ByteWriter.mostDotSize * dots.count) {
+            Self.begin(number, tenure: tenure, in: &$0)
+            if let key {
+                $0.varint(UInt64(key.readableBytes))
+                $0.raw(key)
+            }
+            for dot in dots { $0.dot(dot) }
+        }
+    }
+
+    @inline(__always)
+    private static func begin(_ number: UInt8, tenure: UInt64, in writer: inout ByteWriter) {
+        if tenure != 0 {
+            writer.byte(5)
+            writer.integer(tenure)
+        }
+        writer.byte(number)
+    }
+
+    /// Nil where the bytes are no note: the record's checksum was right, so another version wrote it.
+    init?(decoding bytes: ByteBuffer) {
+        var bytes = bytes
+        var tenure: UInt64 = 0
+        if bytes.getInteger(at: bytes.readerIndex, as: UInt8.self) == 5 {
+            bytes.moveReaderIndex(forwardBy: 1)
+            guard let number: UInt64 = bytes.readInteger(), number != 0 else { return nil }
+            tenure = number
+        }
+        self.tenure = tenure
+        guard let number: UInt8 = bytes.readInteger() else { return nil }
+        switch number {
+        case 1:
+            guard let dots = Self.dots(&bytes) else { return nil }
+            kind = .handled(dots)
+        case 2:
+            guard let length = bytes.readVarint(), let key = bytes.readSlice(length: Int(clamping: length)),
+                let dots = Self.dots(&bytes)
+            else { return nil }
+            kind = .handled(dots, key: key)
+        case 3:
+            guard let context = bytes.withUnsafeReadableBytes({ $0.wholeVector }) else { return nil }
+            kind = .gone(context)
+        case 4:
+            guard let dots = Self.dots(&bytes) else { return nil }
+            kind = .handledAbsent(dots)
+        default: return nil
+        }
+    }
+
+    private static func dots(_ bytes: inout ByteBuffer) -> [Dot]? {
+        var dots: [Dot] = []
+        while bytes.readableBytes > 0 {
+            guard let dot = bytes.readDot() else { return nil }
+            dots.append(dot)
+        }
+        return dots
+    }
+}

@@ -1,0 +1,383 @@
+// The clocks and indexes of all groups of one replica, and how they survive.
+//
+// They have no records of their own. Each record of the log names the events that were handled with it; a checkpoint
+// carries a summary of each group; opening adds both. An event is durable with the record that names it: the journal
+// keeps the events of which the next barriers will tell.
+//
+// A node may lose a partition and get it back. What was here before is removed, and the notes of its records must tell
+// nothing any more; but compaction copies old records behind newer ones. So each partition that is taken over has a number,
+// its tenure, which stands in its notes: those of another tenure are not listened to.
+//
+// A class, because two hold it: the machine, and the store's hook that asks for the summary just before a checkpoint,
+// between two batches.
+
+import CoterieCausality
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieRing
+import CoterieStorage
+import NIOCore
+
+/// All that one replica knows. Used from one event loop; not thread-safe.
+public final class ReplicaClocks {
+    private var groups: GroupTable<GroupClocks> {
+        _read {
+            indexAll()
+            yield lagging
+        }
+        _modify {
+            indexAll()
+            yield &lagging
+        }
+    }
+
+    /// The same for whoever needs only clocks: the indexes lack what is `unindexed`.
+    private var lagging = GroupTable<GroupClocks>()
+    /// By stripe.
+    private var unindexed = Array(repeating: UnindexedEvents(), count: Stripes.count)
+    /// Handled and not durable, in the order of the log; the first one's position.
+    private var journal: [(group: Group, dot: Dot)] = []
+    package private(set) var journalStart: UInt64 = 0
+    /// What replayed records say, by tenure, until it is known which one counts.
+    private var replayed: [UInt64: ReplayedNotes] = [:]
+    /// Of partitions that were taken over, or lost.
+    private var tenures: [PartitionIndex: UInt64] = [:]
+    /// How often a rebuild began: what was read for an earlier one is void.
+    package private(set) var rebuilds = 0
+    /// Whether the last rebuild began with the clocks kept.
+    private(set) var isOfOldCopy = false
+    /// Groups in which a record could not be read, here or where their content came from: their clocks meet no floors.
+    /// With each the events that were taken back: the notes of older records, and a summary, go on telling of them.
+    private var lossy: [Group: DotSet] = [:]
+    /// Kept for their memory: each is done with by the time of the next one.
+    private var lastNote = ByteBuffer()
+    private var lastList: [Dot] = []
+
+    public init() {}
+
+    package subscript(_ group: Group) -> GroupClocks {
+        index(group.stripe)
+        return lagging[group] ?? GroupClocks()
+    }
+
+    /// Without a copy of all else that is known of the group.
+    package func clock(of group: Group) -> PartitionClock {
+        lagging.place(of: group).map { lagging.values[$0].clock } ?? PartitionClock()
+    }
+
+    /// The same of what the other owners have told.
+    package func heard(of group: Group) -> [MemberNumber: HeardClock] {
+        lagging.place(of: group).map { lagging.values[$0].heard } ?? [:]
+    }
+
+    package func hasHandled(_ dot: Dot, in group: Group) -> Bool {
+        guard let place = lagging.place(of: group) else { return false }
+        return lagging.values[place].clock.contains(dot)
+    }
+
+    package func update<T>(_ group: Group, _ change: (inout GroupClocks) -> T) -> T {
+        index(group.stripe)
+        return change(&lagging[group, default: GroupClocks()])
+    }
+
+    /// The same, unless nothing is known of it.
+    private func updateKnown(_ group: Group, _ change: (inout GroupClocks) -> Void) {
+        if lagging.place(of: group) != nil { update(group, change) }
+    }
+
+    /// Groups of which anything is known, ascending.
+    package var known: [Group] { lagging.groups.sorted() }
+
+    /// Groups whose durable clock has grown since it was last told, ascending.
+    package func unadvertised(in stripes: Stripes) -> [Group] { known(in: stripes) { $0.isUnadvertised } }
+
+    /// `isWanted` must not look at the index.
+    private func known(in stripes: Stripes = .all, where isWanted: (borrowing GroupClocks) -> Bool) -> [Group] {
+        var wanted: [Group] = []
+        for place in lagging.groups.indices
+        where stripes.contains(Stripes(lagging.groups[place].stripe)) && isWanted(lagging.values[place]) {
+            wanted.append(lagging.groups[place])
+        }
+        wanted.sort()
+        return wanted
+    }
+
+    package func unhandled(_ dots: some Sequence<Dot>, in group: Group) -> [Dot] {
+        lagging[group]?.unhandled(dots) ?? GroupClocks().unhandled(dots)
+    }
+
+    /// The same of these events and of those that an object names, in the order of `namedDots` behind the events.
+    package func unhandled(_ events: [Dot], andNamedBy object: CausalObject, in group: Group) -> [Dot] {
+        // A write mostly brings one new event, and its object names no other new one: the list is then returned as it is.
+        var isAsGiven = events.count == 1 && !hasHandled(events[0], in: group)
+        func look(at dot: Dot) { if isAsGiven, dot != events[0], !hasHandled(dot, in: group) { isAsGiven = false } }
+        for place in 0 ..< object.context.count { look(at: object.context.dot(at: place)) }
+        if isAsGiven { object.siblings.visit { look(at: $0.dot) } }
+        return isAsGiven ? events : unhandled(events + object.namedDots, in: group)
+    }
+
+    /// `[dot]`, in the memory of the last such list where nobody holds that any more.
+    package func list(of dot: Dot) -> [Dot] {
+        if lastList.isEmpty { lastList = [dot] } else { lastList[0] = dot }
+        return lastList
+    }
+
+    /// Events of a key are handled: a record that names them has just been applied.
+    package func handle(_ dots: [Dot], of key: ByteBuffer, in group: Group) {
+        key.withUnsafeReadableBytes { key in for dot in dots { handle(dot, of: key, in: group) } }
+    }
+
+    /// The same of one.
+    package func handle(_ dot: Dot, of key: UnsafeRawBufferPointer, in group: Group) {
+        journal.append((group, dot))
+        let place = lagging.place(of: group, adding: GroupClocks())
+        guard lagging.values[place].handleUnindexed(dot) else { return }
+        unindexed[group.stripe].add(dot, of: key, in: group)
+        if unindexed[group.stripe].isFull { index(group.stripe) }
+    }
+
+    /// Advice: an event of the group is about to be handled.
+    package func prefetch(_ group: Group) {
+        guard let place = lagging.place(of: group) else { return }
+        prefetchObject(of: lagging.values[place].clock, bytes: 128)
+    }
+
+    private func indexAll() { for stripe in 0 ..< Stripes.count { index(stripe) } }
+
+    private func index(_ stripe: Int) {
+        guard !unindexed[stripe].isEmpty else { return }
+        unindexed[stripe].drain { group, dot, key in lagging[group, default: GroupClocks()].index(dot, of: key) }
+    }
+
+    /// Events of a key that is gone are handled: a record that names them has just been applied.
+    func handleAbsent(_ dots: [Dot], in group: Group) {
+        guard !dots.isEmpty else { return }
+        update(group) { $0.handleAbsent(dots) }
+        for dot in dots { journal.append((group, dot)) }
+    }
+
+    /// Whether every owner has handled, durably, the last event of each entry: each is handled here, the index holds no event of its
+    /// identity up to there, and the others have told so. (The index alone proves nothing: it may have forgotten early.)
+    /// O(entries × owners).
+    package func isEverywhere(_ context: VersionVector, in group: Group, others: [MemberNumber]) -> Bool {
+        index(group.stripe)
+        return lagging[group]?.isEverywhere(context, others: others) ?? false
+    }
+
+    /// Has the largest indexes forget early, until all together have no more than so many bytes or nothing that they may forget.
+    /// Events that are not indexed yet are no reason for it.
+    /// - Parameter others: a group's owners besides this one.
+    /// - Returns: how many events were forgotten. O(groups) where there is room.
+    package func limitIndexes(to most: Int, others: (Group) -> [MemberNumber]) -> Int {
+        guard lagging.values.indices.reduce(0, { $0 + lagging.values[$1].index.bytes }) > most else { return 0 }
+        let sizes = zip(groups.groups, groups.values).map { (group: $0, bytes: $1.index.bytes) }
+        var bytes = sizes.reduce(0) { $0 + $1.bytes }
+        var forgotten = 0
+        for (group, size) in sizes.sorted(by: { ($1.bytes, $0.group) < ($0.bytes, $1.group) }) where bytes > most {
+            update(group) { known in
+                let count = known.index.count
+                known.forgetEarly(heldByAnyOf: others(group))
+                forgotten += count - known.index.count
+                bytes -= size - known.index.bytes
+            }
+        }
+        return forgotten
+    }
+
+    /// A record of the group could not be read: its events are handled, and what they wrote may be gone.
+    package func recordLost(in group: Group) { lossy[group] = lossy[group] ?? DotSet() }
+    package func hasLosses(in group: Group) -> Bool { lossy[group] != nil }
+
+    /// Says so for later incarnations too, and what was taken back: to be applied with, or before, whatever takes a lost record's place.
+    /// Until then that record tells of the loss itself. And again behind a record with which any of that has come back.
+    func losses(in group: Group) -> [MetadataChange] {
+        guard let lacking = lossy[group]?.subtracting(clock(of: group).dots) else { return [] }
+        var value = ByteBuffer(integer: UInt8(1))
+        if !lacking.isEmpty { lacking.encode(into: &value) }
+        return [MetadataChange(name: Self.lossName(of: group), value: value)]
+    }
+
+    func hasTakenBack(_ dot: Dot, in group: Group) -> Bool { !lossy.isEmpty && lossy[group]?.contains(dot) == true }
+
+    /// A key's record was lost, and this is all that the other owners have of it: what nobody but this one is known to have
+    /// handled, and the object does not know, is given up, so that it is asked for where it turns up again.
+    package func takeBack(_ key: ByteBuffer, notIn object: CausalObject, in group: Group) {
+        let dots = update(group) { $0.takeBack(key) { !object.holdsOrCovers($0) } }
+        lossy[group, default: DotSet()].formUnion(dots)
+        // One that comes back is durable with its new record, not with the lost one. The journal's end stays where it is: what
+        // was before such an event may wait for a later barrier, and nothing becomes durable with an earlier one.
+        let end = journalEnd
+        journal.removeAll { $0.group == group && dots.contains($0.dot) }
+        journalStart = end - UInt64(journal.count)
+    }
+
+    /// The entries of a vector below which nothing is lacking. A clock that vouches for an event that its object does not
+    /// cover any more has seen it deleted, and the tombstone go.
+    package func handled(of vector: VersionVector, in group: Group) -> VersionVector {
+        guard !vector.isEmpty, !hasLosses(in: group), let known = lagging[group] else { return VersionVector() }
+        if (0 ..< vector.count).allSatisfy({ known.lacksNothing(upTo: vector.dot(at: $0)) }) { return vector }
+        return VersionVector(vector.lastDots.filter { known.lacksNothing(upTo: $0) })
+    }
+
+    /// Nothing that was handled is believed any more: the store has lost records, and which cannot be told. What the
+    /// others have told of themselves stays: they tell it once.
+    package func giveUp() {
+        rebuilds += 1
+        isOfOldCopy = false
+        groups.values = groups.values.map { GroupClocks(heard: $0.heard) }
+        journalStart += UInt64(journal.count)
+        journal.removeAll()
+    }
+
+    /// The store is an old copy, and is rebuilt: what was handled stays so.
+    func keepAsOldCopy() {
+        rebuilds += 1
+        isOfOldCopy = true
+    }
+
+    /// A record's note as it is stored.
+    @inline(__always)
+    package func note(_ kind: ClockAnnotation.Kind, in group: Group) -> ByteBuffer {
+        lastNote.clear()
+        ClockAnnotation(kind, tenure: tenure(of: group)).encode(into: &lastNote)
+        return lastNote
+    }
+
+    @inline(__always)
+    private func tenure(of group: Group) -> UInt64 { tenures.isEmpty ? 0 : tenures[group.partition] ?? 0 }
+
+    /// Nothing is known of a partition any more, whatever records may say of it. The changes are to be applied with
+    /// whatever else makes it so. O(`replicas`).
+    package func begin(tenure: UInt64, of partition: PartitionIndex, replicas: Int) -> [MetadataChange] {
+        precondition(tenure != 0, "the tenure 0 is the first one")
+        tenures[partition] = tenure
+        var changes = [MetadataChange(name: Self.tenureName(of: partition), value: ByteBuffer(integer: tenure))]
+        for n in 1 ... replicas {
+            let group = Group(partition: partition, n: UInt8(n))
+            groups.remove(group)
+            changes.append(MetadataChange(name: Self.summaryName(of: group), value: ByteBuffer()))
+            if lossy.removeValue(forKey: group) != nil {
+                changes.append(MetadataChange(name: Self.lossName(of: group), value: ByteBuffer()))
+            }
+        }
+        return changes
+    }
+
+    /// In a new epoch the owners tell anew what they have: they may be others.
+    func forgetHeard() { for place in lagging.values.indices { lagging.values[place].heard = [:] } }
+
+    // MARK: Durability
+
+    /// Whether anything is handled and not durable.
+    package var hasJournal: Bool { !journal.isEmpty }
+
+    /// Where the journal ends now: for a durable barrier that is taken now.
+    package var journalEnd: UInt64 { journalStart + UInt64(journal.count) }
+
+    /// A durable barrier has completed that was taken when the journal ended here. What a barrier before it covered and
+    /// failed to make durable (a disk that was full) is durable with this one.
+    package func isDurable(upTo end: UInt64) {
+        guard end > journalStart else { return }
+        let count = Int(end - journalStart)
+        for (group, dot) in journal[..<count] {
+            if let place = lagging.place(of: group) { lagging.values[place].isDurable(dot) }
+        }
+        journal.removeSubrange(..<count)
+        journalStart = end
+    }
+
+    // MARK: Surviving
+
+    /// A record of the log, at opening.
+    public func replay(_ record: ReplayedRecord) {
+        guard let note = ClockAnnotation(decoding: record.note) else { return }
+        replayed[note.tenure, default: ReplayedNotes()].add(note, of: record)
+    }
+
+    /// What the last checkpoint said, besides what was replayed.
+    public func restore(from engine: any StorageEngine, _ layout: Layout) {
+        // Most stores have none of these: their names need not be made for each group.
+        let names = engine.metadataNames
+        let (hasTenures, hasLosses, hasSummaries) = (
+            names.contains { $0.hasPrefix("tenure/") }, names.contains { $0.hasPrefix("losses/") },
+            names.contains { $0.hasPrefix("clock/") }
+        )
+        for partition in layout.partitions where hasTenures {
+            tenures[partition] = engine.metadata(Self.tenureName(of: partition))?.getInteger(at: 0)
+        }
+        var gone: [Group: [ReplayedNotes.Gone]] = [:]
+        for (tenure, notes) in replayed {
+            for (group, known) in notes.groups where tenures[group.partition] ?? 0 == tenure {
+                update(group) { $0 = known }
+            }
+            for (group, keys) in notes.gone where tenures[group.partition] ?? 0 == tenure { gone[group] = keys }
+        }
+        replayed = [:]
+        for group in layout.groups {
+            if hasLosses, var record = engine.metadata(Self.lossName(of: group)) {
+                record.moveReaderIndex(forwardBy: 1)
+                lossy[group] = (try? DotSet(decoding: record)) ?? DotSet()
+            }
+            guard hasSummaries, let bytes = engine.metadata(Self.summaryName(of: group)) else { continue }
+            let isWhole = groups[group, default: GroupClocks()].restore(bytes)
+            precondition(isWhole, "the summary of \(group) passed its checksum and is none")
+        }
+        for group in gone.keys.sorted() {
+            for (key, context) in gone[group] ?? [] { updateKnown(group) { $0.forget(key, coveredBy: context) } }
+        }
+        for (group, dots) in lossy { updateKnown(group) { $0.takeBack(dots) } }
+        for group in known { update(group) { $0.restoreIsOver() } }
+    }
+
+    /// For `LogEngine.beforeCheckpoint`: has the summary of each group recorded that has changed. Each by itself: while an owner is away
+    /// they grow with every write, and together they would be too large for one batch.
+    public func summarise(_ record: (MetadataChange) throws(StorageFailure) -> Void) throws(StorageFailure) {
+        for group in known(where: { $0.isUnsummarised }) {
+            try record(summary(of: group))
+            update(group) { $0.isUnsummarised = false }
+        }
+    }
+
+    /// What is recorded of a group whose clock was taken over from others: what they had lost, too.
+    package func adoption(of group: Group) -> [MetadataChange] { [summary(of: group)] + losses(in: group) }
+
+    private func summary(of group: Group) -> MetadataChange {
+        MetadataChange(name: Self.summaryName(of: group), value: self[group].encoded())
+    }
+
+    private static func summaryName(of group: Group) -> String { "clock/\(group.partition.rawValue)/\(group.n)" }
+    private static func lossName(of group: Group) -> String { "losses/\(group.partition.rawValue)/\(group.n)" }
+    private static func tenureName(of partition: PartitionIndex) -> String { "tenure/\(partition.rawValue)" }
+
+    public func checkInvariants() {
+        for group in known { self[group].checkInvariants() }
+    }
+}
+
+/// What the notes of one tenure say.
+private struct ReplayedNotes {
+    typealias Gone = (key: ByteBuffer, context: VersionVector)
+
+    var groups: [Group: GroupClocks] = [:]
+    /// Keys that are gone: what else is replayed, or in a summary, speaks of their events still.
+    var gone: [Group: [Gone]] = [:]
+
+    mutating func add(_ note: ClockAnnotation, of record: ReplayedRecord) {
+        let (group, own) = PatchKey.object(of: record) ?? (record.group, record.key)
+        switch note.kind {
+        case .handled(let dots, let key):
+            groups[group, default: GroupClocks()].handle(dots, of: key ?? own)
+        case .handledAbsent(let dots):
+            groups[group, default: GroupClocks()].handleAbsent(dots)
+        case .gone(let context):
+            let key = own.detached
+            gone[group, default: []].append((key, context))
+        }
+    }
+}
+
+extension GroupClocks {
+    fileprivate mutating func handle(_ dots: [Dot], of key: ByteBuffer) {
+        for dot in dots { handle(dot, of: key) }
+    }
+}

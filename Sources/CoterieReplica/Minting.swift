@@ -1,0 +1,418 @@
+// The one place where dots are minted: for every put, delete, update and fold, at an owner over its object, and at a fallback over
+// its hints (design, section 4, rules 2 and 13).
+//
+// What must hold: **no key becomes impossible to overwrite or delete.** A key's context, and the entries that its type keeps for each
+// incarnation, grow without any client's doing. So limits apply to what a request brings, not to what the key has.
+
+import CoterieCausality
+import CoterieControl
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieStorage
+import CoterieTypes
+import CoterieWire
+import NIOCore
+
+/// A write that is to get its dots.
+package struct WriteIntent {
+    let group: Group
+    let key: ObjectKey
+    let rule: TypeRule
+    let operation: Operation
+    /// The part of the client's context that a read has found, for an update that acts on what its client saw.
+    let actsOn: VersionVector?
+    let hasReadMajority: Bool
+    /// Whether what the client saw has been read.
+    let hasFetched: Bool
+
+    package init(
+        _ operation: Operation, of key: ObjectKey, in group: Group, _ rule: TypeRule, actsOn: VersionVector?,
+        hasReadMajority: Bool, hasFetched: Bool
+    ) {
+        self.hasFetched = hasFetched
+        self.group = group
+        self.key = key
+        self.rule = rule
+        self.operation = operation
+        self.actsOn = actsOn
+        self.hasReadMajority = hasReadMajority
+    }
+}
+
+/// A write that is applied here, in the form in which the other owners get it.
+package struct AppliedWrite {
+    package let object: CausalObject
+    /// Nil for an update that was applied before: the object as it is must become as safe as a new write.
+    package let event: Store.Event?
+    /// The encoded object or, with a `digest`, the encoded event alone.
+    package let encoded: ByteBuffer
+    package let digest: UInt64?
+
+    package init(_ object: CausalObject, _ event: Store.Event?, encoded: ByteBuffer, digest: UInt64? = nil) {
+        self.object = object
+        self.event = event
+        self.encoded = encoded
+        self.digest = digest
+    }
+}
+
+/// What a write came to. Nothing was minted unless it is `applied`.
+package enum WriteOutcome {
+    case applied(AppliedWrite)
+    /// The update acts on what its client saw, and this replica has to take that in first.
+    case behind(VersionVector)
+    /// Other replicas must perform something first: why, and what.
+    case demands(String, [TypeDemand])
+    /// Another owner must take the write: why.
+    case elsewhere(String)
+    case lacksRoom(RoomDemand)
+}
+
+/// Mints and applies this node's own writes.
+package final class Minting: NodePart {
+    /// What a write has done to its object, before its dots are minted.
+    private struct Draft {
+        var object: CausalObject
+        var run: DotRun
+        var discarded = 0
+        /// All that was done, if an update did it to a large object and nothing was settled besides.
+        var event: CausalEvent?
+    }
+
+    package let view: ClusterView
+    private let events: EventQueue<ReplicaEvent>
+    private let store: LocalStore
+    private let disk: DiskHealth
+    private let hints: HintStore
+    private let merger: Merger
+    /// How many clients' writes were minted here as an owner.
+    package private(set) var ownWrites: UInt64 = 0
+    /// The bytes of the last write have mostly left by the next one.
+    private var lastEncoded = ReusedBuffer()
+
+    init(
+        _ view: ClusterView, _ events: EventQueue<ReplicaEvent>, _ store: LocalStore, _ disk: DiskHealth,
+        _ hints: HintStore, _ merger: Merger
+    ) {
+        self.view = view
+        self.events = events
+        self.store = store
+        self.disk = disk
+        self.hints = hints
+        self.merger = merger
+    }
+
+    // MARK: Entries
+
+    /// Mints a write over the own object, and stores it.
+    package func write(_ intent: WriteIntent, over local: CausalObject, _ now: Now, _ effects: inout Effects)
+        throws(Failure) -> WriteOutcome
+    {
+        if case .update = intent.operation { reportIfWorthFolding(local, intent) }
+        let first = try freshDot(intent, over: local, asFallback: false, &effects)
+        var draft = Draft(object: local, run: DotRun(first))
+        if let other = try perform(intent, on: &draft, over: local, asFallback: false, now, &effects) { return other }
+        ownWrites += 1
+        do throws(StorageFailure) {
+            return .applied(try commit(draft, over: local, intent.rule, intent.group, intent.key))
+        } catch {
+            throw Failure(error.code, "nothing was written: \(error)")
+        }
+    }
+
+    /// Mints a write over all hints of its key, and keeps it as a hint for `target`.
+    package func write(
+        _ intent: WriteIntent, over found: HintContent, for target: MemberNumber, _ now: Now, _ effects: inout Effects
+    ) throws(Failure) -> WriteOutcome {
+        let local = found.object ?? CausalObject()
+        let first = try freshDot(intent, over: local, asFallback: true, &effects)
+        var draft = Draft(object: local, run: DotRun(first))
+        var outcome = try perform(intent, on: &draft, over: local, asFallback: true, now, &effects)
+        if outcome == nil {
+            let event = event(of: draft, minted: hints.minter.mint(draft.run.count, in: intent.group), over: local)
+            outcome = .applied(AppliedWrite(draft.object, event, encoded: draft.object.encoded()))
+        }
+        guard case .applied(let write)? = outcome else { return outcome ?? .behind(VersionVector()) }
+        try hints.keepOwn(write.encoded, over: found, for: target, intent.key, intent.group.partition, now, &effects)
+        return .applied(write)
+    }
+
+    /// Writes a change that makes the object smaller as an event of this node. Nil if the change does not fit the object.
+    package func fold(_ change: TypeChange, over local: CausalObject, _ type: AnyReplicatedType, _ kept: KeptKey)
+        throws(StorageFailure) -> AppliedWrite?
+    {
+        guard let event = try? change.event(on: local, first: store.minter.next(in: kept.group), observed: nil) else {
+            return nil
+        }
+        var draft = Draft(object: local, run: event.run)
+        perform(event, on: &draft, over: local, type)
+        return try commit(draft, over: local, .typed(type), kept.group, kept.key)
+    }
+
+    // MARK: Minting
+
+    /// The dot that is minted next. If the object or the context already covers it, state was lost (INV 2) or the context is made up,
+    /// and the identity is renewed. A made-up context may name the next few identities too.
+    private func freshDot(_ intent: WriteIntent, over local: CausalObject, asFallback: Bool, _ effects: inout Effects)
+        throws(Failure) -> Dot
+    {
+        let context = intent.operation.context ?? VersionVector()
+        for _ in 0 ... Self.mostRenewals {
+            let dot = asFallback ? hints.minter.next(in: intent.group) : store.minter.next(in: intent.group)
+            if local.canMint(dot, observed: context) { return dot }
+            if asFallback {
+                hints.minter.renew(in: intent.group)
+            } else {
+                store.renewIdentity("an event of its own that it does not know came back", &effects)
+            }
+        }
+        throw Failure(
+            .badRequest,
+            "the context names events that were never written: read the key and write with the context of the answer")
+    }
+
+    private static let mostRenewals = 4
+
+    private func event(of draft: borrowing Draft, minted: DotRun, over local: CausalObject) -> Store.Event {
+        precondition(minted == draft.run, "\(minted) was minted where \(draft.run) was written")
+        return Store.Event(dot: minted.first, previous: local.context[minted.replica], count: minted.count)
+    }
+
+    /// Mints the draft's dots as an owner, and stores its object.
+    private func commit(_ draft: Draft, over local: CausalObject, _ rule: TypeRule, _ group: Group, _ key: ObjectKey)
+        throws(StorageFailure) -> AppliedWrite
+    {
+        let object = draft.object
+        let event = event(of: draft, minted: store.minter.mint(draft.run.count, in: group), over: local)
+        var fresh = event.count == 1 || omits(.wholeRuns) ? store.clocks.list(of: event.dot) : event.run.dots
+        // All that a delete covers must be everywhere before its tombstone goes, also what only its client had seen.
+        if object.isTombstone { fresh = store.clocks.unhandled(fresh, andNamedBy: object, in: group) }
+        store.reportLeavings(of: object, rule, group, key)
+        guard let alone = draft.event else {
+            let encoded = object.encoded(in: &lastEncoded)
+            try store.apply(object, encoded: encoded, fresh, group, key)
+            return AppliedWrite(object, event, encoded: encoded)
+        }
+        try store.apply(object, by: alone, fresh, group, key)
+        return AppliedWrite(object, event, encoded: alone.encoded(), digest: store.digest(of: object, group, key))
+    }
+
+    // MARK: Operations
+
+    /// Performs the operation on the draft, and checks the limits. Returns what the write came to instead, if that is no event.
+    private func perform(
+        _ intent: WriteIntent, on draft: inout Draft, over local: CausalObject, asFallback: Bool, _ now: Now,
+        _ effects: inout Effects
+    ) throws(Failure) -> WriteOutcome? {
+        let rule = intent.rule
+        switch intent.operation {
+        case .get: preconditionFailure("a get mints nothing")
+        case .put(let content, let context, _): put(content, observing: context ?? VersionVector(), &draft, rule, now)
+        case .delete(let context, _):
+            let context = context ?? VersionVector()
+            if let other = try checkDelete(observing: context, over: local, intent) { return other }
+            if !omits(.deletingHidden) { draft.object.drop(rule.outranked(by: context, in: local)) }
+            draft.object.write(dot: draft.run.first, payload: nil, observed: context)
+            draft.discarded = rule.settle(&draft.object)
+        case .update(let operation, let context, let id):
+            let observed = intent.actsOn ?? context
+            var occasion = Occasion(
+                minter: draft.run.replica,
+                observed: asFallback ? observed : observed.map { stillLive($0, over: local, in: intent.group) },
+                now: now.wall, id: omits(.recognising) ? nil : id, hasReadMajority: intent.hasReadMajority,
+                maxObjectBytes: limits.maxObjectBytes)
+            if id != nil {
+                occasion.hasRoomForID = ReplicatedCounter.hasRoomForID(local, maxObjectBytes: limits.maxObjectBytes)
+            }
+            if let other = try update(operation, &draft, over: local, occasion, rule) { return other }
+            try checkAge(of: id)
+        }
+        try checkSize(of: draft.object, over: local, rule, intent.key, &effects)
+        if let demand = disk.roomLacking(for: draft.object, over: local, intent.key) { return .lacksRoom(demand) }
+        counters.discardedSiblings += draft.discarded
+        remember(draft, of: intent.key, rule, over: local, now)
+        return nil
+    }
+
+    private func put(
+        _ content: Content, observing context: VersionVector, _ draft: inout Draft, _ rule: TypeRule, _ now: Now
+    ) {
+        var latest: HybridTime?
+        draft.object.siblings.visit {
+            let time = Content.written(in: $0.payload) ?? HybridTime(rawValue: 0)
+            latest = max(latest ?? time, time)
+        }
+        var content = content
+        content.written = .next(at: now.wall, after: latest)
+        var observed = context
+        if case .lastWriterWins = rule {
+            // The put replaces all that is held, whether or not its client saw it.
+            var unseen = 0
+            draft.object.siblings.visit { if !context.covers($0.dot) { unseen += 1 } }
+            draft.discarded = max(0, unseen - rule.hidden(in: draft.object))
+            observed.merge(draft.object.context)
+        }
+        draft.object.write(dot: draft.run.first, payload: content.encoded(), observed: observed)
+    }
+
+    private func update(
+        _ operation: ByteBuffer, _ draft: inout Draft, over local: CausalObject, _ occasion: Occasion, _ rule: TypeRule
+    ) throws(Failure) -> WriteOutcome? {
+        guard case .typed(let type) = rule else { preconditionFailure("an update of a key of the type \(rule.name)") }
+        do throws(TypeFault) {
+            guard let event = try type.event(of: operation, on: local, first: draft.run.first, occasion) else {
+                counters.repeatedUpdates += 1
+                return .applied(AppliedWrite(local, nil, encoded: local.encoded()))
+            }
+            guard !hasTooManyEntries(event) else {
+                throw TypeFault.refused(
+                    "the update writes \(event.run.count) entries; at most \(limits.maxUpdateEntries) are allowed: make several updates of it"
+                )
+            }
+            perform(event, on: &draft, over: local, type)
+            return nil
+        } catch {
+            return try outcome(of: error)
+        }
+    }
+
+    /// A delete must not take a part of a fold (`Outage`). Returns what it comes to instead, if it cannot be minted here now.
+    private func checkDelete(observing context: VersionVector, over local: CausalObject, _ intent: WriteIntent)
+        throws(Failure) -> WriteOutcome?
+    {
+        guard case .typed(let type) = intent.rule else { return nil }
+        if type.outageFolding != nil, !intent.hasFetched {
+            let observed = stillLive(context, over: local, in: intent.group)
+            if !local.context.descends(observed) { return .behind(observed) }
+        }
+        do throws(TypeFault) {
+            try type.checkRemoval(context, by: me, of: local)
+            return nil
+        } catch {
+            // This owner may have an exclusion of its own to drop.
+            reportIfWorthFolding(local, intent)
+            return try outcome(of: error)
+        }
+    }
+
+    private func outcome(of fault: TypeFault) throws(Failure) -> WriteOutcome {
+        switch fault {
+        case .behind(let observed): return .behind(observed)
+        case .demands(let why, let demands): return .demands(why, demands)
+        case .elsewhere(let why): return .elsewhere(why)
+        case .refused(let why): throw Failure(.operationRefused, why)
+        case .unmet(let unmet, let why): throw Failure(.operationRefused, why, unmet: unmet)
+        case .malformed, .unknownType: throw Failure(.badOperation, "\(fault)")
+        }
+    }
+
+    private func reportIfWorthFolding(_ local: CausalObject, _ intent: borrowing WriteIntent) {
+        guard intent.rule.isWorthFolding(local, by: store.minter.identity, entries: settings.foldedEntries) else {
+            return
+        }
+        events.append(.worthFolding(KeptKey(group: intent.group, key: intent.key)))
+    }
+
+    private func perform(
+        _ event: CausalEvent, on draft: inout Draft, over local: CausalObject, _ type: AnyReplicatedType
+    ) {
+        // A large object stays in memory, and must not keep the request's buffer there.
+        let event = store.isLarge(local) ? event.detached : event
+        let arrival = draft.object.apply(event)
+        precondition(arrival == .applied, "the event of \(event.run) does not fit the object it was made of")
+        let count = draft.object.siblings.count
+        draft.run = event.run
+        draft.discarded = type.settle(&draft.object, since: local)
+        if draft.object.siblings.count == count, store.isLarge(draft.object) {
+            draft.event = store.isLarge(local) ? event : event.detached
+        }
+    }
+
+    /// The part of what a client saw that may still live. What the own clock vouches for and the own object does not cover was
+    /// deleted, and its tombstone is gone.
+    private func stillLive(_ observed: VersionVector, over local: CausalObject, in group: Group) -> VersionVector {
+        if local.context.descends(observed) { return observed }
+        let handled = omits(.takingIn) ? observed : store.clocks.handled(of: observed, in: group)
+        return VersionVector(observed.lastDots.filter { local.context.covers($0) || !handled.covers($0) })
+    }
+
+    /// Remembers for `coterie explain` a write that stays beside other values, replaces several, or only takes away.
+    private func remember(
+        _ draft: borrowing Draft, of key: ObjectKey, _ rule: TypeRule, over local: CausalObject, _ now: Now
+    ) {
+        guard merger.memory.isOn, !local.siblings.isEmpty,
+            rule.isTyped
+                ? !draft.object.holds(draft.run.first) : max(draft.object.siblings.count, local.siblings.count) > 1
+        else { return }
+        merger.memory.remember(
+            RememberedMerge(of: key, at: now.monotonic, event: draft.run.first, own: local, written: draft.object))
+    }
+
+    // MARK: Limits
+
+    /// Up to this many entries a context counts towards `maxObjectBytes` like the values.
+    private static let countedEntries = 1_000
+    /// Room for each further entry, and for what a type keeps for that incarnation.
+    private static let bytesPerEntry = 128
+
+    /// An operation whose id is older than the replicas remember may have been applied and folded.
+    private func checkAge(of id: OperationID?) throws(Failure) {
+        guard let id, id.round > 0, view.isTooOld(id.round) else { return }
+        throw Failure(
+            .operationTooOld,
+            "the operation's id \(id) is of round \(id.round), and it is round \(view.rounds.current): an earlier try may have been "
+                + "applied; this one was not. If there was none, give it a new id")
+    }
+
+    /// Beyond the limit an update may write one entry for each incarnation whose entries it removes.
+    private func hasTooManyEntries(_ event: CausalEvent) -> Bool {
+        let excess = event.run.count - limits.maxUpdateEntries
+        guard excess > 0 else { return false }
+        return excess > Set(event.dropped.map(\.replica)).count || event.run.count > Limits.maxEventDots
+    }
+
+    private func checkSize(
+        of object: CausalObject, over local: CausalObject, _ rule: TypeRule, _ key: ObjectKey, _ effects: inout Effects
+    ) throws(Failure) {
+        let count = object.siblings.count
+        if object.isLarger(than: limits.maxObjectBytes), object.isLarger(than: local.encodedSize),
+            !isLargeByHistory(object, over: local, rule)
+        {
+            throw Failure(
+                .valueTooLarge,
+                "the key's \(count) live values would have \(object.encodedSize) bytes; at most \(limits.maxObjectBytes) are "
+                    + "allowed: read it and write with the context of the answer, or take something away")
+        }
+        if rule.isTyped { return }
+        if count > limits.maxSiblings, addsSibling(object, over: local) {
+            throw Failure(
+                .tooManySiblings,
+                "the key would have \(count) siblings; at most \(limits.maxSiblings) are allowed: read it and write with the context of the answer"
+            )
+        }
+        if count > limits.warnSiblings {
+            counters.siblingWarnings += 1
+            effects.append(.note(.manySiblings(key, count: count)))
+        }
+    }
+
+    /// Whether an object exceeds `maxObjectBytes` only by the context that its key has gathered, and by the removal entries that this
+    /// write has put in the place of tallies.
+    private func isLargeByHistory(_ object: CausalObject, over local: CausalObject, _ rule: TypeRule) -> Bool {
+        guard object.context.count <= local.context.count + 1 else { return false }
+        var allowance = max(0, local.context.count - Self.countedEntries) * Self.bytesPerEntry
+        if rule.name == RedisUnion.name {
+            object.siblings.visit {
+                if $0.isNote, !local.holdsOrCovers($0.dot) { allowance += $0.payload.readableBytes }
+            }
+        }
+        return object.isTombstone || !object.isLarger(than: limits.maxObjectBytes + allowance)
+    }
+
+    /// Whether a write leaves more siblings, or too many of this member's. Two owners that replace one sibling make two of it, so the
+    /// total is bounded only because no member has more than `maxSiblings` of its own.
+    private func addsSibling(_ object: CausalObject, over local: CausalObject) -> Bool {
+        func own(_ object: CausalObject) -> Int { object.siblings.count { $0.dot.replica.member == me } }
+        return object.siblings.count > local.siblings.count || own(object) > max(limits.maxSiblings, own(local))
+    }
+}
