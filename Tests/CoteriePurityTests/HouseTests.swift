@@ -32,6 +32,13 @@ import Testing
         #expect(Rules.forbidden(in: try manifest()) == [])
     }
 
+    @Test(arguments: ["NodeBase", "Control", "Coordinator", "Repair"])
+    func onlyTheReplicaTouchesTheEngine(_ module: String) {
+        let files = tree.swiftFiles(under: "Sources/Coterie\(module)")
+        #expect(!files.isEmpty)
+        #expect(files.flatMap(Rules.engineUses(in:)) == [])
+    }
+
     @Test func everyFileIsTidy() {
         let folders = ["Sources", "Tests", "docs"].flatMap {
             tree.files(under: $0, ending: [".swift", ".md", ".proto", ".c", ".h"])
@@ -89,6 +96,16 @@ import Testing
     @Test func aForbiddenArrowIsFound() {
         let manifest = PackageManifest("module(\"Transport\", uses: [\"Wire\", \"Replication\"]),")
         #expect(Rules.forbidden(in: manifest) == ["CoterieTransport -> CoterieReplication"])
+    }
+
+    @Test(arguments: [("Repair", "Coordinator"), ("Replica", "Gateway"), ("RESP", "Replica")])
+    func anArrowBetweenSiblingsOrAcrossTheCoresEdgeIsFound(_ from: String, _ to: String) {
+        let manifest = PackageManifest("module(\"\(from)\", uses: [\"Wire\", \"\(to)\"]),")
+        #expect(Rules.forbidden(in: manifest) == ["Coterie\(from) -> Coterie\(to)"])
+    }
+
+    @Test func aUseOfTheEngineIsFound() {
+        #expect(Rules.engineUses(in: file("// A StorageEngine.\nlet engine: any StorageEngine\n")).map(\.line) == [2])
     }
 
     @Test func notesAndLongFilesAreFound() {

@@ -25,6 +25,17 @@ struct PackageManifest: Sendable {
         }
     }
 
+    /// The Swift modules that a target uses, without those that it also reaches through one of them.
+    func nearestDependencies(of target: String) -> Set<String> {
+        let direct = (arrows[target] ?? []).filter { $0.hasPrefix("Coterie") }
+        var indirect: Set<String> = []
+        var unvisited = Array(direct)
+        while let module = unvisited.popLast() {
+            for next in arrows[module] ?? [] where indirect.insert(next).inserted { unvisited.append(next) }
+        }
+        return direct.subtracting(indirect)
+    }
+
     private static func moduleName(_ name: String) -> String {
         name.hasPrefix("C_") ? String(name.dropFirst(2)) : "Coterie\(name)"
     }

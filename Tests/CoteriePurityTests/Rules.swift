@@ -12,11 +12,17 @@ struct Breach: Hashable, CustomStringConvertible {
 
 /// The rules.
 enum Rules {
+    /// The four machines of a node, their vocabulary and their router.
+    static let nodeModules = ["NodeBase", "Control", "Replica", "Coordinator", "Repair", "Replication"].map {
+        "Coterie\($0)"
+    }
+
     /// Modules without IO, clocks, randomness and Foundation.
-    static let pureModules = [
-        "Primitives", "Causality", "Types", "Laws", "Ring", "Membership", "Wire", "Storage", "Replication",
-        "ClientMachine", "Simulation", "History", "Latency", "Lab", "Protobuf",
-    ].map { "Coterie\($0)" }
+    static let pureModules =
+        [
+            "Primitives", "Protobuf", "Causality", "Types", "Laws", "Ring", "Membership", "Wire", "Storage",
+            "ClientMachine", "Simulation", "History", "Latency", "Lab",
+        ].map { "Coterie\($0)" } + nodeModules
 
     /// What a pure module may import besides our own modules: values and containers.
     private static let harmless: Set<String> = [
@@ -80,6 +86,15 @@ enum Rules {
         return found
     }
 
+    /// Lines that name a storage engine. In a node, only the replica may.
+    static func engineUses(in file: SourceFile) -> [Breach] {
+        file.code.enumerated().filter { _, line in
+            ["StorageEngine", "LogEngine", "MemoryEngine", "ObjectStore"].contains { contains($0, in: line) }
+        }.map {
+            Breach(path: file.path, line: $0.offset + 1, what: "only the replica touches the engine; use LocalStore")
+        }
+    }
+
     /// Imports that Package.swift does not declare.
     static func undeclared(in file: SourceFile, of target: String, by manifest: PackageManifest) -> [Breach] {
         guard let declared = manifest.arrows[target] else {
@@ -97,26 +112,18 @@ enum Rules {
     /// Arrows that the design forbids whatever Package.swift declares.
     static func forbidden(in manifest: PackageManifest) -> [String] {
         var found: [String] = []
+        let node = nodeModules + ["CoterieServer", "CoterieStorage"]
         let never: [(String, [String])] = [
-            (
-                "CoterieSimulation",
-                ["CoterieTransport", "CoterieServer", "CoterieHTTP", "CoterieClient", "CoterieFileDisk"]
-            ),
             ("CoterieServer", ["CoterieLab", "CoterieSimulation"]),
-            ("CoterieTransport", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
-            ("CoterieHTTP", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
-            ("CoterieGateway", ["CoterieReplication", "CoterieServer", "CoterieStorage"]),
-            ("CoterieRiak", ["CoterieHTTP"]),
+            ("CoterieTransport", node), ("CoterieGateway", node), ("CoterieHTTP", node), ("CoterieRESP", node),
+            ("CoterieRiak", node + ["CoterieHTTP"]),
+            ("CoterieCoordinator", ["CoterieRepair"]), ("CoterieRepair", ["CoterieCoordinator"]),
         ]
         for (from, targets) in never {
             for to in targets where manifest.arrows[from]?.contains(to) == true { found.append("\(from) -> \(to)") }
         }
-        let shells: Set<String> = [
-            "CoterieFileDisk", "CoterieTransport", "CoterieHTTP", "CoterieServer", "CoterieClient",
-            "CoterieCommandSupport",
-        ]
         for module in pureModules {
-            for to in (manifest.arrows[module] ?? []).intersection(shells).sorted() {
+            for to in (manifest.arrows[module] ?? []).subtracting(pureModules).subtracting(harmless).sorted() {
                 found.append("\(module) -> \(to)")
             }
         }
