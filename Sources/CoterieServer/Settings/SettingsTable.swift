@@ -197,7 +197,7 @@ public enum SettingsTable {
             "The cache of large collections read from other nodes; an uncached one is sent whole."),
         .count(
             "replication.foldedEntries", \.replication.foldedEntries, 1 ... 1 << 30,
-            "Counters, and maps with counters, are compacted at this many live entries."),
+            "Counters, maps with counters, max, min and hll are compacted at this many live entries."),
         .span(
             "replication.hedgeAfter", \.replication.hedgeAfter, .zero ... .seconds(60),
             "A read asks the remaining owners after this long without a quorum; 0s: it asks all at once."),
