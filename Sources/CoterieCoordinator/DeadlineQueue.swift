@@ -1,9 +1,9 @@
-// The deadlines of requests under way: a binary heap. Most requests end long before their deadline, so entries of
-// finished ones are dropped lazily, and all at once when they are the majority.
+// The deadlines of requests in progress, as a binary heap. Most requests finish long before their deadline. Their entries are dropped
+// lazily, or all at once when they are the majority.
 
 import CoteriePrimitives
 
-/// Instants with the request that each belongs to, the earliest first. Ties are broken by insertion.
+/// Deadlines with their request ids, the earliest first. Ties are broken by insertion order.
 struct DeadlineQueue {
     private struct Entry {
         let at: Instant
@@ -35,7 +35,7 @@ struct DeadlineQueue {
         return first.request
     }
 
-    /// The same, past those that are finished: when it returns nil, `earliest` is of one that is not. Amortised O(log n).
+    /// Also drops finished requests: after nil is returned, `earliest` belongs to a live request. Amortised O(log n).
     mutating func popDue(at now: Instant, isLive: (UInt64) -> Bool) -> UInt64? {
         while let first = heap.first, !isLive(first.request) { removeFirst() }
         return popDue(at: now)
@@ -49,7 +49,7 @@ struct DeadlineQueue {
         }
     }
 
-    /// Drops entries of finished requests, where there may be many. Amortised O(1) per insertion.
+    /// Drops the entries of finished requests if there are many. Amortised O(1) per insertion.
     mutating func prune(live: Int, isLive: (UInt64) -> Bool) {
         guard heap.count > 1024, heap.count > 3 * live else { return }
         heap.removeAll { !isLive($0.request) }

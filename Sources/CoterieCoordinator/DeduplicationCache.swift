@@ -1,9 +1,11 @@
-// What this owner answered to the writes that came to it with a request id: one client write gets one dot, whatever
-// is retried on the way (INV 5). Bounded in number and bytes; what falls out can no longer be retried here and its sender says `unknown`.
-// A client tells which of its requests it waits for no more: those fall out at once, while their answers are still in the processor's caches.
-// To know what has fallen out takes a number for each origin. An origin is forgotten once none of its requests is remembered, the
-// deadlines of all have passed, so that it repeats none, and more than `originLimit` are known. Only a copy that the network has held
-// back beyond all of that would be taken for a new request.
+// This owner's answers to writes that came with a request id. One client write gets one dot, whatever is retried (INV 5).
+//
+// The cache is bounded in entries and bytes. A retry of an evicted request is answered with `unknown`. A client says which requests it no
+// longer waits for, and those are evicted at once, while their answers are still in the CPU's caches.
+//
+// Recognising an evicted request takes one number for each origin (sender). An origin is forgotten when none of its requests is cached, all
+// its deadlines have passed, and more than `originLimit` origins are known. Only a copy that the network has delayed beyond all of that
+// would be taken for a new request.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -13,39 +15,39 @@ import DequeModule
 /// The latest requests by id.
 struct DeduplicationCache {
     enum Memory: Equatable {
-        /// Under way, in this slot.
+        /// The write is in progress, under this local request id.
         case underWay(UInt64)
         case answered(ClientReply)
-        /// It was answered with an object, for which there is no room any more.
+        /// The answer had an object, which was evicted for lack of room.
         case forgotten
     }
 
     private struct Entry {
-        /// In front, where `prefetchObject` looks for its answer.
+        /// The first field, so that `prefetchObject` finds the answer.
         var memory: Memory
         let id: RequestID
     }
 
     let limit: Int
-    /// A ring: who begins takes the place of the one that began `limit` requests before. In pieces, since a large array stops
-    /// the event loop each time that it grows. Nil: it has fallen out before.
+    /// A ring buffer: a new request replaces the one that began `limit` requests earlier. It is split into pieces because growing one large
+    /// array stalls the event loop. Nil marks an entry that was evicted early.
     private var pieces: [[Entry?]] = []
 
     private static let pieceCount = 256
 
     private var begun = 0
-    /// Where the next answer is looked for first: most come in the order of their requests.
+    /// Where to look first for the next request that finishes: most finish in the order of their arrival.
     private var behindAnswered = 0
     private var origins: [Origin] = []
     private var originIndexes: [UInt64: Int] = [:]
-    /// Places in `origins` that are free.
+    /// Free indexes of `origins`.
     private var vacancies: [Int] = []
-    /// All that are known, in the order in which they are considered for forgetting.
+    /// All known origins, in the order in which they are considered for forgetting.
     private var originQueue: Deque<UInt64> = []
     private let originLimit: Int
-    /// Of the last request. Mostly more of its origin follow, which is not hashed for them.
+    /// The last request's origin. More requests of that origin usually follow, and need no hash lookup.
     private var lastOrigin: (name: UInt64, index: Int)?
-    /// Those that were answered with an object, the oldest first, and how many more bytes they may take.
+    /// Requests whose answer has an object, the oldest first. `room` is how many more bytes such objects may take.
     private var objects: Deque<(id: RequestID, bytes: Int)> = []
     private var room: Int
 
@@ -59,7 +61,7 @@ struct DeduplicationCache {
     /// How many senders are known.
     var originCount: Int { originIndexes.count }
 
-    /// A request has come. If it is a write, its sender may repeat it until its deadline.
+    /// Records the deadline of a write, because its sender may retry until then.
     mutating func noteDeadline(of request: Request, at now: Instant, limits: Limits) {
         guard request.request.operation.isWrite else { return }
         if origin(of: request.id) == nil { forgetIdleOrigins(at: now) }
@@ -67,7 +69,7 @@ struct DeduplicationCache {
         origins[origin].deadline = max(origins[origin].deadline, now + min(request.timeLeft, limits.maxTimeout))
     }
 
-    /// Looks at a few for each new one, so that the table shrinks to its limit again after a burst.
+    /// Checks a few origins for each new one, so that the table shrinks to its limit again after a burst.
     private mutating func forgetIdleOrigins(at now: Instant) {
         for _ in 0 ..< 4 where originCount >= originLimit {
             guard let name = originQueue.popFirst(), let index = originIndexes[name] else { return }
@@ -82,7 +84,7 @@ struct DeduplicationCache {
         }
     }
 
-    /// Its place in `origins`, where it is added if it is new.
+    /// Returns the origin's index in `origins`, and adds the origin if it is new.
     private mutating func makeOrigin(of id: RequestID) -> Int {
         let known = origin(of: id)
         let index = known ?? vacancies.popLast() ?? origins.count
@@ -109,14 +111,14 @@ struct DeduplicationCache {
         place < min(begun, limit) && pieces[place / Self.pieceCount][place % Self.pieceCount]?.id == id
     }
 
-    /// Remembers a request that begins. Amortised O(1) where its origin's requests come nearly in order.
+    /// Records a request that begins. Amortised O(1) if its origin's requests arrive nearly in order.
     mutating func begin(_ id: RequestID, slot: UInt64) { remember(id, .underWay(slot)) }
 
     /// Remembers the answer of a request that was refused at once.
     mutating func remember(_ id: RequestID, _ reply: ClientReply) { remember(id, .answered(reply)) }
 
-    /// Remembers its answer, if the request itself still is remembered. A refusal too: whoever hears that nothing was
-    /// applied believes it, and a copy of the request that is still on its way must not be carried then.
+    /// Records the answer, unless the request was evicted. Refusals are recorded too: the sender believes that nothing was applied, so a
+    /// late copy of the request must not be applied either.
     mutating func finish(_ id: RequestID, with reply: ClientReply) {
         replace(id, by: .answered(reply))
         guard let bytes = reply.returnedBytes else { return }
@@ -128,7 +130,7 @@ struct DeduplicationCache {
         }
     }
 
-    /// Lets the requests of this one's origin fall out that have a lower sequence than `bound`. O(their number).
+    /// Evicts the requests of this id's origin whose sequence is below `bound`. O(evicted requests).
     mutating func forget(before bound: UInt64, of id: RequestID) {
         guard bound > 0, let origin = origin(of: id) else { return }
         while let (sequence, place) = origins[origin].first, sequence < bound {
@@ -153,12 +155,12 @@ struct DeduplicationCache {
         }
     }
 
-    /// The place for one more; who has it is forgotten.
+    /// Returns the ring's next index, and evicts the request that has it.
     private mutating func nextPlace(for id: RequestID) -> Int {
         let place = begun % limit
         let (piece, index) = (place / Self.pieceCount, place % Self.pieceCount)
         if begun >= limit {
-            // Those that go next have long left the processor's caches.
+            // The entries that are evicted next have long left the CPU's caches.
             pieces[piece].prefetch(element: index + 12)
             if let oldest = pieces[piece][index]?.id, let origin = origin(of: oldest) {
                 origins[origin].forget(oldest.sequence)
@@ -175,27 +177,27 @@ struct DeduplicationCache {
         return place
     }
 
-    /// Whether a request that is not remembered may have been carried and fallen out since: then it must not be carried
-    /// again. An origin counts its requests upwards, so what is above all that fell out has not been here.
+    /// Whether an uncached request may have been applied and evicted, so that it must not be applied again. An origin numbers its requests
+    /// upwards, so a sequence above all evicted ones is new.
     func mayHaveForgotten(_ id: RequestID) -> Bool {
         origin(of: id).flatMap { origins[$0].forgotten }.map { id.sequence <= $0 } ?? false
     }
 }
 
-/// Where the requests of one sender are in the ring. They come nearly in order, are answered soon and leave in order: so all
-/// happens at the ends of a sorted queue, which are in the processor's caches. A hash table's places are not.
+/// The ring indexes of one sender's requests. Requests arrive nearly in order, finish soon and are evicted in order. So a sorted queue is
+/// touched only at its ends, which stay in the CPU's caches; a hash table's buckets would not.
 private struct Origin {
     private var requests: Deque<(sequence: UInt64, place: Int)> = []
-    /// For how many the queue has had to have room.
+    /// The queue's peak length.
     private var most = 0
-    /// No higher sequence was ever here.
+    /// The highest sequence ever added.
     private var highest: UInt64 = 0
-    /// The highest sequence that fell out.
+    /// The highest sequence that was evicted.
     private(set) var forgotten: UInt64?
-    /// The latest of its writes' deadlines.
+    /// The latest deadline of the origin's writes.
     var deadline = Instant(nanoseconds: 0)
 
-    /// That with the lowest sequence.
+    /// The request with the lowest sequence.
     var first: (sequence: UInt64, place: Int)? { requests.first }
 
     func place(of sequence: UInt64) -> Int? {
@@ -204,7 +206,7 @@ private struct Origin {
         return index < requests.count && requests[index].sequence == sequence ? requests[index].place : nil
     }
 
-    /// One that is not there.
+    /// The sequence must not be in the queue.
     mutating func add(_ sequence: UInt64, at place: Int) {
         if sequence > highest {
             highest = sequence
@@ -215,18 +217,18 @@ private struct Origin {
         most = max(most, requests.count)
     }
 
-    /// One that is there.
+    /// The sequence must be in the queue.
     mutating func forget(_ sequence: UInt64) {
         if requests[0].sequence == sequence { requests.removeFirst() } else { requests.remove(at: index(of: sequence)) }
         forgotten = max(forgotten ?? 0, sequence)
     }
 
-    /// That which a burst has needed. Not while its client goes on: a pipeline fills it again at once.
+    /// Frees the capacity that a burst needed. `forget` does not do so, because an active pipeline would fill the queue again at once.
     mutating func giveRoomBack() {
         if 4 * requests.count < most { (requests, most) = (Deque(Array(requests)), requests.count) }
     }
 
-    /// Of the first that is not below the sequence. O(log of its distance from the end): exponential search.
+    /// The index of the first request at or above the sequence. Exponential search: O(log of its distance from the end).
     private func index(of sequence: UInt64) -> Int {
         var (end, step) = (requests.count, 1)
         while step <= end, requests[end - step].sequence >= sequence {
@@ -238,7 +240,7 @@ private struct Origin {
 }
 
 extension ClientReply {
-    /// The memory of the object that a write's answer brings along; nil where there is none.
+    /// The memory of the object in a write's answer; nil if the answer has none.
     fileprivate var returnedBytes: Int? {
         switch result {
         case .stored(_, nil), .object, .failed: nil

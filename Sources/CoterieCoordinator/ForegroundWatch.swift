@@ -1,36 +1,36 @@
-// Whether the requests of clients suffer, by their own latency: a quantile of a short window against what it is when all
-// is calm. (As congestion control by delay has it: TCP Vegas; LEDBAT, RFC 6817; Netflix's gradient limiter.)
+// Detects that clients' requests have become slow, by comparing a latency quantile of a short window with a baseline. Delay-based
+// congestion control works the same way (TCP Vegas; LEDBAT, RFC 6817; Netflix's gradient limiter).
 //
-// The calm latency follows lower ones at once and higher ones within minutes. So it is about the least of the last
-// minutes, and yet a workload that has become slower for good is calm again in the end.
+// The baseline, or *calm* latency, follows lower values at once and higher values within minutes. So it is about the minimum of the last
+// minutes, and a workload that stays slower becomes the new baseline.
 //
-// What must hold: it decides how fast background work goes, never whether, and nothing of safety.
+// What must hold: the verdict changes only the speed of background work. It never stops that work, and no safety property depends on it.
 
 import CoterieNodeBase
 import CoteriePrimitives
 
-/// The latency of the requests that a node carries, reads and writes apart.
+/// The latency of the reads and of the writes that a node coordinates.
 struct ForegroundWatch: Equatable {
-    /// A window is looked at when it is so old and has so many requests, or at last when it is so old.
+    /// A window ends after `window` if it has `requestsPerWindow` requests, and after `longestWindow` in any case.
     static let window = ForegroundVerdict.window
     static let requestsPerWindow = 32
     static let longestWindow = TimeSpan.seconds(1)
-    /// Of fewer requests of one kind in a window nothing is said.
+    /// Fewer requests of one kind give no verdict.
     static let leastRequests = 16
-    /// Which quantile of a window, in hundredths: what most requests see, without the rare pause of a disk.
+    /// The percentile that is compared. It ignores the rare pause of a disk.
     static let quantile = 90.0
-    /// Nobody minds so many microseconds more.
+    /// An increase of up to this many microseconds is never slow.
     static let unnoticed = 500
 
     /// One kind of request.
     struct Track: Equatable {
         fileprivate var histogram = LatencyHistogram()
-        /// Of the last window that told something, in microseconds.
+        /// The latency in the last window that gave a verdict, in microseconds.
         fileprivate(set) var latency: Int?
-        /// The calm one, in thousandths of a microsecond.
+        /// The baseline, in thousandths of a microsecond.
         fileprivate var calmThousandths: Int?
 
-        /// The calm latency in microseconds; nil: not known yet.
+        /// The baseline in microseconds; nil until it is known.
         var calm: Int? { calmThousandths.map { $0 / 1_000 } }
     }
 
@@ -42,15 +42,15 @@ struct ForegroundWatch: Equatable {
 
     init(slowPercent: Int) { self.slowPercent = slowPercent }
 
-    /// A request was answered, or given up, after so long.
+    /// Records the duration of a request that was answered or timed out.
     mutating func record(_ duration: TimeSpan, isWrite: Bool) {
         if isWrite { writes.histogram.record(duration) } else { reads.histogram.record(duration) }
     }
 
-    /// A request was refused because there are too many.
+    /// Records that a request was refused for overload.
     mutating func refused() { hasRefused = true }
 
-    /// Looks at the window if it is over: what it says, and how long it was. O(1) where it is not.
+    /// Returns the window's verdict and length if the window is over. O(1) otherwise.
     mutating func look(at now: Instant) -> (verdict: ForegroundVerdict, span: TimeSpan)? {
         guard let began else {
             self.began = now
@@ -67,7 +67,7 @@ struct ForegroundWatch: Equatable {
         return (verdicts.contains(.calm) ? .calm : .quiet, span)
     }
 
-    /// Of too few requests nothing is said yet: they count in the next window, unless that would be long ago.
+    /// Too few requests give no verdict. They carry over to the next window, unless this one has had the longest length.
     private static func judge(_ track: inout Track, _ span: TimeSpan, _ slowPercent: Int) -> ForegroundVerdict {
         let histogram = track.histogram
         guard histogram.count >= Self.leastRequests || (histogram.count > 0 && span >= Self.longestWindow) else {
@@ -82,7 +82,7 @@ struct ForegroundWatch: Equatable {
             track.calmThousandths = thousandths
             return .calm
         }
-        // A quarter of the way down; up so slowly that it takes minutes.
+        // The baseline falls by a quarter of the difference, and takes minutes to rise.
         let step = thousandths < calm ? (thousandths - calm) / 4 : (thousandths - calm) / 4_096
         track.calmThousandths = calm + step
         let most = max(calm / 1_000 * slowPercent / 100, calm / 1_000 + Self.unnoticed)

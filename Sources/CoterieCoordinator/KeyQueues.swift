@@ -11,10 +11,10 @@ import DequeModule
 struct KeyQueues {
     /// Where a request stands.
     enum Turn {
-        /// It holds no key, and waits for none.
+        /// The request holds no key, and waits for none.
         case free
         case holding
-        /// It is in a queue. `willHold`: its listener was told that later requests come after it.
+        /// The request is queued. `willHold`: its listener was told that later requests come after it.
         case waiting(willHold: Bool)
 
         var isWaiting: Bool { if case .waiting = self { true } else { false } }
@@ -27,7 +27,7 @@ struct KeyQueues {
 
     func isHeld(_ key: ObjectKey) -> Bool { !waiting.isEmpty && waiting[key] != nil }
 
-    /// Queues a request where its key is held. Else the request takes the key, if it is to hold one.
+    /// Queues a request if its key is held. Otherwise the request takes the key, if `holds` is true.
     mutating func join(_ key: ObjectKey, _ slot: UInt64, holds: Bool) -> Turn {
         if isHeld(key) {
             waiting[key]?.append(slot)
@@ -46,7 +46,7 @@ struct KeyQueues {
 
     mutating func takeReleased() -> [ObjectKey] { exchange(&released, with: []) }
 
-    /// The first request that waits for a released key; nil, and the key is free, where there is none.
+    /// Removes the first request that waits for a released key. If none waits, the key becomes free.
     mutating func next(for key: ObjectKey) -> UInt64? {
         guard let place = waiting.index(forKey: key) else { return nil }
         if let slot = waiting.values[place].popFirst() { return slot }

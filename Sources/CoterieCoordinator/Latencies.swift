@@ -1,5 +1,5 @@
-// How long requests took: a log-linear histogram (after HdrHistogram: Tene, 2013) with 16 steps to each doubling, so
-// that a percentile is off by at most one part in 16. Cheap enough to count every request.
+// Request latencies, in a log-linear histogram (after HdrHistogram: Tene, 2013). Each doubling has 16 buckets, so a percentile is off by at
+// most one part in 16. Recording is cheap enough for every request.
 
 import CoteriePrimitives
 import CoterieWire
@@ -9,10 +9,10 @@ public struct LatencyHistogram: Equatable, Sendable {
     private static let steps = 16
     private static let lastBucket = 40 * steps - 1
 
-    /// Up to the doubling of the longest.
+    /// Grows to the doubling that contains the longest duration.
     private var buckets: [Int] = []
     public private(set) var count = 0
-    /// The longest, in microseconds.
+    /// The longest duration, in microseconds.
     public private(set) var max = 0
 
     public init() {}
@@ -29,7 +29,7 @@ public struct LatencyHistogram: Equatable, Sendable {
         max = Swift.max(max, microseconds)
     }
 
-    /// The upper end of the bucket below which `percent` of all lie, in microseconds; 0 where nothing was recorded.
+    /// The upper end of the bucket that contains the percentile, in microseconds; 0 if nothing was recorded.
     public func percentile(_ percent: Double) -> Int {
         guard count > 0 else { return 0 }
         let wanted = Swift.max(1, Int((Double(count) * percent / 100).rounded(.up)))
@@ -70,7 +70,7 @@ public struct Latencies: Equatable, Sendable {
         }
     }
 
-    /// All by the names that `/stats` shows.
+    /// The histograms, with the names that `/stats` shows.
     public var named: [(name: String, histogram: LatencyHistogram)] {
         [("get", gets), ("put", puts), ("delete", deletes), ("update", updates)]
     }

@@ -1,19 +1,19 @@
-// How far a node is behind: by how much its own timers are late, what comes in has waited about as long.
+// Estimates how far a node is behind. Input has waited about as long as the node's own timers fire late.
 //
-// Requests carry how much patience is left when they are sent. What they wait in sockets and event loops before they are
-// looked at no end can see, and under overload it is most of the time: a node that serves what nobody waits for any
-// more does no useful work, and stays that way as long as as much comes in. (Metastable failures: Bronson et al., 2021.)
+// A request carries the time that it had left when it was sent. Neither end sees how long it then waits in sockets and event loops, which
+// under overload is most of its time. A node that serves expired requests does no useful work, and does not recover while the load lasts
+// (metastable failures: Bronson et al., 2021).
 
 import CoteriePrimitives
 
 /// The lateness of a node's timers.
 struct Lateness: Equatable {
-    /// What was measured holds for so long, or for as long as it was itself.
+    /// A measurement is valid for this long, or for the measured lateness if that is longer.
     private static let shelfLife = TimeSpan.milliseconds(250)
 
-    /// So soon a node that is behind measures anew.
+    /// A node that is behind measures again after this interval.
     static let lookAgain = TimeSpan.milliseconds(10)
-    /// Less than this is no reason to.
+    /// A node that is at most this late is not behind.
     private static let usual = TimeSpan.milliseconds(20)
 
     private var span = TimeSpan.zero
@@ -21,16 +21,16 @@ struct Lateness: Equatable {
 
     var isBehind: Bool { span > Self.usual }
 
-    /// A timer that was due at that instant has fired.
+    /// Records that a timer has fired.
     mutating func fired(due: Instant, at now: Instant) {
         span = max(.zero, now - due)
         measured = now
     }
 
-    /// Whether an answer may take so long with nothing wrong at the other end: it waits there, and here, perhaps for a whole tick more each.
+    /// Whether this node's load explains so long a wait for an answer. The message waits at both ends, perhaps for one more tick at each.
     func explains(waitSince asked: Instant, at now: Instant) -> Bool { now - asked < estimate(at: now) * 4 }
 
-    /// How long what comes in now has probably waited.
+    /// How long input that arrives now has probably waited.
     func estimate(at now: Instant) -> TimeSpan {
         guard let measured, now - measured <= max(Self.shelfLife, span) else { return .zero }
         return span

@@ -1,24 +1,24 @@
-// How long other owners take to answer, as this node lives it: what a prediction of staleness needs (Bailis et al.,
-// "Probabilistically Bounded Staleness", VLDB 2012). Clocks of two hosts are not compared: a way is half of a read's round trip.
+// The response times of other owners as this node observes them, for predicting staleness (Bailis et al., "Probabilistically Bounded
+// Staleness", VLDB 2012). Clocks of two hosts are not compared: a one-way delay is half of a read's round trip.
 //
-// Some answers are counted, in a table of fixed size for each peer, and old ones fade. Nothing here decides anything.
+// Answers are sampled into a fixed-size table for each peer, and old samples decay. No protocol decision depends on these figures.
 
 import CoterieNodeBase
 import CoteriePrimitives
 import CoterieRing
 
-/// Round trips to each peer, and the own acknowledgements of writes.
+/// Round-trip times to each peer, and the times of the local replica's acknowledgements.
 public struct MessageTimes: Equatable, Sendable {
     public enum Kind: Int, Hashable, Sendable, CaseIterable {
-        /// From asking for a key to the answer.
+        /// From a fetch to its reply.
         case read
-        /// From sending a write to its acknowledgement, which is behind an fsync where the policy says so.
+        /// From a store to its acknowledgement, including the fsync if the durability policy requires one.
         case write
     }
 
-    /// One of so many answers is counted, on average.
+    /// On average, one of this many answers is sampled.
     static let sampled = 4
-    /// A peer's counts are halved when there are so many.
+    /// A table's counts are halved when it has this many samples.
     static let remembered = 4_096
     /// Eight steps to each doubling, up to two minutes.
     private static let steps = 8
@@ -28,14 +28,14 @@ public struct MessageTimes: Equatable, Sendable {
     /// For each row a table for reads, then one for writes.
     private var counts: ContiguousArray<UInt16> = []
     private var totals: ContiguousArray<Int> = []
-    /// Which answers are counted follows no rhythm: peers answer in turn.
+    /// Sampling is pseudo-random. Peers answer in turn, so a fixed stride could miss a peer.
     private var draw: UInt64 = 0
 
     public init() {}
 
     public static func == (a: Self, b: Self) -> Bool { a.counts == b.counts && a.rows.keys == b.rows.keys }
 
-    /// O(log members), for one of four answers; for the others next to nothing.
+    /// O(log members) for a sampled answer, and O(1) for the others.
     @inline(__always)
     mutating func note(_ kind: Kind, by member: MemberNumber, after span: TimeSpan) {
         draw = draw &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
@@ -80,18 +80,17 @@ public struct MessageTimes: Equatable, Sendable {
         return (Double((bucket % steps + steps) << scale), Double(1 << scale))
     }
 
-    // MARK: What was found
+    // MARK: Results
 
-    /// Whoever was counted, ascending.
+    /// The members that have samples, ascending.
     public var members: [MemberNumber] { rows.keys }
 
-    /// How many answers are remembered.
+    /// The number of samples of these members.
     public func count(_ kind: Kind, of members: [MemberNumber]) -> Int {
         members.reduce(0) { $0 + (rows[$1].map { totals[$0 * Kind.allCases.count + kind.rawValue] } ?? 0) }
     }
 
-    /// So many latencies that stand for all that are remembered of these members, in milliseconds, the least first; none where
-    /// nothing is.
+    /// `number` evenly spaced quantiles of these members' samples, in milliseconds and ascending; empty without samples.
     public func quantiles(_ kind: Kind, of members: [MemberNumber], _ number: Int = 200) -> [Double] {
         var sums = [Int](repeating: 0, count: Self.buckets)
         for member in members {

@@ -1,5 +1,5 @@
-// The quorum accumulators: pure counting of answers, in the heart of each request (after riak_kv_get_core and
-// riak_kv_put_core). Success counts acknowledgements of the right class, never who was reachable beforehand (INV 16).
+// Counts the answers to one request (after riak_kv_get_core and riak_kv_put_core). Success depends on acknowledgements of the right class,
+// never on who was reachable beforehand (INV 16).
 
 import CoterieRing
 import CoterieWire
@@ -8,7 +8,7 @@ import CoterieWire
 enum Verdict: Equatable {
     case waiting
     case enough
-    /// It can no longer be met, whoever else answers.
+    /// The quorum cannot be met, whoever else answers.
     case failed
 }
 
@@ -20,9 +20,9 @@ struct ReadQuorum: Equatable {
     private(set) var found = 0
     private(set) var notFound = 0
     private(set) var failed = 0
-    /// Of those found: what fallbacks keep.
+    /// The part of `found` that came from fallbacks.
     private(set) var fallbacks = 0
-    /// Of the answers that count: those of primaries, and those of distinct members (each member answers once).
+    /// The part of `met` that came from owners. Each member answers once, so `met` also counts distinct members.
     private(set) var primary = 0
     private var primariesLeft: Int
     private var fallbacksLeft = 0
@@ -34,14 +34,14 @@ struct ReadQuorum: Equatable {
         primariesLeft = asked.n
     }
 
-    /// A fallback is asked too.
+    /// Records that one more fallback is asked.
     mutating func expectFallback() { fallbacksLeft += 1 }
 
     /// Answers that count towards r.
     var met: Int { found + (notfoundOK ? notFound : 0) }
     private var outstanding: Int { primariesLeft + fallbacksLeft }
 
-    /// A fallback that has nothing says nothing: it is neither a not-found nor a failure.
+    /// A fallback without a hint counts as neither "not found" nor a failure.
     mutating func add(_ answer: Responder.Answer, role: Responder.Role) -> Verdict {
         switch role {
         case .primary:
@@ -66,7 +66,7 @@ struct ReadQuorum: Equatable {
     var verdict: Verdict {
         if met >= asked.quorum, primary >= asked.primary, met >= asked.nodeConfirms { return .enough }
         if !notfoundOK, found == 0 {
-            // Not found is only believed when nobody is left who might have it, or by a majority under basic_quorum.
+            // "Not found" is believed only when no replica is left that might have the key, or from a majority under basic_quorum.
             if basicQuorum, notFound > asked.n / 2 { return .enough }
             if outstanding == 0 { return notFound >= asked.quorum ? .enough : .failed }
         }
@@ -82,11 +82,11 @@ struct ReadQuorum: Equatable {
 /// Counts the acknowledgements of a write.
 struct WriteQuorum: Equatable {
     let asked: AskedQuorum
-    /// Whether dw was asked for as such: then only owners count towards it. Where it follows w, whatever counts there does.
+    /// Whether dw was set explicitly, so that only owners count towards it. If dw follows w, fallbacks count too.
     let durableOwnersOnly: Bool
-    /// Stores that have acknowledged: owners, and fallbacks with their hints.
+    /// Acknowledgements of owners and fallbacks.
     private(set) var stored = 0
-    /// Of these, those that have fsynced.
+    /// The part of `stored` that was fsynced.
     private(set) var durable = 0
     private(set) var primary = 0
     private var durablePrimary = 0
@@ -99,7 +99,7 @@ struct WriteQuorum: Equatable {
         primariesLeft = asked.n
     }
 
-    /// A fallback is sent the write too, for an owner that cannot be reached.
+    /// Records that one more fallback is sent the write, for an unreachable owner.
     mutating func expectFallback() { fallbacksLeft += 1 }
 
     private var outstanding: Int { primariesLeft + fallbacksLeft }
@@ -120,7 +120,7 @@ struct WriteQuorum: Equatable {
         return verdict
     }
 
-    /// What an owner has answered counts as a failure after all.
+    /// Turns an owner's earlier acknowledgement into a failure.
     mutating func withdraw(_ answer: Responder.Answer) {
         guard answer == .stored || answer == .durable else { return }
         stored -= 1
@@ -130,7 +130,7 @@ struct WriteQuorum: Equatable {
         durablePrimary -= 1
     }
 
-    /// Of the fsynced copies those that count towards dw.
+    /// The fsynced copies that count towards dw.
     private var durableCounted: Int { durableOwnersOnly ? durablePrimary : durable }
 
     var verdict: Verdict {
@@ -148,7 +148,7 @@ struct WriteQuorum: Equatable {
         return .waiting
     }
 
-    /// What a write's failure says: the first quorum that was not met, as Riak words it.
+    /// The first quorum that was not met, in Riak's wording.
     var shortfall: String {
         if stored < asked.quorum { return "W-value unsatisfied: \(stored)/\(asked.quorum)" }
         if primary < asked.primary { return "PW-value unsatisfied: \(primary)/\(asked.primary)" }
@@ -158,7 +158,7 @@ struct WriteQuorum: Equatable {
 }
 
 extension ReadQuorum {
-    /// What a read's failure says: the first quorum that was not met, as Riak words it.
+    /// The first quorum that was not met, in Riak's wording.
     var shortfall: String {
         if met < asked.quorum { return "R-value unsatisfied: \(met)/\(asked.quorum)" }
         if primary < asked.primary { return "PR-value unsatisfied: \(primary)/\(asked.primary)" }

@@ -10,9 +10,9 @@ struct ResolvedOptions: Equatable {
     var asked: AskedQuorum
     var notfoundOK: Bool
     var basicQuorum: Bool
-    /// Whether fallbacks may stand in for owners that cannot be reached.
+    /// Whether fallbacks may replace unreachable owners.
     var sloppy: Bool
-    /// Whether dw was asked for, by the request or its bucket: then only owners count towards it.
+    /// Whether the request or its bucket sets dw, so that only owners count towards it.
     var durableOwnersOnly = false
     var returnBody: Bool
     var head: Bool
@@ -40,7 +40,7 @@ struct ResolvedOptions: Equatable {
         let confirms = try number(
             "node_confirms", options.nodeConfirms.map { .count($0) } ?? properties.nodeConfirms ?? .count(0), 0, n)
         if case .delete = request.operation {
-            // Riak's clients give them along; a read before the delete is always one of a majority.
+            // Riak's clients send r and pr with a delete. They are only validated: the read before a delete always asks a majority.
             _ = try number("r", options.r ?? .quorum, 1, n)
             _ = try number("pr", options.pr ?? .count(0), 0, n)
         }
@@ -64,8 +64,8 @@ struct ResolvedOptions: Equatable {
             timeout: min(timeout, options.timeLimit ?? timeout))
     }
 
-    /// The quorums of a read that precedes a write (a condition, or a delete without context). What such a write decides
-    /// is decided by a majority of the owners: fallbacks know a part only.
+    /// The quorums of the read before a write that has a condition, or a delete without a context. A majority of the owners decides,
+    /// because fallbacks hold only part of the object.
     func readBefore() -> ResolvedOptions {
         var read = self
         read.asked = AskedQuorum(n: asked.n, quorum: asked.n / 2 + 1)

@@ -1,9 +1,9 @@
-// A node that is no owner has no replica for a delta to build on. What it has read last does instead (QuorumReads.swift).
+// A coordinator that is no owner has no replica on which a delta could build. It uses the result of its last read instead (`QuorumReads`).
 
 import CoterieCausality
 import CoteriePrimitives
 
-/// Large objects of other nodes, as they were read here lately.
+/// Recently read large objects of keys that this node does not own.
 struct LastReads {
     struct State {
         var object: CausalObject
@@ -13,10 +13,10 @@ struct LastReads {
     private var states: [ObjectKey: (state: State, bytes: Int, isDue: Bool)] = [:]
     private var bytes = 0
 
-    /// An object that came whole holds on to the buffer of a socket; it is not copied, since it may never be read again.
+    /// An object that arrived whole retains a socket's buffer. The object is not copied, because it may never be read again.
     private static let bytesBeside = 256 << 10
 
-    /// In pages, where it has a labelling, and so it is kept from now on. Nil for the first read in a tick.
+    /// The kept state, which is split into pages if its type has a labelling. Nil for the key's first read after each `tick`.
     mutating func state(of key: ObjectKey, pagedBy labelling: (any Labelling.Type)?) -> State? {
         guard !states.isEmpty, let place = states.index(forKey: key) else { return nil }
         if exchange(&states.values[place].isDue, with: false) { return nil }
@@ -24,13 +24,13 @@ struct LastReads {
         return states.values[place].state
     }
 
-    /// Of anti-entropy. What nobody has asked for since the last one is forgotten.
+    /// The anti-entropy tick. Drops the objects that were not read since the previous one.
     mutating func tick() {
         states = states.compactMapValues { $0.isDue ? nil : ($0.state, $0.bytes, true) }
         bytes = states.values.reduce(0) { $0 + $1.bytes }
     }
 
-    /// In the place of what was kept, as far as all have no more than `limit` bytes; nil forgets it.
+    /// Replaces the key's state, if the total then stays within `limit` bytes. Nil drops the state.
     mutating func keep(_ state: State?, of key: ObjectKey, limit: Int) {
         if !states.isEmpty { bytes -= states.removeValue(forKey: key)?.bytes ?? 0 }
         guard let state else { return }
@@ -40,7 +40,7 @@ struct LastReads {
         bytes += size
     }
 
-    /// The same where an earlier state is kept. What is new is copied out of its message.
+    /// Like `keep`, for a key that has an earlier state. Only the new entries are copied out of their message.
     mutating func advance(to later: State, of key: ObjectKey, limit: Int) {
         guard case (var state, _, isDue: false)? = states[key], state.digest != later.digest,
             let patch = later.object.patch(since: state.object)

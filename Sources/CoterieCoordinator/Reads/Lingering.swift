@@ -1,9 +1,9 @@
-// Reads that are answered, and stay for late answers to repair stale replicas. Nobody waits for them, so while an owner is silent only
-// a limit keeps them few.
+// An answered read *lingers* for late answers, so that stale replicas are repaired. No client waits for such reads, so only a limit bounds
+// them while an owner is silent.
 
 import CoterieNodeBase
 
-/// How many they are, and how much their objects take.
+/// The number of lingering reads, and the memory of their objects.
 struct Lingering {
     private(set) var count = 0
     private var bytes = 0

@@ -1,7 +1,7 @@
-// One quorum read, from the first answer to the last: what is merged, when it is decided, and which replicas turned
-// out to be stale. Late answers feed the repair too (INV 27). Owners may be left out until they are needed.
+// One quorum read: it merges the answers, decides the read, and finds the stale replicas. Late answers count for the repair too (INV 27).
+// Owners may be left out until they are needed.
 //
-// States: undecided → decided → complete (every replica answered, failed, or ran out of time).
+// States: undecided → decided → complete (every replica has answered, failed or timed out).
 
 import CoterieCausality
 import CoterieNodeBase
@@ -16,12 +16,12 @@ enum ReplicaAnswer: Equatable {
     case projection(CausalObject)
     /// See `CausalObject.merge(delta:)`.
     case delta(ByteBuffer)
-    /// It holds what the coordinator's own replica holds.
+    /// The replica holds the object whose digest it was sent.
     case same
     case absent
     case failed(ErrorCode)
 
-    /// Whether it tells what a store holds.
+    /// Whether the answer tells what a store holds.
     var isOfAStore: Bool { if case .failed = self { false } else { true } }
 }
 
@@ -38,20 +38,20 @@ extension ReplicaAnswer {
     }
 }
 
-/// The machine of one read. A class, as one of a write: it is changed in place with each answer.
+/// The state of one read. It is a class because each answer changes it in place.
 final class ReadMachine {
-    /// How one replica stands.
+    /// What is known of one owner's replica.
     enum Standing: Equatable {
-        /// It was not asked, and may be.
+        /// The owner has not been asked yet.
         case leftOut
         case waiting
-        /// It holds an object with this digest; 0 stands for none.
+        /// The replica holds an object with this digest; 0 stands for none.
         case holds(UInt64)
-        /// It holds an object, of which it has told a projection.
+        /// The replica holds an object, and has sent a projection of it.
         case projects
-        /// It says that it holds none: repaired if others have the object.
+        /// The replica holds no object. It is repaired if another replica has one.
         case lacks
-        /// It holds a record that cannot be read: a lost replica of this key, not an empty one.
+        /// The replica's record is unreadable. The key is lost there, not absent.
         case corrupt
         case failed
     }
@@ -64,44 +64,44 @@ final class ReadMachine {
     private(set) var responders: [Responder] = []
     /// The digest that replicas answer `same` to.
     var ownDigest: UInt64? { if case .holds(let digest) = ownStanding { digest } else { nil } }
-    /// How a replica stands that answers `same`. Before the own one has told an object, that is a fault of the peer's.
+    /// What the answer `same` means. If the coordinator has no object to compare, that answer is the peer's fault.
     private var ownStanding = Standing.failed
-    /// What replicas may answer with instead of the whole (QuorumReads.swift).
+    /// The projection that replicas may send instead of the whole object (`QuorumReads`).
     let projection: Projection?
-    /// Whether one has: then `merged` is a projection too.
+    /// Whether a replica has sent a projection, so that `merged` is a projection too.
     private(set) var isProjected = false
     /// Whether a replica has answered with a delta.
     private(set) var hasDelta = false
-    /// Whether `merged` began as what was read last (QuorumReads.swift).
+    /// Whether `merged` began as the result of the last read (`LastReads`).
     private(set) var buildsOnLastRead = false
-    /// The entries of that state's context which no answer has covered yet.
+    /// The entries of the last read's context that no answer has covered yet.
     private var unconfirmed: [Dot] = []
-    /// Whether two answers were unlike, in all that was known of both.
+    /// Whether two answers differed in the parts that both contained.
     private var answersDiffer = false
-    /// Whether only the whole objects can tell what their merge comes to.
+    /// Whether the projections cannot be merged without the whole objects.
     private var isInconclusive = false
-    /// The oldest round in which any of the answers left a store: that of what is merged.
+    /// The round of `merged`: the oldest in which any answer left its store.
     private(set) var round = UInt64.max
-    /// What the clocks of those that answered have handled of the floor.
+    /// The part of the floor that the answering replicas' clocks have handled.
     private var handled = VersionVector()
     private(set) var isDecided = false
-    /// How many were asked and have not answered.
+    /// How many replicas were asked and have not answered.
     private(set) var waiting: Int
     /// How many owners were not asked.
     private(set) var leftOut = 0
-    /// How many were away, or have gone, until fallbacks are asked for those.
+    /// How many owners are away and have no fallback asked in their place yet.
     var missing = 0
-    /// The budget had no hedge for it when it was late.
+    /// The read was late while the hedging budget was used up.
     var isHedgePutOff = false
     /// Owners that were asked later than the others.
     private(set) var askedLate: [MemberNumber] = []
-    /// How many lost records this node knew of when it asked the others.
+    /// How many lost records this node knew of when the read began.
     var lossesBefore: UInt64 = 0
     /// Whether another owner has answered that has never lost a record of the group.
     var hasIntactOwner = false
     private var confirmations = 0
     private var firstError: ErrorCode?
-    /// Who may stand in for an owner, in order; empty where only owners may.
+    /// The available fallbacks, in order; empty for a strict quorum.
     private let fallbacks: [MemberNumber]
     private var nextFallback = 0
     /// Fallbacks that were asked and have not answered.
@@ -117,13 +117,13 @@ final class ReadMachine {
         responders.reserveCapacity(owners.count)
     }
 
-    /// Before anybody is asked, by a coordinator that is no owner.
+    /// Starts from the last read's result. A coordinator that is no owner calls this before it asks anybody.
     func build(on last: LastReads.State) {
         (merged, mergedDigest, ownStanding) = (last.object, last.digest, .holds(last.digest))
         (buildsOnLastRead, unconfirmed) = (true, Array(last.object.context.lastDots))
     }
 
-    /// Whether the coordinator's own replica has the object, or may have it, if it has one at all: else all others are needed.
+    /// Whether owners may be left out. If the local replica lacks the object or has failed, all other owners are needed.
     var canLeaveOut: Bool {
         standings.allSatisfy {
             switch $0 {
@@ -133,7 +133,7 @@ final class ReadMachine {
         }
     }
 
-    /// Does without an owner for now. Returns false where that was so already.
+    /// Leaves an owner out for now. Returns false if the read was not waiting for that owner.
     func leaveOut(_ member: MemberNumber) -> Bool {
         guard let index = owners.firstIndex(of: member), standings[index] == .waiting else { return false }
         standings[index] = .leftOut
@@ -141,7 +141,7 @@ final class ReadMachine {
         return true
     }
 
-    /// Those that were left out are asked now.
+    /// Marks the owners that were left out as asked, and returns them.
     func askLeftOut() -> [MemberNumber] {
         for index in owners.indices where standings[index] == .leftOut {
             standings[index] = .waiting
@@ -151,20 +151,20 @@ final class ReadMachine {
         return askedLate
     }
 
-    /// Whether those that were left out are needed: all others have answered, and that does not decide the read, or shows
-    /// that some replica is stale.
+    /// Whether the owners that were left out are needed: all others have answered, and the read is undecided, empty or shows a stale
+    /// replica.
     var needsLeftOut: Bool {
         guard leftOut > 0, waiting == 0 else { return false }
         return !isDecided || merged.isEmpty || standings.contains { !isSettled($0) }
     }
 
-    /// Whether projections, or what was read last, do not do: they tell no answer, or some replica has nothing of the key.
+    /// Whether projections or the last read do not suffice: they give no answer, or some replica has nothing of the key.
     var needsWhole: Bool {
         guard isProjected || buildsOnLastRead else { return false }
         return someHaveNothing || !isDecided && (isInconclusive || quorum.verdict == .enough && !unconfirmed.isEmpty)
     }
 
-    /// Whether a large object was read, in which replicas may differ by no more than what is on its way.
+    /// Whether the read was of a large object, whose replicas may differ only by writes in flight.
     var mayPutOffRepair: Bool { hasDelta && isDecided && !someHaveNothing }
 
     private var someHaveNothing: Bool { standings.contains { $0 == .lacks || $0 == .corrupt } }
@@ -172,7 +172,7 @@ final class ReadMachine {
     /// Whether projections have decided the read, and shown that some replica is behind.
     var wantsWholeToRepair: Bool { isProjected && answersDiffer && isDecided }
 
-    /// Whether it holds what was merged, or was not asked.
+    /// Whether the replica holds the merged object, or was not asked.
     private func isSettled(_ standing: Standing) -> Bool {
         switch standing {
         case .holds(let digest): digest == mergedDigest || isProjected
@@ -181,7 +181,7 @@ final class ReadMachine {
         }
     }
 
-    /// Takes the coordinator's own replica's answer before the others are asked.
+    /// Takes the local replica's answer, before the other owners are asked.
     @discardableResult
     func own(
         _ answer: ReplicaAnswer, digest: UInt64? = nil, round: UInt64, handled: VersionVector, of member: MemberNumber,
@@ -196,26 +196,26 @@ final class ReadMachine {
         return verdict
     }
 
-    /// Whether each entry of a floor is covered by what was merged, or was handled by one that answered: then it was
+    /// Whether each entry of the floor is covered by `merged`, or was handled by an answering replica. An entry that is only handled was
     /// deleted, and its tombstone is gone.
     func meets(_ floor: VersionVector) -> Bool {
         merged.context.descends(floor)
             || floor.lastDots.allSatisfy { merged.context.covers($0) || handled.covers($0) }
     }
 
-    /// Takes an answer. A second one of the same replica changes nothing, nor does one that comes too late.
+    /// Takes an answer. A replica's second answer changes nothing, and neither does an answer after `giveUp`.
     ///
     /// - Parameters:
-    ///   - digest: of its object, where that is known.
-    ///   - round: in which it left its store.
-    ///   - handled: what the store's clock has handled of the floor.
+    ///   - digest: the object's digest, if it is known.
+    ///   - round: the round in which the answer left its store.
+    ///   - handled: the part of the floor that the replica's clock has handled.
     @discardableResult
     func add(
         _ answer: ReplicaAnswer, digest: UInt64? = nil, round: UInt64 = .max, handled: VersionVector = VersionVector(),
         from member: MemberNumber, rule: TypeRule
     ) -> Verdict {
         guard isWaiting(for: member) else { return quorum.verdict }
-        // A fault of the peer's, and it might be stored.
+        // A projection that was not asked for is the peer's fault. It is rejected, because it might be stored.
         if projection == nil, case .projection = answer { return add(.failed(.badRequest), from: member, rule: rule) }
         waiting -= 1
         if answer.isOfAStore {
@@ -255,14 +255,14 @@ final class ReadMachine {
         return quorum.add(counted, role: .primary)
     }
 
-    /// Takes a fallback's answer. What it keeps counts; that it keeps nothing says nothing.
+    /// Takes a fallback's answer. A hint counts, but its absence does not.
     private func add(
         _ answer: ReplicaAnswer, fromFallback member: MemberNumber, rule: TypeRule
     ) -> Verdict {
         if let index = asked.firstIndex(of: member) { asked.remove(at: index) }
         switch answer {
         case .object(var object) where !object.isEmpty:
-            // Hints are kept as they came.
+            // Hints are stored without being settled.
             rule.settle(&object)
             merge(object, object.digest, rule: rule)
         case .projection(var part):
@@ -274,7 +274,7 @@ final class ReadMachine {
         return quorum.add(.value, role: .fallback)
     }
 
-    /// The next fallback that can be asked; nil where there is none.
+    /// Picks the next fallback that can be asked, and waits for it; nil if none is left.
     func nextFallback(where canBeAsked: (MemberNumber) -> Bool) -> MemberNumber? {
         while nextFallback < fallbacks.count {
             let member = fallbacks[nextFallback]
@@ -288,7 +288,7 @@ final class ReadMachine {
         return nil
     }
 
-    /// The coordinator is a fallback itself, and looks at what it keeps.
+    /// Whether the coordinator, as a fallback, reads its own hints.
     private(set) var hasAskedItself = false
 
     func askItself(_ member: MemberNumber) {
@@ -298,10 +298,10 @@ final class ReadMachine {
         quorum.expectFallback()
     }
 
-    /// From here on answers only feed the repair.
+    /// Later answers count only for the repair.
     func decide() { isDecided = true }
 
-    /// Gives up on those that have not answered.
+    /// Stops waiting for the replicas that have not answered.
     func giveUp() {
         for index in standings.indices where standings[index] == .waiting { standings[index] = .failed }
         asked = []
@@ -313,9 +313,10 @@ final class ReadMachine {
         owners.firstIndex(of: member).map { standings[$0] == .waiting } ?? asked.contains(member)
     }
 
-    /// The replicas whose answer lacks something of the merged object. Never one that is ahead: `merged` includes it. Nor
-    /// two whose records are lost: each would read all owners to restore its own, fail on the other, and repair that.
-    /// None where `merged` is a projection, or builds on the last read.
+    /// The replicas that lack part of the merged object. A replica that is ahead is never stale, because `merged` includes its object.
+    ///
+    /// Two replicas with lost records are left out: each would read all owners to restore its record, fail on the other, and repair that
+    /// one. The list is empty if `merged` is a projection, or builds on the last read.
     var stale: [MemberNumber] {
         guard !merged.isEmpty, !isProjected, !buildsOnLastRead else { return [] }
         return owners.indices.compactMap { index in
@@ -328,8 +329,8 @@ final class ReadMachine {
         }
     }
 
-    /// Whether every owner but this one has said what it holds: then `merged` is all that a lost replica can get back, and
-    /// whatever it had acknowledged with another owner is in it.
+    /// Whether every other owner has said what it holds. Then `merged` is all that a lost replica can get back, and includes every write
+    /// that it had acknowledged together with another owner.
     func isComplete(but member: MemberNumber) -> Bool {
         owners.indices.allSatisfy { index in
             switch standings[index] {
@@ -339,7 +340,7 @@ final class ReadMachine {
         }
     }
 
-    /// Owners that have not told what they hold, nor that they have lost it.
+    /// Owners that have reported neither their object nor its loss.
     var silent: [MemberNumber] {
         owners.indices.filter { [.leftOut, .waiting, .failed].contains(standings[$0]) }.map { owners[$0] }
     }
@@ -378,7 +379,7 @@ final class ReadMachine {
         }
     }
 
-    /// Gives the digest of the replica's object; nil where the peer is at fault.
+    /// Returns the digest of the replica's object; nil if the delta is invalid.
     private func merge(delta: ByteBuffer, rule: TypeRule) -> UInt64? {
         var both = merged
         guard projection == nil, let (digest, context) = try? both.merge(delta: delta) else { return nil }
@@ -392,7 +393,7 @@ final class ReadMachine {
         if !unconfirmed.isEmpty { unconfirmed.removeAll(where: context.covers) }
     }
 
-    /// Takes the merge with an answer that has differed.
+    /// Takes the result of merging an answer that differed.
     private func settle(_ both: consuming CausalObject, rule: TypeRule) {
         rule.settle(&both)
         mergedDigest = both.digest(near: merged, whoseDigestIs: mergedDigest)

@@ -1,4 +1,4 @@
-// Whether a condition holds for what a quorum read found, and what to say where it does not.
+// Checks a write's condition against the result of a quorum read.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -6,7 +6,7 @@ import CoterieTypes
 import CoterieWire
 
 extension Condition {
-    /// Nil where it holds; else why not.
+    /// Why the condition fails; nil if it holds.
     func unmet(by found: CausalObject) -> Failure? {
         let vtags = found.siblings.map { vtag(of: $0.dot) }
         switch self {
@@ -19,7 +19,7 @@ extension Condition {
             return found.context == context
                 ? nil : refusal(.modified, "modified: the object's context is another one now")
         case .anyVtag(let wanted):
-            // Who names only some of the siblings has not seen the others, and would replace them.
+            // A client that names only some siblings has not seen the others, and would replace them.
             let isMet = !vtags.isEmpty && vtags.allSatisfy(wanted.contains)
             return isMet || (vtags.count > 1 && wanted.contains(vtag(ofContext: found.context)))
                 ? nil
@@ -44,8 +44,8 @@ extension Condition {
         Failure(.preconditionFailed, message, unmet: unmet)
     }
 
-    /// Whether a write that brings no context replaces what it was compared with: a condition on a value that is
-    /// there says which value is meant.
+    /// Whether a write without a context replaces the value that it was compared with. A condition on an existing value identifies that
+    /// value.
     var replaces: Bool {
         switch self {
         case .present, .anyVtag, .unmodified: true

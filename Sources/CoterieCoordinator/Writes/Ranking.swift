@@ -13,7 +13,7 @@ struct Ranking {
         case unasked
         /// The other owners are asked for their contexts. Can transition to: `answered`, `mustRead`, `byClock`.
         case asking
-        /// A majority has told its contexts. Can transition to: `mustRead` (the own object lacks some of them).
+        /// A majority has sent its contexts. Can transition to: `mustRead` (the local object lacks some of them).
         case answered
         /// The objects of a majority are to be read. Can transition to: `read`, `byClock`.
         case mustRead
@@ -24,11 +24,11 @@ struct Ranking {
     }
 
     var stage = Stage.unasked
-    /// What the own object has to cover before the write is minted.
+    /// What the local object must cover before the write is minted.
     private(set) var required = VersionVector()
     /// One bit for each owner that has answered, by its place in the preference list.
     private var answered: UInt32 = 0
-    /// Until when missing events of a large object are waited for, since they are probably on their way.
+    /// Until when the write waits for missing events of a large object, which are probably on their way.
     var awaitsEventsUntil: Instant?
 
     var isRanked: Bool { stage == .answered || stage == .read }

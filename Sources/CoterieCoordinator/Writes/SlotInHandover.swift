@@ -1,11 +1,11 @@
-// A slot that is being handed over counts when its owner and its successor both have a write (INV 18): so a quorum that was
-// acknowledged before, during or after the handover meets every later one, and no more than W slots are ever needed.
+// A slot in handover counts when its owner and its successor both have a write (INV 18). So a quorum from before, during or after the
+// handover overlaps every later one, and no write needs more than W slots.
 
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 
-/// The slot of a request's group that is under way, and what one of the two has answered.
+/// The slot of a request's group that is in handover, with the first answer of its owner or successor.
 struct SlotInHandover: Equatable {
     /// The owner's place in the preference list.
     let place: Int
@@ -17,7 +17,7 @@ struct SlotInHandover: Equatable {
         self.successor = successor
     }
 
-    /// The slot's answer; nil while the other one's is missing. One that has failed decides it at once.
+    /// Returns the slot's answer; nil until both nodes have answered. One failure decides at once.
     mutating func add(_ answer: Responder.Answer, from member: MemberNumber) -> Responder.Answer? {
         if answer == .failed { return .failed }
         guard let first else {
@@ -37,7 +37,7 @@ struct SlotInHandover: Equatable {
 }
 
 extension Layout {
-    /// The slot of a group that is under way; nil for most. O(1) without one.
+    /// The group's slot in handover, if it has one. O(1) if it has none.
     func slotInHandover(of group: Group, owners: [MemberNumber]) -> SlotInHandover? {
         guard let move = handover(in: group),
             let place = owners.firstIndex(of: owner(of: group.partition, slot: move.slot))

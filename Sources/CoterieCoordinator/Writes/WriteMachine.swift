@@ -1,45 +1,45 @@
-// One write at the node that minted its dot: applied here, on its way to the owners, counting acknowledgements. For an
-// owner that cannot be reached a fallback stands in, which keeps the write for it as a hint.
+// One write at the node that minted its dot. The write is applied locally and sent to the owners, and their acknowledgements are counted. A
+// fallback keeps the write as a hint for an unreachable owner.
 //
-// An acknowledgement exists only behind a completed barrier, here and at every other owner; this machine only counts.
+// Every acknowledgement, also the local one, follows a completed barrier. This type only counts.
 
 import CoterieCausality
 import CoteriePrimitives
 import CoterieWire
 
-/// The machine of one write. A class: it is changed in place with each answer.
+/// The state of one write. It is a class because each answer changes it in place.
 final class WriteMachine {
     let owners: [MemberNumber]
-    /// What the write made of this owner's object.
+    /// The local object after the write.
     let object: CausalObject
-    /// The event that the write is; nil of an update that was applied before.
+    /// The write's event; nil for an update that was already applied.
     let event: Store.Event?
-    /// In which round the object left the store.
+    /// The round in which the object left the store.
     let round: UInt64
 
     /// The event's dots.
     var run: DotRun? { event?.run }
-    /// What the write's client had seen before it.
+    /// The context that the client sent.
     private let observed: VersionVector
     private(set) var quorum: WriteQuorum
     private(set) var responders: [Responder] = []
-    /// One bit for each of the owners.
+    /// One bit for each owner that has answered.
     private var answered: UInt32 = 0
     /// Whether the coordinator has lost the record that it wrote.
     private(set) var hasLostOwnCopy = false
-    /// Whether it has had a quorum before, which did not count (QuorumWrites.swift).
+    /// Whether an earlier quorum was reached, which did not count (`QuorumWrites`).
     var isAskedAgain = false
     /// See `PreferredReplicas`.
     var countedOn: UInt32 = 0
     private(set) var underWay: SlotInHandover?
-    /// Who may stand in for an owner, in order; empty where only owners may.
+    /// The available fallbacks, in order; empty for a strict quorum.
     private let fallbacks: [MemberNumber]
     private var nextFallback = 0
     private(set) var standIns: [StandIn] = []
-    /// The owners whose hint is put off, one bit each (HintPacing.swift).
+    /// One bit for each owner whose hint is put off (`HintPacing`).
     private var putOff: UInt32 = 0
 
-    /// A fallback that has the write for an owner.
+    /// A fallback that is sent the write for an owner.
     struct StandIn: Equatable {
         let member: MemberNumber
         let target: MemberNumber
@@ -61,13 +61,13 @@ final class WriteMachine {
         responders.reserveCapacity(owners.count)
     }
 
-    /// Whose slot it is, whether the member owns it or takes it over.
+    /// The index of the slot that the member owns or takes over.
     private func place(of member: MemberNumber) -> Int? {
         if let underWay, underWay.successor == member { return underWay.place }
         return owners.firstIndex(of: member)
     }
 
-    /// Takes an acknowledgement or a refusal; a second one of the same member changes nothing.
+    /// Takes an acknowledgement or a refusal. A member's second answer changes nothing.
     @discardableResult
     func add(_ answer: Responder.Answer, from member: MemberNumber) -> Verdict {
         if let index = place(of: member) {
@@ -89,8 +89,7 @@ final class WriteMachine {
         return quorum.add(answer, role: .fallback)
     }
 
-    /// The coordinator has lost the record: its slot has failed, whatever it has acknowledged or is about to. The next answer
-    /// brings the verdict.
+    /// The coordinator has lost the record, so its slot has failed, whatever it acknowledges. The next answer brings the verdict.
     func ownCopyIsLost(by coordinator: MemberNumber) {
         hasLostOwnCopy = true
         guard let place = place(of: coordinator) else { return }
@@ -102,7 +101,7 @@ final class WriteMachine {
         responders[index].answer = .failed
     }
 
-    /// The next fallback that can be asked to stand in for this owner; nil where there is none.
+    /// Assigns the next fallback that can be asked to this owner; nil if none is left.
     func standIn(for target: MemberNumber, where canBeAsked: (MemberNumber) -> Bool) -> MemberNumber? {
         while nextFallback < fallbacks.count {
             let member = fallbacks[nextFallback]
@@ -114,7 +113,7 @@ final class WriteMachine {
         return nil
     }
 
-    /// This member stands in for the owner.
+    /// Records that this member is the owner's fallback.
     func standIn(_ member: MemberNumber, for target: MemberNumber) {
         precondition(!standIns.contains { $0.member == member }, "\(member) stands in for an owner already")
         standIns.append(StandIn(member: member, target: target))
@@ -126,18 +125,18 @@ final class WriteMachine {
 
     func putOffHint(at place: Int) { putOff |= 1 << place }
 
-    /// The owners whose hint was put off, and is so no longer.
+    /// Returns the owners whose hint was put off, and clears those marks.
     func takePutOff() -> [MemberNumber] {
         defer { putOff = 0 }
         return owners.indices.filter { putOff & 1 << $0 != 0 }.map { owners[$0] }
     }
 
-    /// For which owner this fallback stands in; whose slot this successor takes over.
+    /// The owner of the slot that this member holds, takes over or is a fallback for.
     func target(of member: MemberNumber) -> MemberNumber? {
         place(of: member).map { owners[$0] } ?? standIns.first { $0.member == member }?.target
     }
 
-    /// Owners that have not answered and for which nobody stands in.
+    /// Owners that have not answered and have no fallback.
     var uncovered: [MemberNumber] {
         owners.indices.compactMap { index in
             let owner = owners[index]
@@ -145,9 +144,11 @@ final class WriteMachine {
         }
     }
 
-    /// What the client may send back with its next write. Everything that the object's context covers was replaced, but
-    /// for the live siblings; of those the client has seen only its own, and what it said to have seen. A version vector cannot leave out one event
-    /// below another of the same replica: then this write is left out with it, and not the other way round.
+    /// The context for the client's next write. It covers all that was replaced. Of the live siblings it covers only this write, and what
+    /// the client's own context covered.
+    ///
+    /// A version vector cannot skip an event below another of the same replica. In that case this write is left out too, so that no unseen
+    /// sibling is covered.
     var contextForClient: VersionVector {
         if object.siblings.count <= 1, !object.siblings.anySatisfy({ run?.contains($0.dot) != true }) {
             return object.context.merged(with: observed)

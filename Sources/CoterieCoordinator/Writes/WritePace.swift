@@ -1,25 +1,25 @@
-// Whether writes may count on a replica, another member's or the own one (PreferredReplicas.swift).
+// Decides whether writes may count on a replica, remote or local (`PreferredReplicas`).
 
 import CoteriePrimitives
 
 /// How a replica has kept up with the writes that counted on it.
 struct WritePace: Equatable {
-    /// A write that takes so long was held up by whom it had counted on.
+    /// A write that takes this long was delayed by the replicas that it counted on and that have not answered.
     private static let usualWrite = TimeSpan.milliseconds(10)
-    /// One write that was held up weighs as much as so many that were not.
+    /// One delayed write weighs as much as this many prompt ones.
     private static let weight = 20
     private static let mostHeldUp = 5 * weight
     private static let patience = TimeSpan.seconds(10)
 
-    /// Grows with each write that it held up, shrinks with the others; and until when none counts on it.
+    /// A score that rises with each delayed write and falls with the others. No write counts on the replica until `slowUntil`.
     private var writesHeldUp = 0
     private var slowUntil: Instant?
-    /// When the last write ended that was counted as held up, and the last that was counted at all.
+    /// When the last delayed write ended, and when the last write was scored at all.
     private var heldUpUntil = Instant(nanoseconds: 0)
     private var lookedAt = Instant(nanoseconds: 0)
 
-    /// A write that had counted on it has its quorum. Of writes side by side one is looked at: one pause holds up all that are under way,
-    /// and says no more of a member for that.
+    /// Scores a write that counted on the replica and has reached its quorum. Of concurrent writes only one is scored, because a single
+    /// pause delays all of them.
     mutating func wasCountedOn(from asked: Instant, to now: Instant, hasAnswered: Bool) {
         guard !hasAnswered, now - asked >= Self.usualWrite else {
             guard writesHeldUp > 0, now - lookedAt >= Self.usualWrite else { return }
@@ -35,9 +35,9 @@ struct WritePace: Equatable {
         writesHeldUp = Self.mostHeldUp / 2
     }
 
-    /// It has refused a write, for its disk is full perhaps: the next ones would be refused, too.
+    /// The replica has refused a write. Its disk may be full, so it would refuse the next writes too.
     mutating func hasRefused(at now: Instant) { slowUntil = now + Self.patience }
 
-    /// Whether writes may count on it.
+    /// Whether writes may count on the replica.
     func isQuick(at now: Instant) -> Bool { slowUntil.map { $0 <= now } ?? true }
 }

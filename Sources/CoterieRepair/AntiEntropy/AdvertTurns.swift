@@ -1,7 +1,7 @@
-// A busy owner advertises one stripe after the other between its ticks, which then tell nothing. All groups at once take a millisecond
-// of it, and one of each other owner: that was about half of the slowest hundredth of writes.
+// A busy owner advertises its stripes in turn between ticks, and the ticks then advertise nothing. Advertising all groups at once takes a
+// millisecond at every owner, which caused about half of the slowest 1 % of writes.
 //
-// What must hold: **no stripe goes untold for longer than from one tick to the next.** Others rely on that (`ReplicationLag`).
+// What must hold: **every stripe is advertised at least once in a tick interval.** Other owners rely on that (`ReplicationLag`).
 
 import CoteriePrimitives
 import CoterieReplica
@@ -10,19 +10,19 @@ import CoterieReplica
 struct AdvertTurns {
     /// Durable events for which turns were taken, times the number of stripes.
     private var counted: UInt64 = 0
-    /// Of the last turn, or when all stripes were told at once.
+    /// The time of the last turn, or of the last advert of all stripes.
     private var last = Instant(nanoseconds: 0)
-    /// Since all were told at once.
+    /// Turns since the last advert of all stripes.
     private var taken = 0
-    /// By stripe.
+    /// The time of each stripe's last turn.
     private var lastTurns = [Instant?](repeating: nil, count: Stripes.count)
 
-    /// With fewer since the last turn an owner is not busy.
+    /// An owner with fewer events since the last turn is not busy.
     static let leastEvents = 64
-    /// More than stripes, so that all have had theirs before an interval is over.
+    /// More than there are stripes, so that each stripe has its turn within an interval.
     private static let turnsInInterval: Int64 = 10
 
-    /// Those whose turn has come now that so many events are durable. Each has one after `events`, or sooner.
+    /// Returns the stripes that are due, given the count of durable events. Each stripe is due after at most `events` events.
     mutating func take(durable: UInt64, eachAfter events: Int, interval: TimeSpan, at now: Instant) -> Stripes {
         let new = Int(durable * UInt64(Stripes.count) - counted)
         var turns = new / events
@@ -42,7 +42,7 @@ struct AdvertTurns {
         return due
     }
 
-    /// Until when it can wait that all are told, since each has had its turn. Nil: they are told now.
+    /// Until when the advert of all stripes can wait, because each stripe has had its turn. Nil: advertise all now.
     mutating func respite(durable: UInt64, interval: TimeSpan, at now: Instant) -> Instant? {
         if taken >= Stripes.count, let oldest = lastTurns[taken % Stripes.count], now < oldest + interval {
             return oldest + interval

@@ -1,4 +1,4 @@
-// How anti-entropy stands at a node, for its status: what is missing, between whom, and since when.
+// The anti-entropy part of a node's status: what is missing, between whom, and since when.
 
 import CoterieCausality
 import CoterieControl
@@ -7,43 +7,42 @@ import CoteriePrimitives
 import CoterieReplica
 import CoterieRing
 
-/// How anti-entropy stands at a node.
+/// The state of anti-entropy at a node.
 public struct ExchangeStatus: Equatable, Sendable {
     /// Handled events that some other owner may lack.
     public var indexedEvents = 0
-    /// Events that other owners have told of and this one lacks, each owner's counted on its own.
+    /// Events that other owners have advertised and this node lacks, summed over those owners.
     public var lackedEvents = 0
-    /// Groups in which it lacks any.
+    /// Groups in which this node lacks events.
     public var lackingGroups = 0
     public var pullsUnderWay = 0
-    /// With whom, in order of their numbers: the members that own a group with this one.
+    /// The members that share a group with this node, by ascending number.
     public var peers: [PeerExchange] = []
-    /// In which groups this node lacks something, the most first; at most `ExchangeStatus.maxMissing`.
+    /// The groups in which this node lacks events, the worst first; at most `ExchangeStatus.maxMissing`.
     public var missing: [MissingEvents] = []
-    /// How long ago this node last had all that the others had told, the one of whom this is the longest ago counting;
-    /// nil: not yet in this incarnation.
+    /// The largest `inSyncAgo` of all peers; nil if this incarnation has never been in sync with one of them.
     public var inSyncAgo: TimeSpan?
 
     public static let maxMissing = 64
 }
 
-/// How a node stands to one other owner.
+/// The state of anti-entropy with one other owner.
 public struct PeerExchange: Equatable, Sendable {
     public var member: MemberNumber
     /// How many groups both own.
     public var groups = 0
-    /// Events that it has told of and this node lacks.
+    /// Events that the peer has advertised and this node lacks.
     public var lackedHere = 0
-    /// Events that this node has durably and that it had not when it last told what it has: some may be on their way.
-    /// Where it has told nothing yet: those that some owner may lack.
+    /// Events that are durable here and not in the peer's last advert; some may be on their way. Without an advert: all events that some
+    /// owner may lack.
     public var lackedThere = 0
-    /// How long ago this node last had all that it had told, and saw it alive; nil: not yet in this incarnation.
+    /// How long ago this node last had all that the live peer had advertised; nil if it never has in this incarnation.
     public var inSyncAgo: TimeSpan?
-    /// For how long this node has lacked something that it has.
+    /// For how long this node has lacked something that the peer has.
     public var lackingFor: TimeSpan?
 }
 
-/// What this node lacks in one group of what one other owner has told of.
+/// What this node lacks of one owner's advert for one group.
 public struct MissingEvents: Equatable, Sendable {
     public var group: Group
     public var member: MemberNumber
@@ -56,7 +55,7 @@ struct SyncWatch {
     private(set) var inSync: [MemberNumber: Instant] = [:]
     /// Since when this node has lacked something that this member has.
     private(set) var lacking: [MemberNumber: Instant] = [:]
-    /// Members that were well at the last tick. A member that has just come has not advertised everything yet.
+    /// Members that were well at the last tick. A member that has just connected has not advertised everything yet.
     private var there: Set<MemberNumber> = []
 
     mutating func look(at members: [(member: MemberNumber, isThere: Bool)], lacked: Set<MemberNumber>, _ now: Instant) {
@@ -76,7 +75,7 @@ extension ExchangeStatus {
             let (known, before) = (part.clocks[group], missing.count)
             indexedEvents += known.index.count
             for member in part.view.otherOwners(of: group) {
-                // Of a member that has advertised nothing, all that is indexed may be lacking.
+                // A member that has advertised nothing may lack every indexed event.
                 let heard = known.heard[member]?.clock
                 let here = heard.map { known.clock.missing(from: $0).count } ?? 0
                 var peer = peers[member, default: PeerExchange(member: member)]

@@ -1,4 +1,4 @@
-// The end of anti-entropy that has more: it looks up what the asker lacks, and answers in bounded batches.
+// The sending side of anti-entropy: it looks up what the asker lacks, and answers in bounded batches.
 
 import CoterieCausality
 import CoterieControl
@@ -14,7 +14,7 @@ import NIOCore
 struct OfferInProgress {
     let pull: Pull
     let asker: MemberNumber
-    /// When the first object was read.
+    /// The round in which the first object was read.
     let round: UInt64
     /// What is left to look up, the next key first.
     var keys: ArraySlice<(key: ObjectKey, dots: [Dot])>
@@ -38,7 +38,7 @@ final class OfferSource: RepairPart {
         self.questions = questions
     }
 
-    /// - Parameter hasWaited: the budget has admitted it after a wait.
+    /// - Parameter hasWaited: the budget has admitted the pull after a wait.
     func receive(_ pull: Pull, from member: MemberNumber, hasWaited: Bool = false, _ now: Now, _ effects: inout Effects)
     {
         if pull.epoch != layout.epoch {
@@ -73,7 +73,7 @@ final class OfferSource: RepairPart {
             }
         }
         let isCut = found == Self.dotsPerOffer
-        // A successor has not all that its clock names. The owners have.
+        // A successor does not have all that its clock names, so only an owner reports forgotten events.
         return OfferInProgress(
             pull: pull, asker: member, round: view.rounds.current, keys: keys[...], isCut: isCut,
             isForgotten: !isCut && view.owns(pull.group) && lacking.count > found)
@@ -106,7 +106,7 @@ final class OfferSource: RepairPart {
         if add(result, to: &progress, &effects) { collect(progress, &effects) }
     }
 
-    /// Takes one record. False if the offer ends with it.
+    /// Adds one record. Returns false if the offer was refused instead.
     private func add(_ result: ReadResult, to progress: inout OfferInProgress, _ effects: inout Effects) -> Bool {
         guard let (key, dots) = progress.keys.popFirst() else { return true }
         context.budget.spend(.exchange, bytes: result.size)

@@ -1,42 +1,41 @@
-// One budget for all background work of a node: what it may cost a second, cut while the foreground suffers.
+// One rate limit for all background work of a node. The rate is cut while clients' requests are slow.
 //
 // What must hold:
-//   - The rate is never above what was set, and never below its floor: background work always goes on, so a cluster under
-//     endless load converges too. Each kind begins something within a bounded time (`BudgetShares`).
-//   - While requests of clients are slow by their own measure the rate is halved with each window, down to the floor; it
-//     grows back by steps when they are calm (additive increase, multiplicative decrease).
-//   - Beside requests nobody begins at full speed: what was not used is not kept, and from there the rate doubles with each
-//     calm window until requests are slow for the first time (slow start, RFC 5681; RFC 7661). Without requests it is full.
-//   - Nothing of safety depends on it: whatever waits for it is taken up later, or found by anti-entropy.
+//   - The rate stays between its floor and its setting, so a cluster under endless load converges too. Each kind of work gets a turn within
+//     a bounded time (`BudgetShares`).
+//   - Each slow window halves the rate, and each calm window adds a step (additive increase, multiplicative decrease).
+//   - Under load, an unused rate decays. It then doubles with each calm window until requests are slow (slow start, RFC 5681; RFC 7661).
+//     Without requests the rate is full.
+//   - No safety property depends on the budget. Work that waits is resumed later, or found by anti-entropy.
 
 import CoterieNodeBase
 import CoteriePrimitives
 
-/// Who may do how much background work now. Deterministic: whole numbers and the monotonic clock.
+/// How much background work of each kind may run now. It uses only integers and the monotonic clock, so it is deterministic.
 struct BackgroundBudget: Equatable {
     /// What one kind has done since the start.
     struct Used: Equatable {
         var operations = 0
         var bytes = 0
-        /// How often it was told to wait.
+        /// How often the kind had to wait.
         var waits = 0
     }
 
-    /// The full rate, in its own unit.
+    /// The full rate, in the unit of `rate`.
     static let full: Int64 = 1_000
-    /// A tenth of a second without complaint gives back so much of it.
+    /// What each calm tenth of a second adds to the rate.
     private static let growth: Int64 = 25
-    /// What is left of a rate that is not used.
+    /// The level to which an unused rate decays.
     private static let beginning: Int64 = 50
 
     private(set) var settings: BackgroundSettings
-    /// Thousandths of what was set.
+    /// The present rate, in thousandths of the setting.
     private(set) var rate = full
-    /// Since when it is less than all because requests were slow.
+    /// Since when the rate has been reduced for slow requests.
     private(set) var yieldingSince: Instant?
     /// Requests have not been slow since the rate began to grow.
     private var isProbing = true
-    /// Something had to wait since the last look.
+    /// Some work has had to wait since the last verdict.
     private var isWanted = false
     private(set) var used = [Used](repeating: Used(), count: BackgroundKind.allCases.count)
     private var shares: BudgetShares
@@ -48,7 +47,7 @@ struct BackgroundBudget: Equatable {
         shares = BudgetShares(most: settings.burst.nanoseconds)
     }
 
-    /// An operator sets another rate. What is owed was counted at the old one, where that was low in minutes: it is let go.
+    /// Sets another rate. Debts are cancelled: counted at a low rate, they could last for minutes.
     mutating func change(to rate: BackgroundRate, at now: Instant) {
         earn(until: now)
         shares.letDebtsGo()
@@ -83,7 +82,7 @@ struct BackgroundBudget: Equatable {
         return false
     }
 
-    /// Whether the kind may begin something now; one that may not waits, which is counted.
+    /// Whether the kind may begin work now. A refusal counts as a wait.
     mutating func admits(_ kind: BackgroundKind, at now: Instant) -> Bool {
         earn(until: now)
         if shares.hasCredit(kind) { return true }
@@ -92,15 +91,15 @@ struct BackgroundBudget: Equatable {
         return false
     }
 
-    /// Whether what has begun may go on: as of the last time that anything was asked.
+    /// Whether work in progress may continue. No new credit is earned for this check.
     func hasCredit(_ kind: BackgroundKind) -> Bool { shares.hasCredit(kind) }
 
-    /// How long it takes at least until the kind may begin something, at the present rate.
+    /// The least time until the kind may begin work, at the present rate.
     func pause(before kind: BackgroundKind) -> TimeSpan {
         TimeSpan(nanoseconds: min(shares.lacking(kind), Self.longest) * Self.full / rate)
     }
 
-    /// A record was read, or sent, for this.
+    /// Charges the kind for one record that was read or sent.
     mutating func spend(_ kind: BackgroundKind, bytes: Int) {
         used[kind.rawValue].operations += 1
         used[kind.rawValue].bytes += bytes
@@ -110,7 +109,7 @@ struct BackgroundBudget: Equatable {
         shares.spend(kind, max(1, operation, transfer))
     }
 
-    /// Of little time nothing is earned yet, so that no share is rounded away.
+    /// Very short spans are not credited yet, so that no share is rounded away.
     private mutating func earn(until now: Instant) {
         let since = now - (earnedUntil ?? now)
         if earnedUntil == nil { earnedUntil = now }
@@ -120,6 +119,6 @@ struct BackgroundBudget: Equatable {
         shares.earn(earned, upTo: max(BackgroundKind.wholeWeight, settings.burst.nanoseconds * rate / Self.full))
     }
 
-    /// More than this is not saved up by any settings, and does not overflow.
+    /// An hour: no setting saves up more credit, and the arithmetic does not overflow.
     private static let longest: Int64 = 3_600_000_000_000
 }

@@ -1,21 +1,21 @@
-// What shares the budget for background work.
+// The kinds of work that share the background budget.
 
-/// A kind of background work, in the order in which what waits goes on.
+/// A kind of background work. Waiting work resumes in this order.
 public enum BackgroundKind: Int, Hashable, Sendable, CaseIterable {
-    /// Hints sent to owners that are there again.
+    /// Delivering hints to owners that are back.
     case hints
-    /// Replicas that a read found stale.
+    /// Read repairs.
     case repairs
-    /// What other owners lack and ask for: anti-entropy.
+    /// Anti-entropy: answering other owners' pulls.
     case exchange
-    /// Whole groups for replicas that are rebuilt.
+    /// Sending whole groups, for rebuilds and handovers.
     case refill
-    /// Tombstones, and keys that have ended, which are looked for and removed.
+    /// Finding and removing tombstones and expired keys.
     case reclaim
-    /// Ranges that are read and compared.
+    /// Reading and comparing ranges.
     case scrub
 
-    /// How much of the budget is its own where all kinds want more than there is, of `wholeWeight`.
+    /// The kind's reserved share of the budget, out of `wholeWeight`.
     var weight: Int64 {
         switch self {
         case .hints, .repairs, .exchange: 4

@@ -1,12 +1,13 @@
-// What other members ask for and the budget has no room for yet: it waits here, in order, and is taken up by a timer.
-// Bounded: a member's newer question about a group takes the place of its older one, whose answer nobody waits for; of
-// comparisons it makes one at a time.
+// Other members' questions that wait for the background budget, in order. A timer resumes them.
+//
+// The queue is bounded. A member's newer question about a group replaces its older one, whose answer nobody awaits. A member has only one
+// comparison in the queue.
 
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 
-/// A question whose answer takes reading.
+/// A question that is answered by reading records.
 enum BackgroundQuestion {
     case pull(Pull)
     case scan(Scan)
@@ -30,8 +31,8 @@ enum BackgroundQuestion {
 }
 
 extension BackgroundQuestion {
-    /// Asked again while the older one waited. Whoever gave that up has forgotten which objects it wanted whole: else each answer
-    /// would offer them by their digests alone, for ever.
+    /// Merges a repeated pull with the one that it replaces. The asker has forgotten which objects it wanted whole. Without that list,
+    /// every answer would offer those objects only by their digests.
     fileprivate func instead(of older: BackgroundQuestion) -> BackgroundQuestion {
         guard case .pull(var pull) = self, case .pull(let older) = older, pull.wanted.isEmpty else { return self }
         pull.wanted = older.wanted
@@ -53,10 +54,10 @@ struct BackgroundQueue {
 
     func count(_ kind: BackgroundKind) -> Int { entries[kind.rawValue].count }
 
-    /// Since when the first of this kind waits.
+    /// Since when the oldest question of this kind has waited.
     func since(_ kind: BackgroundKind) -> Instant? { entries[kind.rawValue].first?.since }
 
-    /// At the end, or in the place of an older question. O(what waits).
+    /// Appends the question, or replaces the member's older one. O(waiting questions).
     mutating func add(_ question: BackgroundQuestion, from member: MemberNumber, at now: Instant) {
         let kind = question.kind.rawValue
         let place = entries[kind].firstIndex { entry in
@@ -73,7 +74,7 @@ struct BackgroundQueue {
         entries[kind.rawValue].isEmpty ? nil : entries[kind.rawValue].removeFirst()
     }
 
-    /// The member is gone: nobody waits for its answers.
+    /// Drops the questions of a member that has disconnected.
     mutating func forget(_ member: MemberNumber) {
         for kind in entries.indices { entries[kind].removeAll { $0.member == member } }
     }

@@ -1,29 +1,28 @@
-// What a node says of its background work: how fast it may go, why no faster, what has used it, what waits.
+// The background part of a node's status: the rate, why it is reduced, what has used it, and what waits.
 
 import CoteriePrimitives
 
 /// The budget for background work as it is now.
 public struct BackgroundStatus: Equatable, Sendable {
-    /// One kind of it, since the node's start.
+    /// One kind of work, since the node's start.
     public struct Kind: Equatable, Sendable {
         public var kind: BackgroundKind
         public var operations: Int
         public var bytes: Int
-        /// How often it was told to wait.
+        /// How often the kind had to wait.
         public var waits: Int
-        /// Questions of others that wait now, and for how long the first.
+        /// Other members' questions that wait now. `waitingFor` is the age of the oldest.
         public var waiting: Int
         public var waitingFor: TimeSpan?
     }
 
-    /// The rate now, in hundredths of what was set.
+    /// The present rate, as a percentage of the setting.
     public var percent: Int
     public var operationsPerSecond: Int
     public var bytesPerSecond: Int
-    /// For how long it has yielded to the foreground; nil: it does not.
+    /// For how long the rate has been reduced for slow requests; nil if it is not.
     public var yieldingFor: TimeSpan?
-    /// What the foreground takes, and what it takes when it is calm, in microseconds (nine of ten requests take no longer);
-    /// nil: not known.
+    /// The present and baseline 90th percentile of requests, in microseconds; nil until known.
     public var reads: (now: Int?, calm: Int?)
     public var writes: (now: Int?, calm: Int?)
     public var kinds: [Kind]

@@ -1,26 +1,24 @@
-// A token bucket that is shared by kinds of work: each has a share of its own, and what one leaves unused is anybody's
-// (a hierarchical token bucket, as Linux's htb, in two levels).
+// A two-level hierarchical token bucket, like Linux's htb. Each kind of work has its own share, and any kind may use what another leaves.
 //
 // What must hold:
-//   - No more is spent in the long run than was earned: whoever spends beyond what is there owes it, and begins nothing
-//     before it is paid back.
-//   - A kind that wants work begins some within a bounded time, whatever the others do: nobody else spends its share.
-//   - One kind alone has all of it.
+//   - In the long run no more is spent than was earned. A kind that overspends begins nothing until it has repaid the debt.
+//   - Each kind can begin work within a bounded time, because no other kind spends its share.
+//   - A kind that runs alone gets the whole rate.
 
 /// What each kind may spend, in nanoseconds of work at the full rate.
 struct BudgetShares: Equatable {
-    /// By kind; below zero where it owes.
+    /// Each kind's credit; negative for a debt.
     private(set) var own: [Int64]
-    /// Anybody's.
+    /// Credit that any kind may spend.
     private(set) var common: Int64 = 0
 
-    /// Begins with what may be saved up.
+    /// Starts with full shares.
     init(most: Int64) {
         precondition(most >= BackgroundKind.wholeWeight, "\(most) ns cannot be shared")
         own = BackgroundKind.allCases.map { most * $0.weight / BackgroundKind.wholeWeight }
     }
 
-    /// Shares out what was earned. So much is saved up at most: by all kinds together on their own, and once more in common.
+    /// Distributes earned credit. The kinds' own shares together are capped at `most`, and so is the common credit.
     mutating func earn(_ amount: Int64, upTo most: Int64) {
         precondition(amount >= 0, "\(amount) ns are earned")
         var left = amount
@@ -30,7 +28,7 @@ struct BudgetShares: Equatable {
             own[kind.rawValue] += kept
             left -= kept
         }
-        // What nobody has a share of pays debts first.
+        // The surplus repays debts first.
         for kind in own.indices where own[kind] < 0 {
             let paid = min(left, -own[kind])
             own[kind] += paid
@@ -39,16 +37,16 @@ struct BudgetShares: Equatable {
         common = min(most, common + left)
     }
 
-    /// Nobody owes anything any more.
+    /// Cancels all debts.
     mutating func letDebtsGo() { own = own.map { max(0, $0) } }
 
-    /// Whether the kind may begin something, whatever that will cost.
+    /// Whether the kind may begin work, whatever that work will cost.
     func hasCredit(_ kind: BackgroundKind) -> Bool { own[kind.rawValue] + common > 0 }
 
-    /// How much must be earned at least before it may; 0: it may now.
+    /// The least credit that must be earned before the kind may begin work; 0 if it may now.
     func lacking(_ kind: BackgroundKind) -> Int64 { max(0, 1 - own[kind.rawValue] - common) }
 
-    /// Pays from the kind's own share, then from what is anybody's; the rest is owed.
+    /// Pays from the kind's own share, then from the common credit. The rest becomes a debt.
     mutating func spend(_ kind: BackgroundKind, _ cost: Int64) {
         let first = min(max(0, own[kind.rawValue]), cost)
         let second = min(common, cost - first)

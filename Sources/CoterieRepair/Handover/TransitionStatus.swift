@@ -1,5 +1,5 @@
-// Where the present version of the layout stands, as one member knows it: whether the next one may be decided, what is
-// missing for it, and how far this node's own part is (INV 31).
+// The progress of the present layout version, as one member knows it: whether the next version may be decided, what that waits for, and how
+// far this node's own moves are (INV 31).
 
 import CoterieControl
 import CoterieNodeBase
@@ -12,17 +12,17 @@ import CoterieWire
 /// The transition of the present layout.
 public struct TransitionStatus: Equatable, Sendable {
     public var epoch = Epoch(0)
-    /// Moves that are under way, ascending: those whose successor has everything, recorded by its owner, and the others.
+    /// The version's moves, ascending. A move is complete when its owner has recorded that the successor has everything.
     public var complete: [SlotMove] = []
     public var incomplete: [SlotMove] = []
     /// Moves that begin with a later version.
     public var later = 0
-    /// Members that lost a slot with this version and may not have learnt it, ascending. No version may follow before they
-    /// have; until then the slots' new owners acknowledge nothing.
+    /// Members that lost a slot with this version and may not have learnt it, ascending. Until they have, no version may follow, and the
+    /// slots' new owners acknowledge nothing.
     public var unfenced: [MemberNumber] = []
     /// Slots that this node takes over, ascending.
     public var takeovers: [TakeoverStatus] = []
-    /// Keys of partitions that this node has lost, which it still has to remove.
+    /// Keys of former partitions that this node still has to remove.
     public var leftovers = 0
 
     /// Whether another version may follow at all.
@@ -34,19 +34,19 @@ public struct TransitionStatus: Equatable, Sendable {
     public init() {}
 }
 
-/// One slot on its way to this node.
+/// One slot that is moving to this node.
 public struct TakeoverStatus: Equatable, Sendable {
     public var move: SlotMove
-    /// Its owner; where that is lost for good, the partition's other owners.
+    /// The slot's owner, or the partition's other owners if that one is lost.
     public var sources: [MemberNumber]
-    /// Keys that have come, and that the sources have, as far as they have told.
+    /// `keys` have arrived, out of the `of` keys that the sources have reported.
     public var keys: Int
     public var of: Int
     public var bytes: Int
     public var isDone: Bool
-    /// For how long; nil: since before this node's start.
+    /// How long the takeover has run; nil if it began before this node's start.
     public var span: TimeSpan?
-    /// What holds it up, in words for an operator; empty while it is coming.
+    /// What blocks the takeover, in words for an operator; empty while it progresses.
     public var waitsFor: String
 }
 

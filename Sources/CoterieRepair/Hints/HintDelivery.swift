@@ -1,4 +1,4 @@
-// How far the delivery of hints to one target has come: what is on its way, what is set aside, and until when it waits.
+// The state of hint delivery to one target: hints in flight, hints set aside, and the backoff.
 
 import CoterieNodeBase
 import CoteriePrimitives
@@ -9,35 +9,35 @@ import CoterieWire
 /// The delivery to one target.
 struct HintDelivery {
     struct Sent {
-        /// Nil while its record is being read.
+        /// The correlation id; nil while the hint's record is being read.
         var exchange: UInt64?
         let at: Instant
-        /// Who has not acknowledged it yet.
+        /// The recipients that have not acknowledged the hint yet.
         var left: [MemberNumber] = []
-        /// It was not stored over since.
+        /// The hint has not been overwritten since it was sent.
         var isCurrent = true
-        /// It holds an event that this node has minted as a fallback, under the identity that it has now.
+        /// The hint holds an event that this node minted under its present fallback identity.
         var isMintedHere = false
     }
 
     private(set) var sent: [HintPlace: Sent] = [:]
-    /// Those that the target refuses for what they hold, until when each is left alone.
+    /// Hints that the target refuses for their content, with the time of each one's next attempt.
     private(set) var aside: [HintPlace: Instant] = [:]
-    /// Where the walk over the target's hints goes on: behind this place; nil: at the beginning.
+    /// The walk over the target's hints continues behind this place; nil: at the beginning.
     var position: HintPlace?
-    /// Nothing is sent before.
+    /// The end of the backoff.
     private(set) var until: Instant?
     private(set) var failures = 0
     var window = HintWindow()
-    /// The budget for background work has no room for the next one.
+    /// The next hint waits for the background budget.
     var waitsForBudget = false
-    /// The last reason why the target has refused one, or not answered.
+    /// Why the last hint was refused or not answered.
     private(set) var lastRefusal: ErrorCode?
 
-    /// Whether nothing may be sent now.
+    /// Whether the backoff lasts.
     func isWaiting(at now: Instant) -> Bool { until.map { now < $0 } ?? false }
 
-    /// Whether it is on its way, or left alone for now.
+    /// Whether the hint is in flight or set aside.
     func isBusy(_ place: HintPlace, at now: Instant) -> Bool {
         sent[place] != nil || aside[place].map { now < $0 } ?? false
     }
@@ -50,23 +50,23 @@ struct HintDelivery {
         sent[place] = Sent(exchange: exchange, at: now, left: members, isMintedHere: isMintedHere)
     }
 
-    /// One of those to whom it was sent has it; true where others are waited for.
+    /// Records one recipient's acknowledgement. Returns true if other recipients have yet to acknowledge.
     mutating func isAcknowledged(_ place: HintPlace, by member: MemberNumber) -> Bool {
         sent[place]?.left.removeAll { $0 == member }
         return sent[place]?.left.isEmpty == false
     }
 
-    /// It was stored over: what is on its way is not all of it.
+    /// The hint was overwritten, so the copy in flight is incomplete.
     mutating func changed(_ place: HintPlace) {
         sent[place]?.isCurrent = false
         aside[place] = nil
     }
 
-    /// It is not on its way any more.
+    /// The hint is no longer in flight.
     mutating func end(_ place: HintPlace) -> Sent? { sent.removeValue(forKey: place) }
 
-    /// It is removed: an answer to it, if it is on its way, would speak of another one that may be kept in its place. Returns the
-    /// exchange.
+    /// The hint was removed. Returns the correlation id of a copy in flight, whose answer must not count for a later hint in the same
+    /// place.
     mutating func isGone(_ place: HintPlace) -> UInt64? {
         aside[place] = nil
         return end(place)?.exchange
@@ -78,23 +78,23 @@ struct HintDelivery {
         lastRefusal = nil
     }
 
-    /// The target takes none now: the next try waits, twice as long each time.
+    /// The target accepts no hints now. The backoff doubles with each failure.
     mutating func failed(_ code: ErrorCode, at now: Instant, _ settings: ReplicationSettings) {
         lastRefusal = code
         if code == .diskFull { window.close() }
-        if isWaiting(at: now) { return }  // Of what was on its way together only the first counts.
+        if isWaiting(at: now) { return }  // Hints that were in flight together count as one failure.
         let doubled = settings.hintBackoff.nanoseconds << Int64(min(failures, 20))
         until = now + min(TimeSpan(nanoseconds: doubled), settings.hintBackoffMost)
         failures += 1
     }
 
-    /// The target refuses this one for what it holds: it is left alone for a while.
+    /// The target refuses this hint for its content, so the hint is skipped for a while.
     mutating func setAside(_ place: HintPlace, _ code: ErrorCode, at now: Instant, _ settings: ReplicationSettings) {
         lastRefusal = code
         aside[place] = now + settings.hintBackoffMost
     }
 
-    /// What was sent so long ago and is not answered.
+    /// The hints that have been unanswered for at least `age`.
     func unanswered(for age: TimeSpan, at now: Instant) -> [HintPlace] {
         sent.filter { $0.value.exchange != nil && now - $0.value.at >= age }.map(\.key).sorted()
     }

@@ -1,4 +1,4 @@
-// What a node says of the hints that it keeps: for whom, how many, since when, and why they are still there (INV 31).
+// The hint part of a node's status: for whom hints are kept, how many, since when, and why they are not delivered (INV 31).
 
 import CoteriePrimitives
 import CoterieWire
@@ -8,13 +8,13 @@ public struct HintStatus: Equatable, Sendable {
     public var target: MemberNumber
     public var count: Int
     public var bytes: Int
-    /// For how long there have been any without a break; nil: since the node's start, or longer.
+    /// For how long the target has continuously had hints; nil if since the node's start or longer.
     public var since: TimeSpan?
-    /// The oldest round of their content.
+    /// The oldest round of the hints' content.
     public var oldestRound: UInt64
     public var underWay: Int
-    /// Those that the target refuses for what they hold.
+    /// Hints that the target refuses for their content.
     public var refused: Int
-    /// What they wait for, in words for an operator; empty while they are being delivered.
+    /// What the hints wait for, in words for an operator; empty while they are being delivered.
     public var waitsFor: String
 }

@@ -1,25 +1,25 @@
-// How many hints may be on their way to one target: more while it answers as fast as it can, fewer when it takes longer.
-// A node that was away gets hints from many at once, and none of them sees what its requests suffer; but all see that
-// their own hints wait there. (Congestion control by delay, as in TCP Vegas, one target being one path.)
+// How many hints may be in flight to one target. The window grows while the target answers promptly, and shrinks when it slows down.
+//
+// A returning node gets hints from many members at once. None of them sees that node's request latency, but each sees its own hints wait.
+// This is delay-based congestion control, as in TCP Vegas, with one target as one path.
 
 import CoteriePrimitives
 
-/// The window of one delivery; begins small with each connection.
+/// The window of one delivery. It starts small with each connection.
 struct HintWindow: Equatable {
     private static let first = 16
     private static let least = 4
-    /// So much longer than the fastest is no sign of anything.
+    /// This much extra delay is taken for noise.
     private static let unnoticed = TimeSpan.milliseconds(5)
 
     private(set) var size = first
     private var fastest: TimeSpan?
     private var narrowed: Instant?
 
-    /// The target's disk is full: one hint at a time finds out when there is room.
+    /// The target's disk is full, so one hint at a time probes for room.
     mutating func close() { size = 1 }
 
-    /// A hint that was sent at that instant has been answered: one more fits, or half as many, once for all that were on
-    /// their way together.
+    /// A prompt answer widens the window by one. A slow answer halves it, once for all hints that were in flight together.
     mutating func answered(sentAt: Instant, at now: Instant, atMost most: Int) {
         let took = now - sentAt
         let fastest = min(self.fastest ?? took, took)

@@ -1,13 +1,13 @@
-// Taking over whole groups from other owners, batch by batch: a replica whose store was lost takes every group from
-// every other owner (a write that it acknowledged may be at any one of them only); one that lacks events which every
-// index has forgotten takes one group from one owner.
+// The progress of copying whole groups from other owners, batch by batch. A replica whose store was lost copies every group from every
+// other owner, because a write that it acknowledged may be at only one of them. A replica that lacks events which every index has forgotten
+// copies one group from one owner.
 //
-// A scan begins with the clock that its source had durably then; every object is read at or after that. When all of a
-// group have come, of all its sources, the taker knows what their clocks know, and adopts them (design, section 4, rule
-// 16; section 7, rule 2). A scan whose source has begun another incarnation, or does not serve any more, begins anew.
+// A scan begins with the source's durable clock, and every object is read after that. When all scans of a group are complete, the receiver
+// has all that those clocks name, and adopts them (design, section 4, rule 16; section 7, rule 2). A scan starts again if its source
+// changes incarnation or stops serving.
 //
-// Replicas that are rebuilt at once do not wait for each other: once an owner that serves has told what it has of a group, or
-// where none serves, each takes what the others have as well, which vouches for nothing.
+// Replicas that rebuild at the same time do not wait for each other. Once a serving owner has sent the group, or if none serves, each also
+// copies what the others have. That content is *unvouched*.
 
 import CoterieCausality
 import CoterieNodeBase
@@ -17,13 +17,13 @@ import CoterieWire
 import NIOCore
 
 extension Layout {
-    /// The other owners of a group, but for those that are lost for good: nobody waits for them.
+    /// The other owners of a group, without those that are declared lost.
     func sources(of group: Group, besides me: MemberNumber) -> [MemberNumber] {
         preferenceList(for: group).primaries.filter { $0 != me && member($0)?.standing != .lost }
     }
 }
 
-/// What is left to fetch, and what is asked for now.
+/// The scans that remain, and the requests in flight.
 struct Rebuild {
     /// One group, from one of its other owners.
     struct Part: Hashable, Comparable {
@@ -35,26 +35,26 @@ struct Rebuild {
 
     /// How far a scan has come.
     struct Scanning {
-        /// Where to go on; empty: at the beginning.
+        /// The key at which to continue; empty: at the beginning.
         var start = ByteBuffer()
-        /// The source's incarnation in which it began.
+        /// The source's incarnation when the scan began.
         var life: UInt64 = 0
-        /// What the source had handled then.
+        /// The source's clock when the scan began.
         var clock: PartitionClock?
-        /// The keys that came.
+        /// The keys that have arrived.
         var seen: Set<ByteBuffer> = []
-        /// Those whose record the source could not read: what it has handled of them is not deleted by that.
+        /// Keys whose record the source could not read. Their absence does not prove a delete.
         var unreadable: Set<ByteBuffer> = []
-        /// Whether the source was rebuilt itself, so that its objects may hold deleted values.
+        /// Whether the source was itself rebuilding, so that its objects may hold deleted values.
         var isUnvouched = false
-        /// Whether its clock tells of a record that has not come, and is not to be adopted.
+        /// Whether the source's clock names a record that has not arrived, so that the clock must not be adopted.
         var isClockWithheld = false
-        /// The context of each object that has been merged; kept only by a replica that is rebuilt.
+        /// The context of each merged object. Only a rebuilding replica keeps them.
         var contexts: [ByteBuffer: VersionVector] = [:]
-        /// Keys whose own object had a live dot that the source had handled, and that its object does not cover.
+        /// Keys whose local object had a live dot that the source has handled, but whose object at the source does not cover that dot.
         var lacking: Set<ByteBuffer> = []
 
-        /// Whether the source has handled the event, and nothing of it is left there: its tombstone is gone.
+        /// Whether the source has handled the event and has no trace of it: the event was deleted, and the tombstone is gone.
         func hasLost(_ dot: Dot, of key: ByteBuffer) -> Bool {
             hasHandled(dot) && (!seen.contains(key) || contexts[key]?.covers(dot) == false)
         }
@@ -67,38 +67,38 @@ struct Rebuild {
         func hasHandled(_ dot: Dot) -> Bool { clock?.contains(dot) == true }
     }
 
-    /// Not complete, by source.
+    /// Scans that are not complete.
     private var open: [Part: Scanning] = [:]
-    /// Complete, and not adopted yet.
+    /// Scans that are complete, and not adopted yet.
     private var gathered: [Part: Scanning] = [:]
 
     struct Asked: Equatable {
         let part: Part
-        /// How often things had been tried again before it was asked.
+        /// The count of retry ticks when the request was sent.
         let retry: UInt64
     }
 
-    /// A question that is not answered until things were so often tried again is asked again: the answer did not leave.
+    /// A request that is unanswered after this many retry ticks is sent again, because its answer was not sent.
     static let patience: UInt64 = 10
 
-    /// Refused since things were tried again: others come first.
+    /// Parts that were refused since the last retry tick. Other parts go first.
     private var resting: Set<Part> = []
-    /// Sources that are rebuilt themselves, as far as they said so last.
+    /// Sources whose last answer said that they are rebuilding.
     private var rebuilding: Set<MemberNumber> = []
-    /// Asked for, by exchange.
+    /// Requests in flight, by correlation id.
     private(set) var asked: [UInt64: Asked] = [:]
-    /// Why sources do not serve, as far as they said so last.
+    /// The last refusal of each source that does not serve.
     private(set) var refusals: [MemberNumber: ErrorCode] = [:]
     private(set) var total = 0
     private(set) var done = 0
 
-    /// Nothing is to be fetched yet.
+    /// A rebuild with nothing to fetch yet.
     init() {}
 
     /// Groups that are complete, and whose sources' clocks are adopted.
     private(set) var adopted: Set<Group> = []
 
-    /// Every group that this member owns, from every other owner, but for those that it has.
+    /// Fetches every group that this member owns from every other owner, except the groups that are already adopted.
     init(layout: Layout, me: MemberNumber, without adopted: Set<Group> = []) {
         self.adopted = adopted
         for group in layout.groups where layout.isOwner(me, of: group) && !adopted.contains(group) {
@@ -117,8 +117,8 @@ struct Rebuild {
         total += 1
     }
 
-    /// The next part that can be asked for now, of those sources, in order, under this number. `life` gives the incarnation of a source that can be
-    /// reached.
+    /// Picks the first part that can be requested now, and records the request under `exchange`. `life` returns the incarnation of a
+    /// reachable source.
     mutating func ask(
         _ exchange: UInt64, atOnce: Int, retry: UInt64, life: (MemberNumber) -> UInt64?
     ) -> (Part, start: ByteBuffer)? {
@@ -133,13 +133,13 @@ struct Rebuild {
         return (part, scanning.start)
     }
 
-    /// Whether what vouches for nothing is wanted, too: an owner that serves has told all of the group, or none serves.
+    /// Whether unvouched content is wanted too: a serving owner has sent the whole group, or none serves.
     func takesUnvouched(_ group: Group) -> Bool {
         gathered.keys.contains { $0.group == group }
             || open.keys.allSatisfy { $0.group != group || rebuilding.contains($0.source) }
     }
 
-    /// A batch begins to come: what the source has told is known before its objects are merged.
+    /// Records what a batch says, before its objects are merged.
     mutating func receiving(
         _ exchange: UInt64, _ items: [ScannedObject], clock: PartitionClock?, isRebuilding: Bool
     ) {
@@ -158,7 +158,7 @@ struct Rebuild {
         }
     }
 
-    /// An object of a scan is about to be merged into the own one.
+    /// Called before an object of a scan is merged into the local one.
     mutating func compare(
         _ own: CausalObject, with other: CausalObject, of key: ObjectKey, _ group: Group, _ source: MemberNumber
     ) {
@@ -168,10 +168,10 @@ struct Rebuild {
         gathered[part]?.compare(own, with: other, of: key)
     }
 
-    /// The scan goes on to its end, and is then abandoned.
+    /// The scan runs to its end, and is then abandoned.
     mutating func withholdClock(of part: Part) { open[part]?.isClockWithheld = true }
 
-    /// The batch is merged, as far as nothing waits for the disk. Returns the part where its group is complete with it.
+    /// The batch is merged, except for objects that wait for the disk. Returns the part if it completes its group.
     mutating func received(_ exchange: UInt64, next: ByteBuffer?) -> Part? {
         guard let part = asked.removeValue(forKey: exchange)?.part, let scanning = open[part] else { return nil }
         if let next {
@@ -183,7 +183,7 @@ struct Rebuild {
             return nil
         }
         guard scanning.clock != nil else {
-            open[part] = Scanning()  // A source that told no clock: from the beginning.
+            open[part] = Scanning()  // The source sent no clock, so the scan starts again.
             return nil
         }
         open[part] = nil
@@ -192,7 +192,7 @@ struct Rebuild {
         return open.keys.contains { $0.group == part.group } ? nil : part
     }
 
-    /// What all sources of a group have told; empty where it was given up meanwhile.
+    /// Removes and returns the group's complete scans; empty if the group was abandoned meanwhile.
     mutating func take(_ group: Group) -> [Scanning] {
         let parts = gathered.keys.filter { $0.group == group }.sorted()
         return parts.compactMap { gathered.removeValue(forKey: $0) }
@@ -200,19 +200,19 @@ struct Rebuild {
 
     mutating func isAdopted(_ group: Group) { adopted.insert(group) }
 
-    /// The source is gone: its parts are asked for again later, from where they stood if it comes back in the same incarnation.
+    /// The source has disconnected. Its scans resume if it returns in the same incarnation, and start again otherwise.
     mutating func interrupt(_ source: MemberNumber) {
         asked = asked.filter { $0.value.part.source != source }
         rebuilding.remove(source)
     }
 
-    /// Asks again for what was asked so long ago that the answer must be lost.
+    /// Gives up requests whose answers must be lost, so that they are sent again.
     mutating func giveUp(at retry: UInt64) {
         asked = asked.filter { retry < $0.value.retry + Self.patience }
         resting = []
     }
 
-    /// Something of this group could not be stored here: whatever was told of it is told again, from the beginning.
+    /// Starts the group's scans again, because something of the group could not be stored.
     mutating func restart(_ group: Group, from sources: [MemberNumber]) {
         for source in sources {
             let part = Part(group: group, source: source)
@@ -222,7 +222,7 @@ struct Rebuild {
         }
     }
 
-    /// As `restart`, where the replica serves: it lacks something still, and will ask again.
+    /// Like `restart`, for a replica that serves. The scans are dropped: the replica still lacks events, and will ask again.
     mutating func abandon(_ group: Group) {
         asked = asked.filter { $0.value.part.group != group }
         for part in open.keys.filter({ $0.group == group }) {
@@ -232,10 +232,10 @@ struct Rebuild {
         for part in gathered.keys.filter({ $0.group == group }) { gathered[part] = nil }
     }
 
-    /// The question did not leave: it is asked again.
+    /// The request was not sent, and will be repeated.
     mutating func unsent(_ exchange: UInt64) { asked[exchange] = nil }
 
-    /// The source does not serve: what it told before is void.
+    /// The source does not serve, so what it has sent so far is void.
     mutating func refused(_ exchange: UInt64, _ code: ErrorCode, isRebuilding: Bool) {
         guard let part = asked.removeValue(forKey: exchange)?.part else { return }
         if isRebuilding { rebuilding.insert(part.source) } else { rebuilding.remove(part.source) }

@@ -1,24 +1,25 @@
-// Which keys end, and when. Only so many are remembered; the others are counted, which tells when a walk over the store is worth its reads.
+// Which keys expire, and when. The queue is bounded. Keys beyond its limit are only counted, which tells when a walk over the store is
+// worth its reads.
 
 import CoterieNodeBase
 import CoteriePrimitives
 import DequeModule
 
-/// Keys whose objects say until when they are there, by the second in which they are to be looked at.
+/// Keys with a TTL, by the second in which to check them.
 struct ExpiryQueue {
     private var seconds: [KeptKey: Int64] = [:]
-    /// A key may stand in several; the last one that was noted counts.
+    /// A key may be listed under several seconds. Its entry in `seconds` counts.
     private var due: [Int64: [KeptKey]] = [:]
     private var earliest = Int64.max
-    /// Those whose time has come.
+    /// Keys that are due.
     private var ready: Deque<KeptKey> = []
-    /// So many more had come when those were made ready.
+    /// How many more keys were due when `ready` was filled.
     private var unready = 0
-    /// How many have found no room since the last walk began, by a second at which they have ended.
+    /// How many keys have found no room since the last walk began, by a second at which they have expired.
     private var missed: [Int64: Int] = [:]
-    /// How many of those have ended by now. One that was written often counts as often.
+    /// How many of the missed keys have expired by now. A key counts once for each of its writes.
     private(set) var overdue = 0
-    /// The second that it was told last.
+    /// The second of the last call to `look`.
     private(set) var present: Int64 = 0
     private let limit: Int
 
@@ -26,23 +27,23 @@ struct ExpiryQueue {
 
     var hasWork: Bool { !ready.isEmpty || earliest <= present }
 
-    /// About how many wait whose time has come.
+    /// About how many keys are due.
     var backlog: Int { ready.count + unready }
 
-    /// Whether a walk has to wait: it would only find more of them.
+    /// Whether a walk has to wait, because it would only find more keys that are due.
     var isCrowded: Bool { ready.count > Self.portion / 2 }
 
-    /// Tells the time.
+    /// Advances the queue's time.
     mutating func look(at now: WallTime) {
         guard present != now.milliseconds / 1_000 else { return }
         present = now.milliseconds / 1_000
         for second in missed.keys where second <= present { overdue += missed.removeValue(forKey: second) ?? 0 }
     }
 
-    /// A walk begins, which meets all again.
+    /// A walk begins, which finds the missed keys again.
     mutating func forgetMissed() { (missed, overdue) = ([:], 0) }
 
-    /// One that has ended.
+    /// Adds a key that has already expired.
     mutating func add(_ key: KeptKey) {
         if ready.count < max(limit, Self.portion) { ready.append(key) } else { overdue += 1 }
     }
@@ -50,13 +51,13 @@ struct ExpiryQueue {
     mutating func note(_ key: KeptKey, at second: Int64) {
         let known = seconds[key]
         guard known != nil || seconds.count < limit else {
-            // Later by up to an eighth of the time that is left: so there are a few hundred counts at most.
+            // Rounded up by at most an eighth of the remaining time, so that there are only a few hundred counts.
             let lowBits = Int64.max >> (max(0, second - present) / 8).leadingZeroBitCount
             missed[second | lowBits, default: 0] += 1
             return
         }
         seconds[key] = second
-        // One that ends later than it did stays where it is, and is put further when that second comes.
+        // A key whose TTL was extended stays under its old second, and is moved when that second comes.
         if known.map({ second < $0 }) ?? true { put(key, at: second) }
     }
 
@@ -65,7 +66,7 @@ struct ExpiryQueue {
         earliest = min(earliest, second)
     }
 
-    /// Takes out one whose time has come.
+    /// Removes and returns a key that is due.
     mutating func next() -> KeptKey? {
         if ready.isEmpty, earliest <= present { makeReady() }
         return ready.popFirst()
@@ -73,7 +74,7 @@ struct ExpiryQueue {
 
     private static let portion = 1_024
 
-    /// A portion of those whose second has come, the earliest first. O(seconds that are noted).
+    /// Moves a portion of the due keys to `ready`, the earliest first. O(seconds in `due`).
     private mutating func makeReady() {
         for second in due.keys.filter({ $0 <= present }).sorted() {
             var keys = due.removeValue(forKey: second) ?? []

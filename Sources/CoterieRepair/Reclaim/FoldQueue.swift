@@ -1,39 +1,39 @@
-// The keys in which something waits for this node to fold it. Only so many are remembered: a walk over the store, or their next update, brings the others.
+// The keys that wait for this node to fold them. The queue is bounded. A walk over the store, or a key's next update, finds the other keys.
 
 import CoterieNodeBase
 import DequeModule
 
-/// Each key is in it once, and is looked at once in a tick at most.
+/// Each key is queued once, and is checked at most once in a tick.
 struct FoldQueue {
-    /// Not looked at yet: they do not stand behind those that wait.
+    /// Keys that have not been checked yet. They go before the keys in `waiting`.
     private var fresh: Deque<KeptKey> = []
     private var waiting: Deque<KeptKey> = []
     private var known: Set<KeptKey> = []
-    /// So many of each are still to be looked at before the next tick, and so many more of those that wait in vain.
+    /// How many keys of each queue are left to check in this tick, and how many more checks of waiting keys may be fruitless.
     private var looks = (fresh: 0, waiting: 0, inVain: 0)
-    /// Some found no room since the last walk began.
+    /// Some keys have found no room since the last walk began.
     var isIncomplete = false
     private let limit: Int
 
-    /// In one tick.
+    /// The most fruitless checks in one tick.
     private static let looksInVain = 256
 
     init(limit: Int) { self.limit = limit }
 
     var count: Int { known.count }
 
-    /// How many are to be looked at now.
+    /// How many keys are to be checked now.
     var backlog: Int { looks.fresh + (looks.inVain > 0 ? looks.waiting : 0) }
 
-    /// Whether some are not remembered, and there is room for them again.
+    /// Whether some keys were missed, and the queue has room for them again.
     var needsWalk: Bool { isIncomplete && known.count <= limit / 4 }
 
     mutating func add(_ key: KeptKey) { if admits(key) { fresh.append(key) } }
 
-    /// Behind all that wait.
+    /// Queues the key behind all waiting keys.
     mutating func append(_ key: KeptKey) { if admits(key) { waiting.append(key) } }
 
-    /// Nothing came of a look. Those at fresh ones do not count: however many come, the others get their turn.
+    /// Records a fruitless check. Checks of fresh keys do not count, so that waiting keys get their turn however many fresh ones come.
     mutating func lookedInVain() { if looks.fresh == 0 { looks.inVain -= 1 } }
 
     mutating func putBack(_ key: KeptKey) {
@@ -47,12 +47,12 @@ struct FoldQueue {
         return false
     }
 
-    /// The tick. `most`: of those that wait.
+    /// Begins a tick, in which at most `most` waiting keys are checked.
     mutating func lookAgain(atMost most: Int = .max) {
         looks = (fresh.count, min(most, waiting.count), Self.looksInVain)
     }
 
-    /// Takes out one of the `backlog`.
+    /// Removes and returns a key of the `backlog`.
     mutating func next() -> KeptKey? {
         guard backlog > 0 else { return nil }
         let isFresh = looks.fresh > 0

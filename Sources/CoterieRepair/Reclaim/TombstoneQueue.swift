@@ -1,5 +1,5 @@
-// All deletes of five rounds are remembered at once: how many fit into memory is how many a node can reclaim in that time. As bytes
-// they take a quarter of what they take as values.
+// The queue holds all deletes of five rounds, so its capacity bounds how many tombstones a node can reclaim in that time. Encoded
+// tombstones take a quarter of the memory of decoded ones.
 //
 //     tombstone := partition 2 bytes, n 1 byte, key, context      (key and context behind their lengths, 4 bytes each)
 
@@ -11,7 +11,7 @@ import NIOCore
 
 /// Tombstones, first in, first out. It keeps copies of their keys.
 struct TombstoneQueue {
-    /// None is empty, and none is written to any more.
+    /// Sealed buffers. None of them is empty.
     private var pieces: Deque<ByteBuffer> = []
     private var newest = ByteBuffer()
     private(set) var count = 0
@@ -56,7 +56,7 @@ struct TombstoneQueue {
         return Tombstone(group: entry.group, key: entry.key, context: context)
     }
 
-    /// The first so many. O(them, and pieces).
+    /// The first `most` tombstones. O(most + pieces).
     func prefix(_ most: Int) -> [Tombstone] {
         var rest = self
         return (0 ..< min(most, count)).compactMap { _ in rest.popFirst() }

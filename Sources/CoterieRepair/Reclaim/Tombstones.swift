@@ -1,8 +1,7 @@
-// The tombstones of one store that are on their way out, in the order in which they may go.
+// The tombstones of one store that wait for their removal, in order.
 //
-// A tombstone waits until every owner has all events of its key, rests for five rounds, and goes (design, section 4, rule
-// 9). Only so many are remembered; those that found no room are met again by a walk over the store, which also finds
-// those that an earlier incarnation has left.
+// A tombstone waits until every owner has all events of its key, rests for five rounds, and is removed (design, section 4, rule 9). The
+// queue is bounded. A walk over the store finds the tombstones that had no room, and those of earlier incarnations.
 
 import CoteriePrimitives
 import CoterieReplica
@@ -10,55 +9,55 @@ import CoterieRing
 import DequeModule
 import NIOCore
 
-/// Where a walk over the store's keys has come to.
+/// The position of a walk over the store's keys.
 struct TombstoneWalk: Equatable {
-    /// False: it looks for keys that expire or are handed back alone. It would queue each tombstone once more.
+    /// False: the walk looks only for keys that expire or are handed back. Otherwise it would queue each tombstone a second time.
     var findsTombstones = true
-    /// Those that are left, the one that it is in first; nil: it has not begun. Groups that come later hold nothing that
-    /// was not remembered when it was stored.
+    /// The remaining groups, the current one first; nil before the walk begins. Groups that appear later need no walk, because their
+    /// tombstones were queued when they were stored.
     var groups: ArraySlice<Group>?
-    /// The key to go on with; empty: the group's first.
+    /// The key at which to continue; empty: the group's first key.
     var start = ByteBuffer()
-    /// A record is being read from disk; the step goes on behind it, with so many keys.
+    /// A record is being read from disk. The step then continues for `left` more keys.
     var isReading = false
     var left = 0
 }
 
 /// The queue of one replica.
 struct Tombstones {
-    /// So many rounds a tombstone rests. Two are proved unsafe; four are enough where no store goes back.
+    /// How many rounds a tombstone rests. Two are proved unsafe; four suffice if no store is rolled back.
     static let rest: UInt64 = 5
 
-    /// Some owner may lack an event of theirs.
+    /// Tombstones of which some owner may lack an event.
     private(set) var waiting = TombstoneQueue()
-    /// All owners have everything; with the round in which that was seen. Ascending.
+    /// Tombstones whose events all owners have, by the round in which that was seen, ascending.
     private var resting: Deque<(round: UInt64, tombstones: TombstoneQueue)> = []
-    /// So many of those that wait are still to be looked at before the next tick, and so many more of them may be put back.
+    /// How many waiting tombstones are left to check in this tick, and how many more may be put back.
     private var looks = (left: 0, inVain: 0)
     /// Nil: every tombstone of the store is in the queue, or on its way out.
     var walk: TombstoneWalk? = TombstoneWalk()
-    /// Some found no room since the walk began.
+    /// Some tombstones have found no room since the walk began.
     private(set) var isIncomplete = false
-    /// A record could not be read: it may be a tombstone's, and the disk may read it another time.
+    /// A record could not be read. It may be a tombstone, and a later read may succeed.
     private var someAreUnread = false
-    /// Some are left to the next version of the layout: a walk meets them again then.
+    /// Some tombstones were left for the next layout version, when a walk finds them again.
     private var someAreLeft = false
-    /// Since when the budget for background work has no room for the next step.
+    /// Since when the next step has waited for the background budget.
     var waitsSince: Instant?
-    /// For their removal, and for the walk.
+    /// Pays for removals and for the walk.
     var prepaid = Prepaid()
     private let limit: Int
 
     init(limit: Int) { self.limit = limit }
 
-    /// What one takes with a short key. Long ones count as several, once they take a megabyte.
+    /// The size of a tombstone with a short key. Beyond the first megabyte, long tombstones count as several.
     private static let usualBytes = 64
-    /// While an owner is away all wait in vain: so many are looked at in a tick.
+    /// The most fruitless checks in a tick. While an owner is away, all checks are fruitless.
     private static let looksInVain = 4_096
 
     var restingCount: Int { resting.reduce(0) { $0 + $1.tombstones.count } }
 
-    /// How much of the limit is taken. O(rounds in which some rest).
+    /// How much of the limit is used. O(rounds in `resting`).
     private var taken: Int {
         var (count, bytes) = (waiting.count, waiting.bytes)
         for place in resting.indices {
@@ -73,25 +72,25 @@ struct Tombstones {
     /// Whether there is a walk that can go on now.
     var canWalk: Bool { walk.map { !$0.isReading && (!$0.findsTombstones || hasRoom) } ?? false }
 
-    /// The round until which those that rest want all to move; 0: none does.
+    /// The round that the resting tombstones need all members to reach; 0 if none rests.
     var wantedRound: UInt64 { resting.last.map { $0.round + Self.rest } ?? 0 }
 
     mutating func add(_ tombstone: Tombstone) {
         if hasRoom { waiting.append(tombstone) } else { isIncomplete = true }
     }
 
-    /// The walk has met it. It is old, and need not wait for the next tick.
+    /// Adds a tombstone that the walk has found. It is old, and need not wait for the next tick.
     mutating func found(_ tombstone: Tombstone) {
         add(tombstone)
         looks.left += 1
     }
 
-    /// Owners may have told more since those that wait were looked at.
+    /// Checks the waiting tombstones again, because owners may have advertised more.
     mutating func lookAgain() { looks = (waiting.count, Self.looksInVain) }
 
     var hasLooksLeft: Bool { looks.left > 0 && looks.inVain > 0 && !waiting.isEmpty }
 
-    /// The next one that is to be looked at.
+    /// The next tombstone to check.
     mutating func popWaiting() -> Tombstone? {
         guard hasLooksLeft else { return nil }
         looks.left -= 1
@@ -103,7 +102,7 @@ struct Tombstones {
         waiting.append(tombstone)
     }
 
-    /// One that nothing can help before the next version of the layout takes no room from others.
+    /// Records that a tombstone was dropped from the queue because it cannot progress before the next layout version.
     mutating func leaveToNextVersion() { someAreLeft = true }
 
     mutating func rest(_ tombstone: Tombstone, since round: UInt64) {
@@ -111,7 +110,7 @@ struct Tombstones {
         resting[resting.count - 1].tombstones.append(tombstone)
     }
 
-    /// The next one whose rest is over.
+    /// The next tombstone whose rest is over.
     mutating func popRested(at round: UInt64, rest: UInt64 = Tombstones.rest) -> Tombstone? {
         guard isRested(at: round, rest: rest) else { return nil }
         let tombstone = resting[0].tombstones.popFirst()
@@ -123,7 +122,7 @@ struct Tombstones {
         resting.first.map { $0.round + rest <= round } ?? false
     }
 
-    /// How many have rested. O(rounds in which some rest).
+    /// How many tombstones have rested. O(rounds in `resting`).
     func rested(at round: UInt64, rest: UInt64) -> Int {
         resting.reduce(0) { $0 + ($1.round + rest <= round ? $1.tombstones.count : 0) }
     }
@@ -137,14 +136,14 @@ struct Tombstones {
 
     mutating func couldNotRead() { someAreUnread = true }
 
-    /// The scrub has passed: what could not be read then is looked at once more.
+    /// After a pass of the scrub, walks again if a record was unreadable.
     mutating func walkForUnread() {
         guard walk?.findsTombstones != true, someAreUnread else { return }
         someAreUnread = false
         if walk == nil { walk = TombstoneWalk() } else { isIncomplete = true }
     }
 
-    /// In a new epoch others may own what rests: it begins to rest anew.
+    /// Starts the rest again for a new epoch, in which keys may have other owners.
     mutating func disturb() {
         for (_, tombstones) in resting { waiting.append(contentsOf: tombstones) }
         resting.removeAll()
@@ -152,18 +151,18 @@ struct Tombstones {
         someAreLeft = false
     }
 
-    /// Those of lost groups are of no interest any more.
+    /// Drops the tombstones of groups that this node has lost.
     mutating func forget(_ isLost: (Group) -> Bool) {
         waiting.removeAll { group, _ in isLost(group) }
         for place in resting.indices { resting[place].tombstones.removeAll { group, _ in isLost(group) } }
         resting.removeAll { $0.tombstones.isEmpty }
     }
 
-    /// The key's record is lost. What only that record had reaches no other owner: its tombstone would wait, and take room, for ever.
-    /// O(waiting).
+    /// Drops the tombstones of a key whose record is lost. Events that only this record had reach no other owner, so its tombstone would
+    /// wait for ever. O(waiting).
     mutating func forget(_ key: ByteBuffer) { waiting.removeAll { $1 == key } }
 
-    /// What was known of the store is given up: everything is looked at anew.
+    /// Empties the queue, and walks the whole store again.
     mutating func restart() {
         waiting = TombstoneQueue()
         resting.removeAll()

@@ -1,5 +1,4 @@
-// Where the scrub stands: a slow walk over everything that a node stores, group by group, range by range (design,
-// section 4, rule 12).
+// The position of the scrub: a slow walk over all that a node stores, by groups and ranges (design, section 4, rule 12).
 
 import CoterieCausality
 import CoterieNodeBase
@@ -13,13 +12,13 @@ struct ScrubState {
     enum Phase {
         /// The next range is due at the next tick. Can transition to: `reading`, `comparing`.
         case idle
-        /// Records of the range lie on disk. Can transition to: `idle`, `comparing`.
+        /// Records of the range are being read from disk. Can transition to: `idle`, `comparing`.
         case reading
-        /// Another owner was told of the range. Can transition to: `idle`.
+        /// The range's digest was sent to another owner. Can transition to: `idle`.
         case comparing(Comparing)
     }
 
-    /// A question under way.
+    /// A comparison in flight.
     struct Comparing {
         let exchange: UInt64
         let partner: MemberNumber
@@ -30,9 +29,9 @@ struct ScrubState {
     var phase = Phase.idle
     /// Where the next range begins; empty: at the group's beginning.
     var start = ByteBuffer()
-    /// Keys that two owners have in different states, not looked at yet, with their group, as they were here.
+    /// Keys that differ between two owners and have not been read yet, with their group and local state.
     var differing: [(group: Group, found: Comparison.Entry)] = []
-    /// Since when the budget has no room for the next range.
+    /// Since when the next range has waited for the background budget.
     var waitsSince: Instant?
     /// Ticks since the last range, while slots move.
     var turnsLeftOut = 0
@@ -42,17 +41,17 @@ struct ScrubState {
     private var groups: [Group] = []
     private var epoch: Epoch?
     private var place = 0
-    /// Groups that the walk has left since its pass began.
+    /// Groups that this pass has completed.
     private(set) var walked = 0
     private let life: UInt64
 
-    /// - Parameter life: the start nonce: with it each incarnation begins at another group, so that a node that is restarted
-    ///   often comes to all.
+    /// - Parameter life: the start nonce. Each incarnation begins at another group, so that a node that restarts often still reaches all
+    ///   groups.
     init(life: UInt64) { self.life = life }
 
     var groupCount: Int { groups.count }
 
-    /// The group whose turn it is; nil where this member owns none.
+    /// The current group; nil if this member owns none.
     mutating func group(_ layout: Layout, _ me: MemberNumber) -> Group? {
         if epoch != layout.epoch {
             epoch = layout.epoch
@@ -64,7 +63,7 @@ struct ScrubState {
         return groups.isEmpty ? nil : groups[place]
     }
 
-    /// Goes on behind a range; `next` nil: with the next group.
+    /// Moves on to the range at `next`, or to the next group if that is nil.
     mutating func advance(to next: ByteBuffer?, at now: Instant) {
         phase = .idle
         if let next {
@@ -89,13 +88,13 @@ struct ScrubState {
         return hasEndedAPass
     }
 
-    /// What is read now counts for nothing any more.
+    /// Discards the range in progress.
     mutating func interrupt() { phase = .idle }
 }
 
-/// A range of keys that is being read, record by record: some may lie on disk.
+/// A range of keys that is being read. Some records may have to come from disk.
 struct RangeInProgress {
-    /// Whose question it is.
+    /// Whether the range is read for this node's scrub, or to answer another owner's.
     enum Purpose {
         case own
         case answer(Compare, to: MemberNumber)
@@ -104,14 +103,14 @@ struct RangeInProgress {
     let purpose: Purpose
     let group: Group
     let start: ByteBuffer
-    /// The first key behind the range; nil: it goes to the group's end.
+    /// The first key behind the range; nil if the range reaches the group's end.
     var end: ByteBuffer?
-    /// Those left, the next one first.
+    /// The remaining keys, the next one first.
     var keys: ArraySlice<ByteBuffer>
     var entries: [Comparison.Entry] = []
     var bytes = 0
 
-    /// The range's states as one number: equal where the same keys have equal states.
+    /// Equal for two ranges that have the same keys in the same states.
     var digest: UInt64 { entries.reduce(0) { $0 ^ CausalDigest.bind($1.digest, to: $1.key.bytes) } }
 }
 
@@ -119,11 +118,11 @@ struct RangeInProgress {
 public struct ScrubStatus: Equatable, Sendable {
     /// Complete walks over all that is stored, since the node's start.
     public var passes = 0
-    /// Since the last one; nil before the first.
+    /// The time since the last pass; nil before the first.
     public var sinceLastPass: TimeSpan?
     /// Groups walked in this pass, of `groups`.
     public var walked = 0
     public var groups = 0
-    /// Keys that were found to differ and are not looked at yet.
+    /// Keys that were found to differ and have not been read yet.
     public var differing = 0
 }
