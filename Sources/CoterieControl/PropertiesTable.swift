@@ -1,5 +1,5 @@
-// The overrides of buckets' and types' properties: last-writer-wins by hybrid time, spread to all members, kept in one
-// metadata record. (`n` and `type` are the layout's and never change here.)
+// Operators' overrides of bucket and bucket type properties. The last writer wins, by hybrid time. Overrides spread to all members, and are
+// kept in one metadata record. `n` and `type` belong to the layout, and never change here.
 
 import CoteriePrimitives
 import CoterieRing
@@ -11,12 +11,12 @@ import NIOCore
 /// All overrides that this node knows.
 package struct PropertiesTable {
     private var byBucket: [ByteBuffer: PropertiesUpdate] = [:]
-    /// Those of whole types once more, by `typePrefix`: that is a part of each key, unlike the prefix of the empty bucket.
+    /// A second index of the overrides of whole types, by `typePrefix`. Every key contains that prefix, but not that of the empty bucket.
     private var byType: [ByteBuffer: BucketProperties] = [:]
 
     init() {}
 
-    /// From the metadata record; what cannot be read is left out, and comes again from the peers.
+    /// Restores the metadata record. Unreadable entries are skipped, and the peers send them again.
     init(restoring record: ByteBuffer?) {
         guard let record else { return }
         var decoder = FrameDecoder(maxFrameBytes: max(record.readableBytes, Frame.headerBytes))
@@ -28,7 +28,7 @@ package struct PropertiesTable {
         }
     }
 
-    /// The metadata record's form: one frame an override.
+    /// The metadata record: one frame for each override.
     func encoded() -> ByteBuffer {
         var out = ByteBuffer()
         for update in updates { Message.properties(update).encode(into: &out) }
@@ -42,7 +42,7 @@ package struct PropertiesTable {
 
     package subscript(bucket: ByteBuffer) -> PropertiesUpdate? { byBucket[bucket] }
 
-    /// Takes an update that is newer than what is known. True where it was.
+    /// Takes an update if it is newer than the known one, and returns whether it was.
     mutating func take(_ update: PropertiesUpdate) -> Bool {
         if let known = byBucket[update.bucket],
             (known.time, known.author.rawValue) >= (update.time, update.author.rawValue)
@@ -57,12 +57,12 @@ package struct PropertiesTable {
 
     private mutating func keep(_ update: PropertiesUpdate) {
         byBucket[update.bucket] = update
-        // The prefix may come from a peer, and be none.
+        // A prefix from a peer may be malformed.
         let first = ObjectKey(encoded: ObjectKey(in: update.bucket, key: ByteBuffer()).bytes)
         if let first, first.bucket.readableBytes == 0 { byType[first.prefixes.type] = update.properties }
     }
 
-    /// What holds for a key: the type's own, its overrides, the bucket's overrides.
+    /// A key's properties: those of its type, then the type's overrides, then the bucket's overrides.
     package func effective(for key: ObjectKey, of type: BucketType) -> BucketProperties {
         if byBucket.isEmpty { return type.properties }
         return effective(key.prefixes, of: type)

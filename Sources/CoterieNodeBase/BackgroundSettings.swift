@@ -2,7 +2,7 @@
 
 import CoteriePrimitives
 
-/// What an operator may change while a node runs: handovers, rebuilds and repairs go so fast at most.
+/// The rate limit of handovers, rebuilds and repairs. An operator may change it while the node runs.
 public struct BackgroundRate: Hashable, Sendable {
     public var operationsPerSecond: Int
     public var bytesPerSecond: Int
@@ -15,23 +15,22 @@ public struct BackgroundRate: Hashable, Sendable {
 
 /// Configuration section `background`.
 public struct BackgroundSettings: Hashable, Sendable {
-    /// What all background work of a node may cost a second, where the foreground does not suffer: records read or sent, and
-    /// bytes of them. Whichever is reached first holds.
+    /// The records and bytes that background work may read or send each second, while requests are not slow. Both limits apply.
     public var operationsPerSecond = 50_000
     public var bytesPerSecond = 64 << 20
-    /// So long may go unused and be caught up with at once.
+    /// Unused budget of up to this duration may be spent at once.
     public var burst = TimeSpan.milliseconds(50)
-    /// So much of both is left, in hundredths, however slow the foreground is.
+    /// The percentage of both limits that remains however slow requests are.
     public var leastPercent = 2
-    /// The foreground is slow where its latency is so many hundredths of what it is when it is calm.
+    /// Requests are slow if their latency exceeds this percentage of the baseline.
     public var slowPercent = 200
 
     public init() {}
 
-    /// No node does more, and nothing that is counted with it overflows.
+    /// An upper bound that no node reaches, and with which the budget's arithmetic does not overflow.
     private static let most = 1 << 40
 
-    /// Names the first setting that is out of range; nil where all are in it.
+    /// Describes the first setting that is out of range, if any.
     public var problem: String? {
         if ![operationsPerSecond, bytesPerSecond].allSatisfy((1 ... Self.most).contains) {
             return "operationsPerSecond (\(operationsPerSecond)) and bytesPerSecond (\(bytesPerSecond)) of background "

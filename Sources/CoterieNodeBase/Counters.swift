@@ -7,38 +7,38 @@ public struct Counters: Equatable, Sendable {
     public var gets = 0
     public var puts = 0
     public var deletes = 0
-    /// Operations on keys of replicated types; those of them that had been applied before.
+    /// Operations on keys of replicated types. `repeatedUpdates`: those that had already been applied.
     public var updates = 0
     public var repeatedUpdates = 0
-    /// Updates before which what their clients had seen was read and taken in.
+    /// Updates that first read and merged what their clients had seen.
     public var updatesBehind = 0
     /// Updates that read a majority first, since this owner may have missed writes.
     public var updatesCatchingUp = 0
-    /// Updates made again through another owner, when the first one was lost.
+    /// Updates that were repeated at another owner after the first owner was lost.
     public var updatesElsewhere = 0
-    /// Steps towards making objects smaller that grow with their operations.
+    /// Steps of folding objects that grow with their operations.
     public var folds = 0
-    /// Keys that had expired, and were to be removed.
+    /// Removals of expired keys that were begun.
     public var endings = 0
-    /// What was asked of other owners so that an update could be performed.
+    /// Requests to other owners for something that an update needs (`TypeDemand`).
     public var demands = 0
-    /// Stores that left for a peer together with others; messages with several such writes of other coordinators.
+    /// Stores that were sent in a batch of several. `storeBatches`: batches received from other coordinators.
     public var batchedWrites = 0
     public var storeBatches = 0
-    /// Failures by code, of requests that this node carried.
+    /// Failed requests that this node coordinated, by code.
     public var failures: [ErrorCode: Int] = [:]
     /// Failures whose outcome is unknown.
     public var unknown = 0
-    /// Writes passed to an owner.
+    /// Writes forwarded to an owner.
     public var forwarded = 0
-    /// Retries answered from memory.
+    /// Retries answered from the deduplication cache.
     public var replayed = 0
-    /// Objects sent to (or merged into the own one of) replicas that a read found stale.
+    /// Repairs of replicas that a read found stale, including the local one.
     public var readRepairs = 0
     /// Repairs that the budget for background work left to later reads.
     public var readRepairsSkipped = 0
-    /// Writes of large objects that came as events by themselves: applied; not applied, because something that they build
-    /// on was lacking; those of them that gave another object than their minter's. And objects sent whole after that.
+    /// Writes of large objects that arrived as events alone: applied, lacking their base, or giving another object than at their minter.
+    /// `wholesSent`: objects that this node then had to send whole.
     public var eventsTaken = 0
     public var eventsLacking = 0
     public var eventsDiffering = 0
@@ -48,18 +48,18 @@ public struct Counters: Equatable, Sendable {
     public var fetches = 0
     /// Fetches answered `same`.
     public var digestHits = 0
-    /// Reads that needed no more than another owner's word.
+    /// Reads whose digest all answering owners confirmed.
     public var confirmedReads = 0
-    /// Reads that were answered with a part of a large object; those that were made anew with the whole, since replicas differed in it.
+    /// Reads answered from a projection. `projectionMismatches`: those repeated with whole objects because the replicas differed.
     public var projectedReads = 0
     public var projectionMismatches = 0
     /// Reads whose answer rests on a delta.
     public var deltaReads = 0
-    /// Reads at a node that is no owner which built on its last one.
+    /// Reads at a non-owner that built on its last read.
     public var repeatedReads = 0
-    /// Requests, and parts of them, whose time was up before anything was done: dropped.
+    /// Requests and fetches that were dropped unserved because their time was up.
     public var expired = 0
-    /// How often background work had to wait for its budget; how often that was cut because requests were slow.
+    /// How often background work waited for its budget. `backgroundCuts`: how often slow requests cut the budget.
     public var backgroundWaits = 0
     public var backgroundCuts = 0
     /// Messages refused for an older epoch.
@@ -73,13 +73,13 @@ public struct Counters: Equatable, Sendable {
     /// Records found corrupt.
     public var faults = 0
     public var causalityFaults = 0
-    /// Clocks told to other owners, and pulls sent: anti-entropy.
+    /// Anti-entropy: adverts and pulls sent.
     public var adverts = 0
     public var pulls = 0
-    /// Objects offered to other owners that lacked events of them, and taken from others.
+    /// Objects offered to owners that lacked their events, and objects taken from other owners' offers.
     public var offersMade = 0
     public var offersTaken = 0
-    /// Events that the index forgot for want of room, though an owner may lack them.
+    /// Events that the dot index dropped for lack of room, although an owner may lack them.
     public var forgottenEarly = 0
     /// Records read by the scrub, ranges compared with another owner, and keys found in different states.
     public var scrubbedKeys = 0
@@ -89,31 +89,31 @@ public struct Counters: Equatable, Sendable {
     public var rounds = 0
     public var reclaimed = 0
     public var dropped = 0
-    /// Objects that came with slots that this node takes over; keys removed of partitions in which it has no slot any more.
+    /// Objects and bytes received for slots that this node takes over. `leftoversRemoved`: keys removed from its former partitions.
     public var takenOver = 0
     public var bytesTakenOver = 0
     public var leftoversRemoved = 0
-    /// Objects that left a store too many rounds ago: refused.
+    /// Objects refused because they left a store too many rounds ago.
     public var tooOld = 0
 
-    /// Writes whose dot this node has minted as a fallback; reads that counted what fallbacks keep.
+    /// Writes that this node minted as a fallback. `fallbackReads`: reads that counted a hint.
     public var fallbackWrites = 0
     public var fallbackReads = 0
-    /// Reads that asked owners later whom they had left out, because those asked were late.
+    /// Reads that asked further owners because the first were late.
     public var hedgedReads = 0
     /// Objects taken as hints, hints delivered, and hints not taken because the quota was used up.
     public var hintsKept = 0
     public var hintsDelivered = 0
     public var hintsDropped = 0
-    /// Of large objects that were written here: left to a later one.
+    /// Hints of large objects that this coordinator left to a later hint.
     public var hintsPutOff = 0
-    /// Hints that their targets refused, each time; those whose record was lost.
+    /// Refusals of hints by their targets. `hintsLost`: hints whose record was lost.
     public var hintsRefused = 0
     public var hintsLost = 0
 
     public init() {}
 
-    /// All by name, for `/stats`; names are stable.
+    /// The counters by their stable names in `/stats`.
     public var named: [(name: String, value: Int)] {
         [
             ("gets", gets), ("puts", puts), ("deletes", deletes), ("updates", updates),

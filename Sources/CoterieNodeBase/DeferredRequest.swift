@@ -14,7 +14,7 @@ public struct DeferredRequest: Equatable, Sendable {
 
     public let origin: Origin
     public let request: ClientRequest
-    /// About how many bytes it will load or move.
+    /// About how many bytes the request will load or move.
     public let bytes: Int
     public let timeLeft: TimeSpan
 
@@ -25,8 +25,8 @@ public struct DeferredRequest: Equatable, Sendable {
         self.timeLeft = timeLeft
     }
 
-    /// The input that has it carried out, whatever its size.
-    /// - Parameter waited: is deducted from its time.
+    /// The input that carries out the request, whatever its size.
+    /// - Parameter waited: is deducted from the request's time.
     public func admitted(after waited: TimeSpan = .zero) -> Input {
         var options = request.options
         options.isAdmitted = true

@@ -8,10 +8,10 @@ import CoterieStorage
 import CoterieWire
 import DequeModule
 
-/// One wish. What is large is boxed, since every effect is as large as the largest.
+/// One action for the shell. Large payloads are boxed, because every effect has the size of the largest case.
 public enum Effect: Equatable, Sendable {
     case send(Message, to: MemberNumber)
-    /// Leaves with the next message to that member, or a few milliseconds later: nobody waits for it, if all is well.
+    /// Sent with the next message to that member, or a few milliseconds later. Normally nobody waits for it.
     case sendPatiently(Message, to: MemberNumber)
     /// To a client of the native protocol.
     case answer(Message, to: ConnectionToken)
@@ -28,22 +28,22 @@ public enum Effect: Equatable, Sendable {
     indirect case note(Note)
     /// A newer layout is durable here: the transport and the listeners act on it from now on.
     case adopt(Layout)
-    /// All that was under way is answered and durable: the process may go.
+    /// All requests are answered and durable, so the process may exit.
     case stopped
 }
 
-/// Something that an operator may want to know. The shell logs it at the level that it carries.
+/// A log event. The shell chooses its level and text.
 public enum Note: Equatable, Sendable {
-    /// The replica serves. After a lost store: everything was fetched.
+    /// The replica serves. After a lost store, the rebuild is complete.
     case serving
-    /// The store is empty and its peers know this member: it is rebuilt from them before it serves.
+    /// The store is empty, and the peers know this member. The replica is rebuilt before it serves.
     case quarantined
     case rebuildProgress(done: Int, of: Int)
-    /// State that this identity minted on was lost: it mints under a new one from now on.
+    /// State that this identity minted on was lost, so the replica has taken a new identity.
     case identityRenewed(reason: String)
-    /// Of the records that are lost together, the first in each file.
+    /// A corrupt record. Of records that are lost together, only the first in each file is reported.
     case recordCorrupt(RecordFault)
-    /// So many records were found lost together, and all that the other owners can restore are back.
+    /// These records were lost together, and all that the other owners can restore are back.
     case lossEnded(records: Int, stillLost: Int)
     /// An operator has given up what only the lost record of this key had.
     case writtenOff(ObjectKey)
@@ -54,33 +54,33 @@ public enum Note: Equatable, Sendable {
     case manySiblings(ObjectKey, count: Int)
     /// A peer and this node disagree on what must be a fact (design, section 4, rules 3 and 5).
     case causalityFault(ObjectKey, peer: MemberNumber, text: String)
-    /// The quota for hints is used up: the first hint since there was room for that target is not taken.
+    /// The hint quota is used up. Reported for the target's first refused hint since there was room.
     case hintsDropped(MemberNumber, waiting: Int, bytes: Int)
-    /// A target refuses a hint for what it holds.
+    /// A target refuses a hint for its content.
     case hintRefused(ObjectKey, by: MemberNumber, ErrorCode)
     case layoutLearnt(Epoch)
     /// A slot's content is durable here.
     case slotTakenOver(SlotMove, keys: Int, bytes: Int)
-    /// The last key is removed that was left here of a partition.
+    /// The last leftover key of a former partition is removed.
     case partitionEmptied(PartitionIndex)
-    /// A newer layout cannot be acted on here, for this reason: the node stays where it is.
+    /// This node cannot act on a newer layout, and keeps its present one.
     case layoutRefused(Epoch, reason: String)
     /// What became of a proposal of this node, in words.
     case proposalEnded(String)
-    /// A process asks to become a member, under that name and at that address. It is staged.
+    /// A process asks to join under that name and address. The request is staged.
     case joinOffered(String, Endpoint)
-    /// The layout of that epoch does not name this member any more: its process is to end.
+    /// The layout of that epoch no longer names this member, so its process must end.
     case dismissed(Epoch)
-    /// A member is seen otherwise than before, and why.
+    /// A member's liveness has changed.
     case memberChanged(MemberChange)
-    /// A member's gossip cannot be read, for this reason.
+    /// A member's gossip cannot be decoded.
     case malformedGossip(MemberNumber, String)
-    /// This node's wall clock is so far from those of most others (behind, where negative); and no longer.
+    /// This node's wall clock leads the majority's by so much; negative if it is behind.
     case clockIsWrong(ahead: TimeSpan)
     case clockIsRight
 }
 
-/// The wishes of one or more inputs, in order. Reused, so that nothing is allocated for them.
+/// The effects of one or more inputs, in order. The buffer is reused, to avoid allocations.
 public struct Effects: ~Copyable, Sendable {
     @usableFromInline package var list = UniqueDeque<Effect>(minimumCapacity: 64)
 
@@ -88,6 +88,6 @@ public struct Effects: ~Copyable, Sendable {
 
     public mutating func append(_ effect: consuming Effect) { list.append(effect) }
 
-    /// Moves the first one out, since a copy of one would retain whatever its message holds.
+    /// Moves the first effect out. A copy would retain all that its message holds.
     @inlinable public mutating func next() -> Effect? { list.popFirst() }
 }

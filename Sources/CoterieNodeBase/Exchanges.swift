@@ -1,4 +1,4 @@
-/// The numbers of writes that are acknowledged alike, in their order: one at least. One alone takes no allocation.
+/// The correlation ids of one or more writes that get the same acknowledgement, in order. A single id needs no allocation.
 package struct Exchanges {
     package let first: UInt64
     package private(set) var others: [UInt64] = []

@@ -6,14 +6,14 @@ import CoterieStorage
 import CoterieWire
 import NIOCore
 
-/// Names a request of a listener in this process; the listener's own number, given back with the reply.
+/// Identifies a request of a listener in this process. The listener chooses the number, and gets it back with the reply.
 public struct ReplyToken: OwnNumber, Sendable {
     public let rawValue: UInt64
 
     public init(rawValue: UInt64) { self.rawValue = rawValue }
 }
 
-/// Names a connection of a client that speaks the native protocol; the transport's own number.
+/// Identifies a connection of a native client. The transport chooses the number.
 public struct ConnectionToken: RawRepresentable, Hashable, Comparable, Sendable {
     public let rawValue: UInt64
 
@@ -21,15 +21,15 @@ public struct ConnectionToken: RawRepresentable, Hashable, Comparable, Sendable 
     public static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
 }
 
-/// One event. What is large is boxed, as in `Effect`.
+/// One input of a node. Large payloads are boxed, as in `Effect`.
 public enum Input: Equatable, Sendable {
     /// The first input, once: the store is open.
     case start
-    /// A listener of this process asks.
+    /// A request of a listener in this process.
     case client(ReplyToken, ClientRequest)
     /// A listener of this process sets the overrides of a bucket's or type's properties.
     indirect case setProperties(ReplyToken, PropertiesChange)
-    /// A listener of this process asks for the own replica of a key as it is: no quorum, no other replica.
+    /// A listener of this process asks for the local replica of a key, without a quorum.
     indirect case inspect(ReplyToken, ObjectKey)
     /// An operator proposes the next version of the layout.
     case propose(ReplyToken, Layout)
@@ -37,27 +37,27 @@ public enum Input: Equatable, Sendable {
     case recover(ReplyToken, lost: [MemberNumber])
     /// An operator accepts that what only this node's lost record of the key had is gone for ever.
     indirect case writeOff(ReplyToken, ObjectKey)
-    /// An operator changes the list of what is to become of the members.
+    /// An operator changes the staged changes of members.
     indirect case stage(ReplyToken, StagingChange)
     /// An operator changes how fast background work may go, until the node's next start. Both numbers must be 1 or more.
     case setBackgroundRate(BackgroundRate)
-    /// A listener of this process asks for a part of a listing: `Effect.listed`.
+    /// A listener of this process asks for a page of a listing. The answer is `Effect.listed`.
     indirect case list(ReplyToken, ListPage)
     /// A message of another member.
     case peer(Message, from: MemberNumber)
     /// A message of a client's connection.
     case connection(Message, from: ConnectionToken)
-    /// A connection to a member stands. `nonce` tells its incarnations apart.
+    /// A connection to a member is established. `nonce` identifies the member's incarnation.
     case memberConnected(MemberNumber, nonce: UInt64)
     case memberDisconnected(MemberNumber)
     case connectionClosed(ConnectionToken)
-    /// A message that certainly did not leave: there was no connection, or no room.
+    /// A message that was certainly not sent, for lack of a connection or of buffer space.
     case unsent(Message, to: MemberNumber)
     case disk(DiskCompletion)
     case timer(TimerName)
     /// All inputs of one tick of the event loop have been handled: barriers are taken and disk work is handed out here.
     case tickEnded
-    /// Finish what is under way, refuse what is new, then say `stopped`.
+    /// Finish the requests in progress, refuse new ones, then emit `stopped`.
     case stop
 
     /// Whether it is a client's request, through whichever listener or node.
@@ -69,17 +69,17 @@ public enum Input: Equatable, Sendable {
     }
 }
 
-/// The timers of a node: each is set again by its own firing or by what needs it.
+/// The timers of a node. Each is set again when it fires, or when it is next needed.
 public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
     /// The next deadline among the requests under way.
     case deadlines
-    /// What could not be done is tried again.
+    /// Failed operations are retried.
     case retry
     /// The next fsync under `durability = interval`.
     case flush
-    /// Stopping waits no longer.
+    /// The end of `stopTimeout`.
     case stop
-    /// Owners tell each other what they have handled.
+    /// The periodic tick, at which owners advertise their clocks.
     case exchange
     /// The scrub reads its next range.
     case scrub
@@ -87,13 +87,13 @@ public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
     case membership
     /// The next step of reclaiming tombstones, while there is anything to do.
     case reclaim
-    /// Hints are sent to targets that are there again.
+    /// Hints are sent to targets that are back.
     case hints
-    /// What waits for the budget for background work is looked at again.
+    /// Work that waits for the background budget is resumed.
     case background
     /// The layout chain asks again, or tries another ballot.
     case chain
-    /// Slots are taken over, and what was lost is removed.
+    /// The next step of taking over slots, and of removing leftovers.
     case handover
     /// Writes that do not count on this owner have waited long enough for an fsync.
     case linger
@@ -101,13 +101,13 @@ public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
     case transition
     /// Hints of large objects that were put off are sent to their fallbacks.
     case hintPauses
-    /// What a tick of anti-entropy has left to the turns of a busy owner is told, unless they have gone on.
+    /// The adverts that a tick left to a busy owner's turns are sent, unless the turns have continued.
     case adverts
 }
 
 /// A change of properties by an operator.
 public struct PropertiesChange: Hashable, Sendable {
-    /// `ObjectKey.bucketPrefix`; with an empty bucket: the type's own.
+    /// `ObjectKey.bucketPrefix`. An empty bucket stands for the whole bucket type.
     public var bucket: ByteBuffer
     /// Nil: back to the defaults.
     public var properties: BucketProperties?
@@ -118,10 +118,10 @@ public struct PropertiesChange: Hashable, Sendable {
     }
 }
 
-/// What an operator does to the list.
+/// An operator's edit of the staged changes.
 public enum StagingChange: Hashable, Sendable {
     /// Adds to what is staged for that node.
     case stage(StagedChange)
-    /// Takes back what is staged for one node; nil: for all.
+    /// Withdraws what is staged for one node, or for all if nil.
     case clear(String?)
 }

@@ -1,8 +1,8 @@
-// A key that is to be looked at later: to be folded, or ended.
+// A key that is queued for later work, such as folding or expiry.
 
 import CoteriePrimitives
 
-/// A key with its group, in memory of its own.
+/// A key with its group. The key is copied, so it retains no socket buffer.
 package struct KeptKey: Hashable {
     package let group: Group
     package let key: ObjectKey

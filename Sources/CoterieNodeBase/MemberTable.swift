@@ -1,5 +1,4 @@
-// Values by member: two arrays in the order of the numbers. A request looks its owners up a dozen times, and hashing a
-// number takes longer than finding it among the few that there are.
+// Values by member, in two sorted arrays. A request looks up its owners a dozen times, and searching a few numbers is faster than hashing.
 
 import CoteriePrimitives
 
@@ -37,7 +36,7 @@ package struct MemberTable<Value> {
 
     @inline(__always)
     private func find(_ member: MemberNumber) -> (place: Int, isThere: Bool) {
-        // To count takes no branch that could be guessed wrong.
+        // Counting has no branch to mispredict.
         let place =
             keys.count <= 8
             ? keys.reduce(0) { $0 &+ ($1 < member ? 1 : 0) } : keys.indices.partitionPoint { keys[$0] < member }

@@ -16,18 +16,17 @@ public enum Durability: Hashable, Sendable {
 /// Configuration section `replication`.
 public struct ReplicationSettings: Hashable, Sendable {
     public var durability = Durability.fsync
-    /// Who is alive. Configuration section `membership`.
+    /// Failure detection. Configuration section `membership`.
     public var membership = MembershipSettings()
-    /// How often what could not be done is tried again: introductions, parts of a rebuild, writes on a full disk.
+    /// How often failed operations are retried: introductions, parts of a rebuild, writes on a full disk.
     public var retryInterval = TimeSpan.milliseconds(500)
     /// How long a read that only repairs waits for silent replicas.
     public var repairTimeout = TimeSpan.milliseconds(5_000)
-    /// How long an owner that had a write and went away may take to come back, in the same incarnation, before the write's
-    /// outcome is answered as unknown.
+    /// How long a forwarded write waits for its owner's incarnation to reconnect, before its outcome is reported as unknown.
     public var reconnectGrace = TimeSpan.milliseconds(1_000)
-    /// Reads that are answered and wait for late answers, to repair stale replicas; beyond, late answers are dropped.
+    /// How many answered reads may wait for late answers, to repair stale replicas. Beyond that, late answers are dropped.
     public var maxLingeringReads = 16_384
-    /// About how many bytes their objects may take.
+    /// About how many bytes the objects of those reads may take.
     public var maxLingeringBytes = 32 << 20
     /// How many answers to forwarded requests an owner remembers, so that a retry counts once (INV 5).
     public var rememberedRequests = 65_536
@@ -35,72 +34,70 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var rememberedBytes = 32 << 20
     /// How far this node's wall clock may be from those of most members; beyond, their time is used instead.
     public var maxClockSkew = TimeSpan.milliseconds(1_000)
-    /// How long an operator waits for the decision on a proposed layout, before it is withdrawn where that is possible.
+    /// How long an operator waits for the decision on a proposed layout. The proposal is then withdrawn, if that is possible.
     public var proposalTimeout = TimeSpan.milliseconds(10_000)
-    /// What repairing may cost while it goes on beside requests. Configuration section `background`.
+    /// The budget for background work. Configuration section `background`.
     public var background = BackgroundSettings()
 
-    /// How often owners tell each other what they have handled, and look for what they lack.
+    /// How often owners advertise their clocks, and pull what they lack.
     public var exchangeInterval = TimeSpan.milliseconds(1_000)
-    /// They tell it sooner while they are busy: of each group once in so many durable events of all; 1 or more.
+    /// A busy owner advertises each group sooner: once in this many durable events of all groups. At least 1.
     public var exchangeEvents = 16_384
     /// How many groups ask for what they lack at once.
     public var pullsAtOnce = 8
-    /// About how many bytes of events are indexed that another owner may lack: 24 and its key for each. Beyond, the largest
-    /// groups forget what two owners have, and whoever lacks it takes their whole content.
+    /// About how many bytes the dot indexes may take: 24 and the key for each event. Beyond that, the largest groups forget what two owners
+    /// have, and an owner that lacks such events copies the whole group.
     public var maxIndexBytes = 32 << 20
     /// Objects above so many bytes are first offered by their digest alone.
     public var offerInlineBytes = 512
-    /// About how many bytes of objects a batch carries that rebuilds a replica.
+    /// About how many bytes of objects one batch of a scan carries.
     public var scanBatchBytes: UInt32 = 64 << 10
-    /// How many batches a replica that is rebuilt asks for at once.
+    /// How many batches a rebuilding replica requests at once.
     public var scansAtOnce = 4
     /// The pause of the scrub between two ranges of keys that it reads and compares; zero: no scrub.
     public var scrubInterval = TimeSpan.milliseconds(250)
     /// How many keys such a range has.
     public var scrubKeys = 64
-    /// The least time between two rounds, while there are deletes to be reclaimed. For economy: nothing rests on it.
+    /// The least time between two rounds, while tombstones wait. It only saves work: no safety property depends on it.
     public var roundInterval = TimeSpan.milliseconds(5_000)
-    /// How many tombstones are remembered that wait to be reclaimed; 64 bytes each, long keys count as several. More are found by a walk.
-    /// So many go in five rounds, which is more deletes than a node can take in that time.
+    /// How many tombstones may be queued for removal; 64 bytes each, and long keys count as several. A walk finds the others. The queue
+    /// turns over once in five rounds, and the default exceeds the deletes that a node can take in that time.
     public var markersRemembered = 16_777_216
-    /// Of how many keys it is remembered when they end, and as many that are handed back; about 200 bytes each. More are found by that walk.
+    /// How many expiring keys may be queued, and as many keys that are handed back; about 200 bytes each. A walk finds the others.
     public var endingsRemembered = 65_536
     /// How many merges are remembered for `coterie explain`, about 300 bytes each; 0 for none.
     public var mergesRemembered = 1_024
-    /// Objects of several values with at least so many bytes are kept as a base and patches, and a change of them is sent
-    /// by itself. Values count as 32 bytes at least, on average.
+    /// An object of several values with at least this many bytes is stored as a base and patches, and its changes are sent alone. Values
+    /// count as at least 32 bytes on average.
     public var largeObjectBytes = 4_096
-    /// About how many bytes of large objects are kept in memory, so that what has changed in them is known. An object that
-    /// is not there is written whole.
+    /// About how many bytes of large objects are cached, so that their changes can be computed. An uncached object is written whole.
     public var knownObjectBytes = 64 << 20
-    /// About how many bytes of large objects a node keeps that it has read lately and does not own.
+    /// About how many bytes a node keeps of recently read large objects that it does not own.
     public var lastReadBytes = 32 << 20
     /// Bytes that the requests under way share before their sizes are known. A request that needs more than its share waits for room.
     public var allowanceBytes = 8 << 20
-    /// Counters, and maps with counters in them, are made smaller once they have so many live entries.
+    /// Counters, maps with counters, `max`, `min` and `hll` are folded once they have this many live entries.
     public var foldedEntries = 32
-    /// For tests of the tests only.
+    /// Rules that mutation tests switch off.
     public var omitted: OmittedRules = []
-    /// A read asks as many owners as it needs, and the others when those have not answered for so long (or for three times
-    /// what most reads take, if that is longer). Where nothing else happens at a node, it may take until the next multiple of
-    /// `hintInterval`. Zero: it asks all at once; so does a read with no more time than two of those intervals.
+    /// A read asks only as many owners as it needs. It asks the others after this time, or after three times what most reads take if that
+    /// is longer. On an idle node the hedge may wait until the next multiple of `hintInterval`. With zero, a read asks all owners at once;
+    /// so does a read whose timeout is at most two such intervals.
     public var hedgeAfter = TimeSpan.milliseconds(10)
-    /// A write whose owner has not answered for so long has a fallback keep a hint for that owner too. An owner that has
-    /// answered nothing for so long is passed no writes while others can take them. After a restart writes wait so long for all owners.
+    /// If an owner has not acknowledged a write after this time, a fallback keeps a hint for it. No writes are forwarded to an owner that
+    /// has been silent this long, while others can take them. After a restart, writes wait this long for all owners to connect.
     public var hintAfter = TimeSpan.milliseconds(500)
-    /// How many hints a node keeps for other owners, and how many bytes of them, at most. Beyond, it takes no new ones, and
-    /// what those would have brought comes by anti-entropy.
+    /// The most hints, and bytes of hints, that a node keeps. Beyond that it refuses new hints, and anti-entropy brings their content.
     public var maxHints = 1_000_000
     public var maxHintBytes = 1 << 30
-    /// How often hints are sent to targets that are there again.
+    /// How often hints are sent to targets that are back.
     public var hintInterval = TimeSpan.milliseconds(50)
-    /// How many are on their way to one target at once.
+    /// The most hints in flight to one target.
     public var hintsAtOnce = 500
-    /// How long a target that takes no hints is left alone: at first, and at most, doubled with each failure.
+    /// The first and the longest backoff for a target that takes no hints. It doubles with each failure.
     public var hintBackoff = TimeSpan.milliseconds(500)
     public var hintBackoffMost = TimeSpan.milliseconds(30_000)
-    /// A disk that has finished no read, or no write, for so long is stalled. While its reads are, other owners take the writes.
+    /// A disk is stalled if it has finished no read, or no write, for this long. While its reads are stalled, other owners take the writes.
     public var diskStalledAfter = TimeSpan.milliseconds(2_000)
     /// About how many bytes may wait for reads of the disk, and for stalled writes. Beyond, the replica takes no part in requests.
     public var maxDiskBacklogBytes = 256 << 20
@@ -109,7 +106,7 @@ public struct ReplicationSettings: Hashable, Sendable {
 
     public init() {}
 
-    /// Names the first relation between settings that does not hold; nil where all do.
+    /// Describes the first constraint that the settings violate, if any.
     public var problem: String? {
         if let problem = membership.problem ?? background.problem { return problem }
         if retryInterval < .milliseconds(10) {

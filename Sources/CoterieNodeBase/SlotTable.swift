@@ -1,10 +1,10 @@
-// What is under way, by a number that is never reused: an index into an array, and a generation that tells a late
-// answer to a finished entry from an answer to its successor in the same place.
+// Operations in progress, by an id that is never reused. An id is an array index with a generation, which tells a late answer for a
+// finished entry from an answer for the next entry at that index.
 //
-// Answers outlive the incarnation that asked: a peer that was halted answers the question of an incarnation before on the connection of
-// the next. So generations begin at a number that is drawn for each incarnation.
+// Answers can outlive the incarnation that asked: a peer that was paused answers an old question on the new incarnation's connection. So
+// each incarnation starts its generations at a random number.
 
-/// A table whose entries are named by numbers that it gives out. All operations O(1), but for `ids`.
+/// A table that assigns ids to its entries. All operations are O(1), except `ids`.
 public struct SlotTable<Value> {
     @usableFromInline package struct Slot {
         /// 40 bits.
@@ -18,13 +18,13 @@ public struct SlotTable<Value> {
     @usableFromInline package var free: [UInt32] = []
     @usableFromInline let firstGeneration: UInt64
 
-    /// How many numbers are reserved.
+    /// How many ids are reserved.
     @inlinable public var count: Int { slots.count - free.count }
 
-    /// - Parameter life: differs from that of every other incarnation of the node: its start nonce.
+    /// - Parameter life: the node's start nonce, which differs for each incarnation.
     @inlinable public init(life: UInt64) { firstGeneration = Self.generation(life) }
 
-    /// Reserves a number without a value yet; `put` fills it.
+    /// Reserves an id without a value; `put` adds the value.
     @inlinable public mutating func reserve() -> UInt64 {
         if let index = free.popLast() {
             slots[Int(index)].generation = Self.generation(slots[Int(index)].generation + 1)
@@ -35,19 +35,19 @@ public struct SlotTable<Value> {
         return Self.id(UInt32(slots.count - 1), firstGeneration)
     }
 
-    /// Moves an entry out, leaving its number reserved; nil where the number names nothing (any more).
+    /// Moves an entry out, and leaves its id reserved; nil if the id names no entry.
     @inlinable public mutating func take(_ id: UInt64) -> Value? {
         guard let index = index(of: id) else { return nil }
         return slots[index].value.take()
     }
 
-    /// Moves an entry in (again), under a number that is reserved.
+    /// Moves an entry in, under a reserved id.
     @inlinable public mutating func put(_ value: consuming Value, at id: UInt64) {
         guard let index = index(of: id) else { preconditionFailure("slot \(id) is not reserved") }
         slots[index].value = consume value
     }
 
-    /// Gives up a number, whose entry must have been taken out before or is dropped.
+    /// Releases an id, and drops its entry if it has one.
     @inlinable public mutating func release(_ id: UInt64) {
         guard let index = index(of: id) else { preconditionFailure("slot \(id) is not reserved") }
         slots[index].value = nil
@@ -55,21 +55,21 @@ public struct SlotTable<Value> {
         free.append(UInt32(index))
     }
 
-    /// Takes an entry in, under a number of its own.
+    /// Adds an entry under a new id.
     @inlinable public mutating func insert(_ value: consuming Value) -> UInt64 {
         let id = reserve()
         put(value, at: id)
         return id
     }
 
-    /// Moves an entry out and gives up its number; nil where the number names nothing (any more).
+    /// Moves an entry out and releases its id; nil if the id names no entry.
     @inlinable public mutating func remove(_ id: UInt64) -> Value? {
         guard let value = take(id) else { return nil }
         release(id)
         return value
     }
 
-    /// The numbers of all entries, in the order of their places. O(places).
+    /// The ids of all entries, by index. O(slots).
     package var ids: [UInt64] {
         slots.indices.compactMap { i in
             slots[i].value == nil ? nil : Self.id(UInt32(i), slots[i].generation)

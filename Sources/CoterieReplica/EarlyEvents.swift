@@ -1,5 +1,5 @@
-// Events that came by themselves, before something that they build on: of two that were written at different owners one
-// after the other, the second may arrive first. They wait for the rest, which is on its way; what is not, is sent whole.
+// Events that arrived without their object, and before their base. Of two consecutive writes at different owners, the second may arrive
+// first. Such an event waits for its base, which is usually on its way. If the base does not come, the whole object is sent.
 
 import CoteriePrimitives
 import CoterieWire
@@ -9,22 +9,22 @@ struct EarlyEvents {
     struct Event {
         let store: Store
         let member: MemberNumber
-        /// It was here at the last tick of anti-entropy.
+        /// The event was already waiting at the last anti-entropy tick.
         var isOld = false
     }
 
     /// In the order in which they came.
     private var events: [Event] = []
-    /// Keys over which something was stored since.
+    /// Keys that were written since the last `takeChanged`.
     private var changed: Set<ObjectKey> = []
 
-    /// More do not wait.
+    /// The most events that may wait.
     static let limit = 1_024
 
     @inline(__always)
     var isEmpty: Bool { events.isEmpty }
 
-    /// False where there is no room.
+    /// Returns false if the queue is full.
     mutating func add(_ event: Event) -> Bool {
         guard events.count < Self.limit else { return false }
         events.append(event)
@@ -36,7 +36,7 @@ struct EarlyEvents {
         if !events.isEmpty { changed.insert(key) }
     }
 
-    /// Takes those out of whose key something has come.
+    /// Removes and returns the events whose key was written.
     mutating func takeChanged() -> [Event] {
         guard !changed.isEmpty else { return [] }
         let ready = events.filter { changed.contains($0.store.key) }
@@ -45,7 +45,7 @@ struct EarlyEvents {
         return ready
     }
 
-    /// Takes those out that have waited since the tick before.
+    /// Removes and returns the events that have waited since the previous tick.
     mutating func takeOld() -> [Event] {
         let old = events.filter(\.isOld)
         events.removeAll(where: \.isOld)

@@ -1,9 +1,11 @@
-// What a node remembers of its merges, for `coterie explain`: those in which two states met of which neither had all of
-// the other, also where a read had brought them together and its repair came; those in which a type's rule discarded
-// something; and the writes that stayed beside what their clients had not seen, brought several values together or only
-// took away. All others, by far the most, are told by the objects themselves and cost nothing here.
+// Recent merges, for `coterie explain`. Three kinds are remembered:
+//   - Merges of two concurrent states, also if a read merged them and its repair arrived.
+//   - Merges in which a type's rule discarded something.
+//   - Writes that stayed beside a value that their client had not seen, replaced several values, or only removed.
 //
-// A ring: a bounded number of merges, the oldest forgotten first. Nothing decides anything by it.
+// Most merges are of none of these kinds. The objects themselves explain those, and they cost nothing here.
+//
+// The memory is a bounded ring buffer, and no protocol decision depends on it.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -13,20 +15,20 @@ import NIOCore
 public struct RememberedMerge: Equatable, Sendable {
     public let key: ObjectKey
     public let at: Instant
-    /// The member whose object came; nil of a write that was minted here.
+    /// The member that sent the object; nil for a write that was minted here.
     public let from: MemberNumber?
-    /// The last dot of the write that came with the object or was minted here; nil of a repair.
+    /// The last dot of the write; nil for a repair.
     public let event: Dot?
-    /// What came and is live.
+    /// Dots that arrived and are live.
     public let arrived: [Dot]
-    /// What was live and is gone, because the other side had seen it and held it no longer.
+    /// Dots that were live and are gone, because the other side had seen them and no longer held them.
     public let replaced: [Dot]
-    /// What the type's rule dropped, of either side.
+    /// Dots of either side that the type's rule dropped.
     public let discarded: [Dot]
-    /// What was live, stays, and was not seen by the other side.
+    /// Live dots that the other side had not seen.
     public let stayed: [Dot]
 
-    /// So many dots of each kind are remembered.
+    /// The most dots of each kind that are remembered.
     public static let maxDots = 16
 }
 
@@ -34,13 +36,13 @@ public struct RememberedMerge: Equatable, Sendable {
 struct MergeMemory {
     private let limit: Int
     private var merges: [RememberedMerge] = []
-    /// Where the oldest one lies once the ring is full.
+    /// The index of the oldest merge, once the ring is full.
     private var oldest = 0
 
     /// - Parameter limit: how many are remembered; 0 for none.
     init(limit: Int) { self.limit = limit }
 
-    /// Whether anything is remembered at all: what would be told need not be worked out otherwise.
+    /// Whether merges are remembered at all. If not, callers need not describe them.
     var isOn: Bool { limit > 0 }
     var count: Int { merges.count }
 
@@ -54,7 +56,7 @@ struct MergeMemory {
         }
     }
 
-    /// Those of one key, the newest first. O(limit).
+    /// The merges of one key, the newest first. O(limit).
     func merges(of key: ObjectKey) -> [RememberedMerge] {
         let ordered = merges[oldest...] + merges[..<oldest]
         return ordered.reversed().filter { $0.key == key }
@@ -93,7 +95,7 @@ extension RememberedMerge {
         object.siblings.lacking(in: other.siblings, atMost: maxDots).map(\.dot)
     }
 
-    /// The first live dots that are meant.
+    /// The first live dots that match.
     private static func dots(of object: CausalObject, where isMeant: (Dot) -> Bool) -> [Dot] {
         object.siblings.dots(atMost: maxDots, where: isMeant)
     }

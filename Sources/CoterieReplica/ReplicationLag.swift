@@ -1,21 +1,23 @@
-// Whether this node may have missed writes that are acknowledged: it was away, has not taken one, or anti-entropy has found so.
+// Whether this node may have missed acknowledged writes: it was away, it refused a write, or anti-entropy has found a gap.
 
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 
-/// Where this owner's objects may be old (OwnerWrites.swift, Listings.swift).
+/// The partitions in which this owner's objects may be stale (`OwnerWrites`, `ListingSource`).
 package struct ReplicationLag {
-    /// Of anti-entropy: in one a peer tells all that it had, the next notes it, and the third sees what of it has not come.
+    /// Anti-entropy needs three ticks to find a gap: a peer advertises its clock, this node notes it, and the third tick sees what has not
+    /// come.
     private static let ticksToTell = 3
 
-    /// For so many more ticks all is in doubt.
+    /// All partitions are in doubt for this many more ticks.
     private var ticksLeft = 0
-    /// The same of single partitions.
+    /// For how many more ticks single partitions are in doubt.
     private var partitions: [PartitionIndex: Int] = [:]
-    /// Large objects that were read in this tick: whole ones would travel for each update while others write them.
+    /// Large objects that have caught up in this tick. Reading them again for each update would move them whole while other owners write
+    /// them.
     private var caughtUp: Set<ObjectKey> = []
-    /// Where no tick has come by then, this process has stood still. Requests may be handled before that timer.
+    /// If no tick has come by then, this process was paused. After a pause, requests may be handled before the timer fires.
     private var overdue = Instant(nanoseconds: .max)
 
     @inline(__always)
@@ -29,24 +31,24 @@ package struct ReplicationLag {
         contains(partition, at: now) && (now >= overdue || !caughtUp.contains(key))
     }
 
-    /// Others may have written without this node: all is in doubt until anti-entropy can tell.
+    /// Other owners may have written without this node, so all partitions are in doubt until anti-entropy can tell.
     mutating func doubtAll() { (ticksLeft, caughtUp) = (Self.ticksToTell, []) }
 
     package mutating func doubt(_ partition: PartitionIndex) { partitions[partition] = Self.ticksToTell }
 
-    /// It is not taken now, and other owners may make its quorum.
+    /// The store is not applied now, and other owners may make its quorum.
     mutating func miss(_ store: Store) {
         doubt(store.group.partition)
         caughtUp.remove(store.key)
     }
 
-    /// Anti-entropy begins anew: each doubt lasts until it can tell.
+    /// Anti-entropy starts again, so each doubt gets its full number of ticks.
     mutating func prolong() {
         if ticksLeft > 0 { ticksLeft = Self.ticksToTell }
         partitions = partitions.mapValues { _ in Self.ticksToTell }
     }
 
-    /// At a tick of anti-entropy: these partitions lack something that is not just on its way.
+    /// An anti-entropy tick. `lacking`: the partitions that lack more than what is in flight.
     package mutating func found(in lacking: [PartitionIndex], at now: Instant, nextWithin span: TimeSpan) {
         ticksLeft = now < overdue ? max(0, ticksLeft - 1) : Self.ticksToTell
         partitions = partitions.compactMapValues { $0 > 1 ? $0 - 1 : nil }

@@ -1,4 +1,4 @@
-// Messages of an epoch that is not known here yet wait until it is. Where the disk does not take the layout, that is long.
+// Messages of an unknown epoch wait until this node has learnt the layout. That takes long if the disk does not accept the layout.
 
 import CoterieNodeBase
 import CoteriePrimitives
@@ -7,15 +7,15 @@ import CoterieWire
 import DequeModule
 import NIOCore
 
-/// Those that wait, in the order in which they came.
+/// The waiting messages, in the order of their arrival.
 struct EarlyMessages {
     private(set) var waiting: Deque<(message: Message, member: MemberNumber, since: Instant)> = []
-    /// Of the values in them.
+    /// The size of the values in the waiting messages.
     private var bytes = 0
 
     private static let most = 16_384
 
-    /// False where there is no room.
+    /// Returns false if the queue is full.
     mutating func add(_ message: Message, from member: MemberNumber, at now: Instant, mostBytes: Int) -> Bool {
         guard waiting.count < Self.most, bytes < mostBytes else { return false }
         waiting.append((message, member, now))

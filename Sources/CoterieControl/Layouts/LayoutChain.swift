@@ -1,50 +1,51 @@
 // The layout chain: version v+1 of the layout is decided among the voters that version v names, by single-decree Paxos
 // (Lamport, "Paxos Made Simple", 2001). Any member proposes; there is no leader.
 //
-// What must hold: **two layouts never share a number** (INV 21). It holds because
-// 1. A version is decided when a majority of its voters has accepted one ballot, durably. Who the voters are follows
-//    from the version before, of which, by induction, there is only one. A node that does not know that version answers
-//    nothing; one that knows a newer one answers with that.
-// 2. Before a layout is proposed in a ballot, a majority has promised to take part in no lower one, and told what it had
-//    accepted before; of that, the layout of the highest ballot is proposed, not the own one. Any two majorities share a
-//    voter. So once a layout is decided, every higher ballot proposes the same.
-// 3. A voter's memory is never less than what it has said: promises and acceptances are durable before they are told, and
-//    a version's memory is given up only when the version itself is durable. Where they rot, the voter knows it (`awaitTwice`).
+// What must hold: **two layouts never share a number** (INV 21). The proof:
+// 1. A version is decided when a majority of its voters has durably accepted one ballot. The previous version names the voters, and by
+//    induction it is unique. A node that does not know that version does not answer. A node that knows a newer one answers with it.
+// 2. Before a layout is proposed in a ballot, a majority has promised to take part in no lower ballot, and has reported what it accepted.
+//    The proposer must propose the reported layout of the highest ballot, not its own. Any two majorities share a voter. So once a layout
+//    is decided, every higher ballot proposes the same layout.
+// 3. A voter never forgets what it has said. Promises and acceptances are durable before they are sent, and a version's votes are dropped
+//    only when the version itself is durable. If they rot, the voter knows it (`ControlLog.whenDurableTwice`).
 //
-// A voter whose store was lost does not know what it has said. It may vote again in this version when a majority of the
-// *other* voters has promised a ballot b of its own. That majority shares a voter with the rest of any majority that it
-// was part of. So (a) what was decided with its help was accepted by one of those it asks, and it takes over the acceptance
-// of the highest ballot; (b) no ballot below b can be decided any more that was not by then; (c) a higher ballot may still
-// count a promise that it gave before its store was lost. One of those that it asked promises to that ballot too, and tells
-// of the restored vote; the old promise is then not counted, and the voter is asked again. If it was told of no acceptance,
-// the version was undecided, it can never have spoken of a later one, and its memory is whole again.
+// A voter V whose store was lost does not know what it has said. V may vote again in this version once a majority of the *other* voters,
+// its sponsors, has promised a ballot b of V's own. The sponsors share a voter with the rest of any majority that V was part of. So:
+//   - (a) Whatever was decided with V's vote was accepted by a sponsor, and V takes over the acceptance of the highest ballot.
+//   - (b) No ballot below b that was undecided by then can be decided any more.
+//   - (c) A higher ballot might count a promise that V gave before the loss. But a sponsor promises to that ballot too, and reports the
+//     restored vote. The old promise is then not counted, and V is asked again.
 //
-// Else that version may have been decided, and the voter have spoken of later ones before its store was lost. Its restored vote
-// holds for the next one too, if the same voters decide it. For of that version (d) it has accepted
-// nothing that counts: a majority had to promise first, and knew then what was decided before. One of those that it asked was of
-// that majority, and would have told it that newer layout instead of promising. (If that one had lost its store in between, it
-// asked others itself: look at the first who did.) And (e) what it had promised is not counted, as in (c): those that it asked
-// tell of the restored vote in later versions too, and who asks them learns it from them. By (d) that version was not decided when
-// the store was lost, which has therefore never spoken of one behind it: from there on the voter's memory is whole. Where other
-// voters decide the next version, a majority need not contain any of those that it asked, and it asks again.
+// If no sponsor reported an acceptance, the version was undecided. Then V cannot have spoken of a later version, and its memory is whole.
 //
-// It is whole in an era that an operator forces, too: its vote came back with the word of some who were gone for ever before that
-// era began. Else the few survivors would have to give each other their votes back, and might be too few.
+// Otherwise the version may have been decided, and V may have spoken of later versions before the loss. The restored vote also holds for
+// the next version, if the same voters decide it. For that version:
+//   - (d) V has accepted nothing that counts. A majority had to promise first, and so knew the previous decision. A sponsor was in that
+//     majority, and would have sent V the newer layout instead of a promise. (If that sponsor had lost its store in between, it had
+//     sponsors of its own: consider the first voter that asked.)
+//   - (e) V's old promises are not counted, as in (c). The sponsors report the restored vote in later versions too, and a voter that they
+//     help learns of it from them.
 //
-// Only one may have heard that a voter asks for its vote, and the voter lose its store again. It gets its vote with a later ballot,
-// which must be the higher one: else the one that heard of the first goes on saying that the voter's promises are out of date. A
-// lost store knows no number that was used, but the wall clock: ballots start there. Where that was too low (the clock was set back,
-// or another's is ahead), whoever cannot count the voter for that reason tells it. It then does as if its store were lost once more,
-// and asks for its vote with a higher ballot. It must not just take the number: of two votes that it got back, the later is the higher
-// only because a majority has promised each.
+// By (d) the next version was undecided when the store was lost, so V has never spoken of a version behind it. From there on V's memory is
+// whole. If other voters decide the next version, a majority of them need not contain a sponsor, and V asks again.
 //
-// Where a majority of the voters has lost its store at once, nobody can tell any more what was said of the next version. Its number
-// is never used: the chain goes on in a new era (LayoutRecovery.swift). A voter that is told an era's number before the era
-// begins has never voted in it, whatever it has forgotten.
+// V's memory is also whole in an era that an operator forces: its vote was restored with the help of voters that were gone for ever before
+// that era began. Otherwise the few survivors would have to restore each other's votes, and might be too few.
 //
-// What must come about: while a majority is connected and remembers, every proposal ends. Those that have not answered are
-// asked again; whoever meets a higher ballot rests, for a time that is drawn and grows, before it tries a higher one. A
-// voter that has accepted a layout and hears nothing more of it sees to the end itself: its proposer may be gone.
+// Suppose that only one voter hears V's request, and V loses its store again. V must regain its vote with a higher ballot, or that voter
+// would go on reporting V's promises as outdated. A lost store knows no ballot that was used, so ballots start at the wall clock's time.
+// That is too low if the clock was set back, or if another node's clock is ahead. A proposer that cannot count V for this reason says so. V
+// then acts as if its store were lost once more, and asks with a higher ballot. V must not simply adopt the number: of two restored votes,
+// the later one is higher only because a majority has promised each.
+//
+// If a majority of the voters has lost its stores at once, nobody can tell what was said of the next version. That number is never used,
+// and the chain continues in a new era (`LayoutRecovery`). A voter that is told an era's number before the era begins has never voted in
+// it, whatever it has forgotten.
+//
+// Liveness: while a majority is connected and has its votes, every proposal ends. Silent voters are asked again. A proposer that meets a
+// higher ballot backs off for a random and growing time, and then tries a higher one. A voter that has accepted a layout and hears no more
+// of it finishes the decision itself, because the proposer may be gone.
 
 import CoterieNodeBase
 import CoteriePrimitives
@@ -55,15 +56,15 @@ import NIOCore
 /// What the chain wants done.
 enum ChainEffect: Equatable {
     case send(Message, to: MemberNumber)
-    /// The record is made durable, then the message goes. `to` may be this node itself.
+    /// Make the record durable, then send the message. `to` may be this node itself.
     case vote(record: ByteBuffer, Message, to: MemberNumber)
-    /// The record is written, and nothing waits for it: without it the vote is asked back again.
+    /// Write the record without waiting for it. If it is lost, the vote is restored again.
     case remember(ByteBuffer)
     /// That member does not know the newest version.
     case tellLayout(MemberNumber)
     /// That member knows a newer version.
     case askForLayout(MemberNumber)
-    /// The next version is decided: to be learnt, and then `adopted`.
+    /// The next version is decided. The node learns it, and then calls `adopted`.
     case decided(ByteBuffer)
     /// This node's proposal has ended.
     case ended(ProposalOutcome)
@@ -85,28 +86,28 @@ struct LayoutChain {
     private struct Wanted {
         let layout: ByteBuffer
         let deadline: Instant
-        /// Some voter may have accepted it.
+        /// Some voter may have accepted the layout.
         var isOut = false
     }
 
     private let me: MemberNumber
     private let nonce: UInt64
-    /// How long an answer may take before it is asked for again, and about how long the first rest is.
+    /// The retry interval for unanswered messages, and about the length of the first backoff.
     private let patience: TimeSpan
     private var random: SeededGenerator
     /// The newest version that is durable here, and who decides the next one.
     private var newest: Epoch
     private var voters: [MemberNumber]
-    /// Nil: this store has not served yet, and votes on nothing.
+    /// Nil until this store has served; it does not vote before.
     private(set) var votes: Votes?
     private(set) var attempt: Attempt?
-    /// What this node proposes. It waits while its own vote is asked back.
+    /// This node's proposal. It waits while the node's own vote is being restored.
     private var wanted: Wanted?
-    /// The highest number of a ballot that was seen.
+    /// The highest ballot number seen.
     private var highest: UInt64 = 0
-    /// How often `votes` was replaced in this process, as it is at each loss.
+    /// How often this process has replaced `votes`, as it does at each loss.
     private var openings: UInt64 = 0
-    /// The era that a recovery is about to begin, as told since the last loss.
+    /// The era that a recovery has announced since the last loss.
     private var comingEra: Epoch?
 
     /// - Parameter nonce: never used before, so that ballots of an earlier incarnation are not used again.
@@ -130,7 +131,7 @@ struct LayoutChain {
     /// Whether a proposal of this node is under way.
     var isProposing: Bool { wanted != nil }
 
-    /// Names the loss by which this voter is without its vote: each loss has another name. 0: it has a vote, or has yet to serve.
+    /// A unique name for the loss that took this voter's vote. 0: the voter has its vote, or has yet to serve.
     var voteLoss: UInt64 { votes?.canVote == false ? max(1, nonce &+ openings << 40) : 0 }
 
     /// Whether the next version is decided, and not durable here yet.
@@ -139,21 +140,21 @@ struct LayoutChain {
     /// The number for an era that this node would begin.
     mutating func drawEra() -> Epoch { newest.nextEra(mark: UInt32(truncatingIfNeeded: random.next())) }
 
-    /// A recovery may begin this era. The answers that the attempt has collected count no more: their voters may have lost their
-    /// votes since. Not once `hasDecided`.
+    /// A recovery may begin this era. The answers that the attempt has collected are void, because their voters may have lost their votes
+    /// since. Must not be called once `hasDecided`.
     mutating func expect(era: Epoch) {
         comingEra = era
         if let attempt { self.attempt = attempt.resting(until: attempt.due) }
     }
 
-    /// This store is the member's: it may vote, on what its record remembers.
-    /// - Parameter wall: above the ballots of an earlier incarnation.
+    /// The store is known to be this member's, so it may vote, starting from the recorded votes.
+    /// - Parameter wall: puts new ballots above those of earlier incarnations.
     mutating func open(_ remembered: Votes, at now: Instant, wall: WallTime, _ effects: inout [ChainEffect]) {
         highest = max(highest, UInt64(clamping: wall.milliseconds))
         (openings, comingEra) = (openings + 1, nil)
         var remembered = remembered
         remembered.begin(next, voters: voters, isFollowing: false)
-        // A record of later than the newest layout: this store has lost a part of what it had.
+        // Votes on a later version than the next prove that this store has lost a layout.
         votes = remembered.version == next ? remembered : Votes(version: next, isWhole: false)
         if case .restore = attempt?.purpose { attempt = nil }
         begin(now, &effects)
@@ -163,13 +164,13 @@ struct LayoutChain {
 
     // MARK: Proposing
 
-    /// Proposes the next version; `ended` follows, at the latest at the deadline. Not while `isProposing`.
+    /// Proposes the next version. `ended` follows, by the deadline at the latest. Must not be called while `isProposing`.
     mutating func propose(
         _ layout: ByteBuffer, until deadline: Instant, at now: Instant, _ effects: inout [ChainEffect]
     ) {
         precondition(wanted == nil, "one proposal at a time")
         wanted = Wanted(layout: layout, deadline: deadline)
-        // What was another's is found by the promises, if it is to be found.
+        // If another node's proposal has to be finished, the promises will report it.
         if case .propose = attempt?.purpose { attempt = nil }
         begin(now, &effects)
     }
@@ -195,12 +196,12 @@ struct LayoutChain {
         let regains = votes?.canVote == false && comingEra == epoch.eraStart
         if regains { votes = Votes(regainedAt: next) }
         comingEra = nil
-        // Who reads an older record at its next start does not know who has decided since.
+        // After a restart, an older record would not tell which voters have decided the versions since.
         if let votes, regains || !votes.isWhole && votes.isRestored { effects.append(.remember(votes.encoded())) }
         begin(now, &effects)
     }
 
-    /// Begins what there is to do, unless something is under way: the own vote first.
+    /// Begins the next attempt, unless one is in progress. Restoring the own vote comes first.
     private mutating func begin(_ now: Instant, _ effects: inout [ChainEffect]) {
         guard attempt == nil else { return }
         if let votes, !votes.canVote {
@@ -208,7 +209,7 @@ struct LayoutChain {
         } else if let wanted {
             attempt = Attempt(.propose(wanted.layout), version: next, voters: voters, at: now)
         } else if let accepted = votes?.pledge.accepted {
-            // Somebody proposes it, and is given the time to.
+            // Another node is proposing this layout, and gets time to finish.
             let others = Attempt(.propose(accepted.layout), version: next, voters: voters, at: now)
             attempt = others.resting(until: now + patience + drawn(patience.nanoseconds << Self.doublingsOfAFirstWait))
         }
@@ -230,7 +231,7 @@ struct LayoutChain {
         conclude(now, &effects)
     }
 
-    /// The proposal's time is up. What no voter has seen is withdrawn; the rest goes its way.
+    /// At its deadline, a proposal that no voter can have accepted is withdrawn. Any other proposal may still be decided.
     private mutating func giveUp(_ now: Instant, _ effects: inout [ChainEffect]) {
         guard let wanted, wanted.deadline <= now else { return }
         self.wanted = nil
@@ -240,7 +241,7 @@ struct LayoutChain {
         begin(now, &effects)
     }
 
-    /// Puts the phase's question to all that have not answered it, to this node itself first.
+    /// Sends the phase's message to all voters that have not answered it, to this node first.
     private mutating func askMissing(_ now: Instant, _ effects: inout [ChainEffect]) {
         guard let attempt else { return }
         self.attempt?.again = now + patience
@@ -255,7 +256,7 @@ struct LayoutChain {
         }
     }
 
-    /// Goes from phase to phase where enough have answered.
+    /// Moves to the next phase if enough voters have answered.
     private mutating func conclude(_ now: Instant, _ effects: inout [ChainEffect]) {
         guard var attempt else { return }
         switch attempt.phase {
@@ -314,7 +315,7 @@ struct LayoutChain {
         }
     }
 
-    /// Somebody has heard an earlier store of this voter ask in that ballot, and would never count the present vote.
+    /// Another voter has heard an earlier store of this voter ask in that ballot, so the present vote would never be counted.
     private mutating func askForVoteAgain(above ballot: Ballot, _ now: Instant, _ effects: inout [ChainEffect]) {
         highest = max(highest, ballot.number)
         (openings, comingEra) = (openings + 1, nil)
@@ -323,7 +324,7 @@ struct LayoutChain {
         begin(now, &effects)
     }
 
-    /// Whether this voter has something to say of that version; tells or asks for the layout where one end is behind.
+    /// Whether this voter may answer for that version. If either end is behind, the layout is sent or requested.
     private func mayAnswer(_ version: Epoch, of member: MemberNumber, _ effects: inout [ChainEffect]) -> Bool {
         if version < next { effects.append(.tellLayout(member)) }
         if version > next { effects.append(.askForLayout(member)) }
@@ -372,7 +373,7 @@ struct LayoutChain {
         conclude(now, &effects)
     }
 
-    /// Another ballot is in the way: it gets the time to end, and each further one more.
+    /// Backs off so that a higher ballot can finish. Each further refusal doubles the longest backoff.
     private mutating func rest(behind ballot: Ballot, _ now: Instant) {
         highest = max(highest, ballot.number)
         guard let attempt else { return }
@@ -385,8 +386,8 @@ struct LayoutChain {
         TimeSpan(nanoseconds: 1 + Int64(random.below(Int(longest))))
     }
 
-    /// Of `patience`: so long at most a voter leaves a layout that it has accepted to its proposer.
+    /// `patience` doubled this often bounds the random time for which a voter leaves an accepted layout to its proposer.
     private static let doublingsOfAFirstWait = 4
-    /// The rests of all voters together must leave a gap for one ballot, however slow their disks have become by all those ballots.
+    /// The backoffs of all voters must leave a gap for one ballot, even if those ballots have slowed their disks.
     private static let mostDoublingsOfARest = 7
 }

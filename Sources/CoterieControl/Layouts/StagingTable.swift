@@ -1,15 +1,15 @@
-// The latest word on a node wins, by hybrid time. A change that has come about, or was taken back, is remembered as over, so that
-// no older word brings it back.
+// The staged changes of members. The latest update of a node wins, by hybrid time. A change that was carried out or withdrawn is remembered
+// as over, so that no older update brings it back.
 
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 import NIOCore
 
-/// All that was staged and is remembered, by node.
+/// The latest staged update of each node.
 struct StagingTable {
     private var byNode: [String: StagedUpdate] = [:]
-    /// By node, the latest processes whose request to join a newer one has replaced. One that still runs goes on asking.
+    /// For each node, the latest processes whose join request was replaced by a newer one. Such a process may still run and keep asking.
     private var replaced: [String: [UInt64]] = [:]
 
     private static let mostReplaced = 8
@@ -17,7 +17,7 @@ struct StagingTable {
 
     init() {}
 
-    /// From the metadata record; what cannot be read is left out, and comes again from the peers.
+    /// Restores the metadata record. Unreadable entries are skipped, and the peers send them again.
     init(restoring record: ByteBuffer?) {
         guard let record else { return }
         var decoder = FrameDecoder(maxFrameBytes: max(record.readableBytes, Frame.headerBytes))
@@ -29,7 +29,7 @@ struct StagingTable {
         }
     }
 
-    /// The metadata record's form: one frame a node.
+    /// The metadata record: one frame for each node.
     func encoded() -> ByteBuffer {
         var out = ByteBuffer()
         for update in updates { Message.stagedUpdate(update).encode(into: &out) }
@@ -39,29 +39,29 @@ struct StagingTable {
     /// In order of the nodes' names.
     var updates: [StagedUpdate] { byNode.values.sorted { $0.change.node < $1.change.node } }
 
-    /// What is not over.
+    /// The changes that are not over.
     var changes: [StagedChange] { updates.filter { !$0.isOver }.map(\.change) }
 
     subscript(node: String) -> StagedUpdate? { byNode[node] }
 
-    /// Whoever reaches a node may ask to join: as many names may wait as a layout can have.
+    /// Anybody who reaches a node may ask to join, so at most as many names may wait as a layout can have members.
     func hasRoom(for node: String) -> Bool {
         byNode[node]?.isOver == false || byNode.values.count { !$0.isOver } < Self.mostNodes
     }
 
-    /// Whether this very process is staged, was refused, or has made way for a newer one that still waits.
+    /// Whether this process is staged, was refused, or was replaced by a newer one that still waits.
     func hasHeard(_ joining: StagedChange.Joining, as node: String) -> Bool {
         guard let known = byNode[node] else { return false }
         return known.change.joining?.process == joining.process
             || !known.isOver && replaced[node]?.contains(joining.process) == true
     }
 
-    /// What is staged for the node, with `change` over it.
+    /// The node's staged change, merged with `change`.
     func merged(with change: StagedChange) -> StagedChange {
         byNode[change.node].flatMap { $0.isOver ? nil : $0.change.merging(change) } ?? change
     }
 
-    /// Takes an update that is newer than what is known. True where it was.
+    /// Takes an update if it is newer than the known one, and returns whether it was.
     mutating func take(_ update: StagedUpdate) -> Bool {
         if let known = byNode[update.change.node],
             (known.time, known.author.rawValue) >= (update.time, update.author.rawValue)
@@ -76,7 +76,7 @@ struct StagingTable {
         return true
     }
 
-    /// Makes room at the expense of what has been over for the longest time.
+    /// Makes room by dropping the oldest change that is over.
     private mutating func forgetOldest() {
         let oldest = byNode.values.filter(\.isOver).min { ($0.time, $0.change.node) < ($1.time, $1.change.node) }
         guard let node = oldest?.change.node else { return }
@@ -84,7 +84,8 @@ struct StagingTable {
         replaced[node] = nil
     }
 
-    /// Marks what has come about as over: whoever acts on the same layout does the same. True where there was any.
+    /// Marks the changes that the layout has carried out as over; every member does the same for that layout. Returns whether there were
+    /// any.
     mutating func end(doneIn layout: Layout) -> Bool {
         let done = updates.filter { !$0.isOver && layout.hasDone($0.change) }
         for update in done { byNode[update.change.node]?.isOver = true }

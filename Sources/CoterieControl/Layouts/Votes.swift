@@ -1,20 +1,19 @@
-// What a voter has promised and accepted for the version that is being decided: the acceptor of Paxos. Whoever answers
-// with what stands here makes it durable first.
+// The Paxos acceptor: what a voter has promised and accepted for the version that is being decided. The caller makes this state durable
+// before it sends an answer.
 
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 import NIOCore
 
-/// A voter's memory. See LayoutChain.swift for why it must never be less than what the voter has said.
+/// A voter's memory. LayoutChain.swift explains why it must include all that the voter has said.
 struct Votes: Equatable {
-    /// The version that is being decided: the one behind the newest that is known here.
+    /// The version that is being decided: the one after the newest that is known here.
     private(set) var version: Epoch
-    /// It takes part in no ballot below this one.
+    /// The voter takes part in no ballot below this one.
     private(set) var promised = Ballot.none
     private(set) var pledge = Pledge()
-    /// Whether this is all that the member has ever said of this version and of later ones. A store that was lost and
-    /// rebuilt does not know.
+    /// Whether this is all that the member has ever said of this version and of later ones. False for a store that was lost.
     private(set) var isWhole: Bool
 
     init(version: Epoch, isWhole: Bool) {
@@ -22,27 +21,27 @@ struct Votes: Equatable {
         self.isWhole = isWhole
     }
 
-    /// The memory of a voter that had lost its vote, and saw the era of `version` begin afterwards: no store of it has voted there.
+    /// The memory of a voter that lost its vote before the era of `version` began, so that none of its stores has voted in that era.
     init(regainedAt version: Epoch) {
         self.init(version: version, isWhole: true)
-        // Above every request for its vote that others remember of earlier eras.
+        // This is above every restoration that other voters remember of earlier eras.
         pledge.restored = Restoration(epoch: version.eraStart, ballot: .none)
     }
 
-    /// Whether it may answer: it remembers all that it has said of this version, or has asked enough others.
+    /// Whether the voter may answer: it remembers all that it has said of this version, or its vote was restored.
     var canVote: Bool { isWhole || isRestored }
-    /// Whether enough others have told it what it may have said of this version, or know that what it said does not count.
+    /// Whether a majority of the other voters has reported what this voter may have said of this version, or knows that it does not count.
     private(set) var isRestored = false
 
-    /// Whether the version may have been decided with its help.
+    /// Whether the version may have been decided with this voter's vote.
     var mayHaveAccepted: Bool { !canVote || pledge.accepted != nil }
 
-    /// The version before is decided: this incarnation of the store has said nothing of this one yet.
-    /// - Parameter isFollowing: it comes right behind the one that this voter knew, and the same voters decide it: a vote that it got
-    ///   back holds for it too, and for all that follow, whoever decides them.
+    /// Moves on to `version`, of which this store has said nothing yet. The previous version is decided.
+    /// - Parameter isFollowing: `version` directly follows the one that this voter knew, and has the same voters. A restored vote then
+    ///   holds for it, and for all later versions, whoever decides them.
     mutating func begin(_ version: Epoch, voters: [MemberNumber], isFollowing: Bool) {
         guard version > self.version else { return }
-        // Its lost store cannot have known of the second version behind the one that it asked for, nor of a forced one.
+        // The lost store cannot have known of the second version after the one in which the vote was restored, nor of a forced version.
         if isRestored, self.version > pledge.restored.epoch || version.era > self.version.era { isWhole = true }
         self.version = version
         promised = .none
@@ -51,7 +50,7 @@ struct Votes: Equatable {
         if !isFollowing { isRestored = false }
     }
 
-    /// Answers a ballot that begins. The answer may leave once `encoded()` is durable; a refusal at once.
+    /// Answers a prepare. A promise may be sent once `encoded()` is durable, and a refusal at once.
     mutating func answer(_ prepare: Prepare, from member: MemberNumber) -> Promised.Outcome {
         precondition(canVote && prepare.epoch == version, "\(prepare) while \(version) is decided")
         guard prepare.ballot >= promised else { return .refused(promised) }
@@ -64,7 +63,7 @@ struct Votes: Equatable {
         return .promised(pledge)
     }
 
-    /// Accepts a layout, unless a higher ballot was promised: then returns that.
+    /// Accepts a layout, or returns the higher ballot that was promised.
     mutating func answer(_ accept: Accept) -> Ballot? {
         precondition(canVote && accept.epoch == version, "an accept of \(accept.epoch) while \(version) is decided")
         guard accept.ballot >= promised else { return promised }
@@ -73,7 +72,7 @@ struct Votes: Equatable {
         return nil
     }
 
-    /// A majority of the other voters has promised `ballot` to this one, which had lost its memory: it knows enough now.
+    /// Restores a lost vote, after a majority of the other voters has promised `ballot` to this voter.
     mutating func restore(by ballot: Ballot, from pledges: [(member: MemberNumber, pledge: Pledge)]) {
         promised = ballot
         let accepted = pledges.compactMap(\.pledge.accepted).max { $0.ballot < $1.ballot }
@@ -104,7 +103,7 @@ extension Votes {
         return out
     }
 
-    /// What a store recorded. Throws where the record is damaged: then nothing is remembered.
+    /// Decodes a stored record. Throws if it is damaged, in which case the vote is lost.
     init(decoding record: ByteBuffer) throws(ProtobufError) {
         self.init(version: Epoch(0), isWhole: false)
         var reader = ProtobufReader(record)

@@ -1,61 +1,62 @@
-// The members' wall clocks, compared: what most of them say bounds what a node takes for the time.
+// Compares the members' wall clocks. The majority's time bounds the time that a node uses.
 //
-// Of concurrent values of the types `lww` and `register` the one with the later hybrid time is shown. A clock that is an
-// hour ahead would win for an hour over all that the others write; one that is behind would lose to everybody. So a node
-// follows its own clock only while it is within `maxClockSkew` of those of most members, and theirs otherwise. Two clocks that
-// differ do not tell which of them is wrong: with fewer than three members nothing is corrected, and both say that they differ.
-// A write that has seen another is later than it whatever the clocks say (INV 10). Expiry does rest on the time, and waits
-// until a majority confirms it (Expiry.swift).
+// Of concurrent `lww` or `register` values, the one with the later hybrid time is shown. A clock that is an hour ahead would win for an
+// hour, and one that is behind would always lose. So a node uses its own clock only while that is within `maxClockSkew` of the majority's,
+// and the majority's time otherwise. Two clocks that differ do not show which is wrong: with fewer than three members nothing is corrected,
+// and both nodes report the difference.
 //
-// Clocks are kept as their lead over the monotonic one of this node, so that a jump of its wall clock is seen at once.
+// A write that has seen another is later than it, whatever the clocks say (INV 10). Expiry does depend on the time, and waits until a
+// majority confirms it (`Expiry`).
+//
+// Each clock is kept as its *lead* over this node's monotonic clock, so that a jump of the local wall clock shows at once.
 
 import CoterieNodeBase
 import CoteriePrimitives
 
-/// What a node knows of the wall clocks of all. In milliseconds.
+/// What a node knows of all members' wall clocks, in milliseconds.
 public struct WallClocks {
-    /// A clock as its member told it last.
+    /// A member's last reported clock.
     private struct Reading {
-        /// Over this node's monotonic clock.
+        /// The lead over this node's monotonic clock.
         let lead: Int64
         let at: Instant
     }
 
     private var readings = MemberTable<Reading>()
     private let most: Int64
-    /// Whoever is a majority with this node lies between these.
+    /// The bounds on the local lead that a majority of the known clocks sets.
     private var others: ClosedRange<Int64>?
     private var own: Int64 = 0
-    /// What is added to the own clock.
+    /// What is added to the local clock.
     private(set) var correction: Int64 = 0
     private var wrongSince: Instant?
     private var isTold = false
     /// Whether, give or take `maxClockSkew`, a majority of the clocks has reached the time that `bounded` returned last, and a majority
     /// has not passed it.
     private(set) var isAgreed = false
-    /// Once it was, members that have never been heard do not count: a node that joins must not stop expiry.
+    /// After the first agreement, members that were never heard do not count: a joining node must not stop expiry.
     private var wasAgreed = false
-    /// The own lead and the number of members for which `isAgreed` holds; nil after a new reading.
+    /// The local lead and the member count for which `isAgreed` was computed; nil after a new reading.
     private var judged: (lead: Int64, members: Int)?
     /// Whether requests that wait for `isAgreed` should look again.
     var hasProgressed = false
     private var startedAt: Instant?
 
-    /// A message that was long under way makes its sender's clock seem behind: for so long a better one counts.
+    /// A delayed message makes its sender's clock seem behind. So a reading with a greater lead is kept for this long.
     private static let memory = TimeSpan.seconds(10)
-    /// A machine that slept knows the others' clocks after their next messages: nothing is said of what is over by then.
+    /// A wrong clock is reported only after this long. A machine that has slept learns the others' clocks from their next messages.
     private static let patience = TimeSpan.seconds(5)
-    /// The own lead jitters by rounding; smaller changes are not judged anew.
+    /// The local lead jitters by rounding. Changes this small do not recompute `isAgreed`.
     private static let jitter: Int64 = 2
-    /// What a hybrid time can hold.
+    /// The largest value that a hybrid time can hold.
     private static let longest: Int64 = 1 << 48
 
     package init(most: TimeSpan) { self.most = most.milliseconds }
 
     // MARK: The time
 
-    /// The time with what the others say of it taken into account; notes how the own clock stands.
-    /// - Parameter members: of the cluster, this node included.
+    /// The time, corrected by the majority's clocks. Also updates `isAgreed`.
+    /// - Parameter members: the size of the cluster, including this node.
     package mutating func bounded(_ now: Now, members: Int) -> Now {
         own = Self.lead(of: now.wall, at: now.monotonic)
         correction = correction(of: own)
@@ -80,24 +81,24 @@ public struct WallClocks {
     /// For how long this node has run.
     package func age(at now: Instant) -> TimeSpan { now - (startedAt ?? now) }
 
-    /// The time as `bounded` gives it, for somebody who only looks.
+    /// The time that `bounded` would return, without changing any state.
     public func time(at now: Now) -> WallTime {
         now.wall + correction(of: Self.lead(of: now.wall, at: now.monotonic))
     }
 
-    /// The own clock as it is, of a time that was bounded.
+    /// The local clock's reading for a time that `bounded` returned.
     func uncorrected(_ now: Now) -> WallTime { now.wall + -correction }
 
     private func correction(of lead: Int64) -> Int64 {
         guard let others, lead < others.lowerBound - most || lead > others.upperBound + most, readings.count > 1
         else { return 0 }
-        // All the way: a clock that stayed `most` ahead would expire keys that much too early.
+        // Correct fully: a clock that stayed `most` ahead would expire keys that much too early.
         return min(max(lead, others.lowerBound), others.upperBound) - lead
     }
 
-    // MARK: The others
+    // MARK: Other members
 
-    /// A member has told its time.
+    /// Records the time that a member has reported.
     mutating func hear(_ wall: WallTime, from member: MemberNumber, at now: Instant) {
         let lead = Self.lead(of: wall, at: now)
         if let known = readings[member], known.lead >= lead, now - known.at < Self.memory { return }
@@ -113,7 +114,7 @@ public struct WallClocks {
     private mutating func compare() {
         judged = nil
         let leads = readings.values.map(\.lead).sorted()
-        // Of all members that are known, this one included; one other alone is heard, and not followed.
+        // A majority of all known clocks, including the local one. A single other clock is compared, but not followed.
         let majority = min((leads.count + 1) / 2 + 1, leads.count)
         others = leads.isEmpty ? nil : leads[leads.count - majority] ... leads[majority - 1]
     }
@@ -122,9 +123,9 @@ public struct WallClocks {
         min(max(0, wall.milliseconds), longest) - now.nanoseconds / 1_000_000
     }
 
-    // MARK: What is said of it
+    // MARK: Status
 
-    /// By how much the own clock leads those of most others, where that is more than is allowed.
+    /// By how much the local clock leads the majority's; nil if the difference is allowed.
     package var ahead: TimeSpan? {
         guard let others else { return nil }
         if own > others.upperBound + most { return .milliseconds(own - others.upperBound) }
@@ -132,10 +133,10 @@ public struct WallClocks {
         return nil
     }
 
-    /// By how much a member's clock leads the own one, as far as it is known.
+    /// By how much a member's clock leads the local one, if that is known.
     package func lead(of member: MemberNumber) -> TimeSpan? { readings[member].map { .milliseconds($0.lead - own) } }
 
-    /// What the operator is to be told, once each: that the own clock is wrong, and that it is right again.
+    /// The log event to emit, if any: once when the local clock is wrong, and once when it is right again.
     mutating func news(at now: Instant) -> Note? {
         guard let ahead else {
             wrongSince = nil

@@ -1,12 +1,12 @@
-// What a record of the log says beside its value: the events that its replica has handled with it. Clock and index are
-// rebuilt from these notes behind the last checkpoint (design, section 4).
+// A log record's annotation: the events that the replica handled with that record. Clock and index are rebuilt from the annotations after
+// the last checkpoint (design, section 4).
 //
-//     note := kind (1 byte), rest
+//     annotation := kind (1 byte), rest
 //     kind 1: handled, of the record's own key; rest: dots
-//     kind 2: handled, of another key: the record is there only for its note; rest: key length varint, key, dots
+//     kind 2: handled, of another key: the record exists only for its annotation; rest: key length varint, key, dots
 //     kind 3: the record's own key is gone, with this context; rest: version vector
 //     kind 4: handled, of a key that is gone: nothing is left that could be offered; rest: dots
-//     kind 5: of a partition that was taken over; rest: its tenure (8 bytes, big-endian), note of another kind
+//     kind 5: of a partition that was taken over; rest: its tenure (8 bytes, big-endian), annotation of another kind
 
 import CoterieCausality
 import CoteriePrimitives
@@ -17,26 +17,25 @@ package struct ClockAnnotation: Equatable {
     package enum Kind: Equatable {
         /// Events were handled. `key`: nil for the record's own.
         case handled([Dot], key: ByteBuffer? = nil)
-        /// The record removes its key: of its events up to here nothing is left.
+        /// The record removes its key. Nothing is left of the events that this context covers.
         case gone(VersionVector)
         /// Events of a key that is gone were handled.
         case handledAbsent([Dot])
     }
 
     let kind: Kind
-    /// Of which tenure of its partition it speaks (`ReplicaClocks`); 0: the first.
+    /// The partition's tenure when the record was written (`ReplicaClocks`); 0 for the first.
     let tenure: UInt64
 
-    /// So many bytes of dots fit: a note's limit, less a key. What does not fit is not handled yet; anti-entropy brings it
-    /// again.
+    /// The most dots that fit into one annotation beside a key. Further dots are not handled yet, and anti-entropy brings them again.
     package static let maxDots = 1_000
 
-    /// The dots in parts that each fit into a note; one empty part where there are none.
+    /// Splits the dots into parts that each fit into an annotation. No dots give one empty part.
     static func parts(of dots: [Dot]) -> [[Dot]] {
         stride(from: 0, to: max(1, dots.count), by: maxDots).map { Array(dots[$0...].prefix(maxDots)) }
     }
 
-    /// The key of records that are there only for their notes: no `ObjectKey` begins so.
+    /// The key of records that exist only for their annotations. No `ObjectKey` begins with this byte.
     static let bareKey = ByteBuffer(bytes: [0xff])
 
     init(_ kind: Kind, tenure: UInt64 = 0) {
@@ -76,7 +75,7 @@ package struct ClockAnnotation: Equatable {
         writer.byte(number)
     }
 
-    /// Nil where the bytes are no note: the record's checksum was right, so another version wrote it.
+    /// Nil if the bytes are no annotation. The record's checksum was right, so another version wrote them.
     init?(decoding bytes: ByteBuffer) {
         var bytes = bytes
         var tenure: UInt64 = 0

@@ -1,4 +1,4 @@
-// Which key each handled event belongs to, for as long as some other owner may lack it: what anti-entropy looks up.
+// Maps each handled event to its key, for as long as another owner may lack the event. Anti-entropy looks events up here.
 //
 // Events of one identity arrive nearly in order and are forgotten from the front, so each identity has a queue, sorted
 // by counter (`DotLane`).
@@ -9,7 +9,7 @@ import NIOCore
 
 /// Dots of one group, each with its key.
 package struct DotIndex {
-    /// Ascending by identity; none is empty.
+    /// Ascending by identity. No lane is empty.
     private var lanes: [DotLane] = []
     package private(set) var count = 0
 
@@ -18,7 +18,7 @@ package struct DotIndex {
     /// O(identities).
     var bytes: Int { lanes.reduce(0) { $0 + $1.bytes } }
 
-    /// Amortised O(log identities) where the event is its identity's latest; does nothing where the dot is there.
+    /// Amortised O(log identities) for an identity's latest event. Does nothing if the dot is already indexed.
     mutating func insert(_ dot: Dot, _ key: UnsafeRawBufferPointer) {
         let place = place(of: dot.replica)
         if place == lanes.count || lanes[place].replica != dot.replica { lanes.insert(DotLane(dot.replica), at: place) }
@@ -35,11 +35,10 @@ package struct DotIndex {
         (find(replica).map { lanes[$0] } ?? DotLane(replica)).entries(in: counters)
     }
 
-    /// The lowest counter of one identity; nil where it has none here. O(log identities).
+    /// The identity's lowest indexed counter, if any. O(log identities).
     package func first(of replica: ReplicaID) -> UInt64? { find(replica).flatMap { lanes[$0].first } }
 
-    /// Forgets every dot of the ranges that are given for its identity, ascending. O(identities of the index + what is
-    /// forgotten, and what lies behind gaps).
+    /// Forgets the dots in the ascending ranges that `dots` returns for each identity. O(identities + dots up to each last range's end).
     package mutating func forget(_ dots: (ReplicaID) -> [ClosedRange<UInt64>]) {
         shorten { $0.forget(dots($0.replica)) }
     }

@@ -1,5 +1,5 @@
-// The indexed events of one identity. Each write adds one at every owner, and while an owner is away there are millions: so their keys
-// lie one behind the other in one array, and an event has no allocation of its own.
+// The indexed events of one identity. Each write adds one at every owner, and while an owner is away there are millions. So all keys share
+// one array, and an event needs no allocation of its own.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -10,13 +10,13 @@ import NIOCore
 struct DotLane {
     private struct Entry {
         let counter: UInt64
-        /// Its place in `keys`.
+        /// The key's range in `keys`.
         let key: Range<Int>
     }
 
     let replica: ReplicaID
     private var entries: Deque<Entry> = []
-    /// In the order of their arrival. At most half of the bytes are of forgotten events.
+    /// The keys, in the order of their arrival. At most half of the bytes belong to forgotten events.
     private var keys: [UInt8] = []
     private var forgottenBytes = 0
 
@@ -25,12 +25,12 @@ struct DotLane {
     var count: Int { entries.count }
     var first: UInt64? { entries.first?.counter }
 
-    /// Of entries and keys, without the room for more.
+    /// The size of entries and keys, without spare capacity.
     var bytes: Int { count * Self.bytesOfEntry + keys.count - forgottenBytes }
 
     private static let bytesOfEntry = 24
 
-    /// False where the counter is there.
+    /// Returns false if the counter is already indexed.
     mutating func insert(_ counter: UInt64, _ key: UnsafeRawBufferPointer) -> Bool {
         let entry = Entry(counter: counter, key: keys.count ..< keys.count + key.count)
         if let last = entries.last, counter <= last.counter {
@@ -39,7 +39,7 @@ struct DotLane {
             entries.insert(entry, at: place)
         } else {
             if entries.isEmpty {
-                // Room for a few with short keys, instead of growing with each.
+                // Reserve room for a few short keys, instead of growing with each.
                 entries.reserveCapacity(8)
                 keys.reserveCapacity(224)
             }
@@ -77,7 +77,7 @@ struct DotLane {
         forget(upTo: last) { [keys] in $0.key.count == key.count && keys[$0.key].elementsEqual(key) }
     }
 
-    /// Asks of each entry up to a counter, in their order. Amortised O(those).
+    /// Tests each entry up to `last`, in order. Amortised O(tested entries).
     private mutating func forget(upTo last: UInt64, where isForgotten: (Entry) -> Bool) {
         let end = place(of: last + 1)
         var kept = 0
@@ -95,7 +95,7 @@ struct DotLane {
         if 2 * forgottenBytes > keys.count { compact() }
     }
 
-    /// Gives back the memory of what is forgotten. O(what is not).
+    /// Frees the memory of forgotten entries. O(remaining entries).
     private mutating func compact() {
         var rest = DotLane(replica)
         if count > 0 {

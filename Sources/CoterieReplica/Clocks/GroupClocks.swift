@@ -1,17 +1,17 @@
-// What one replica knows of one group: which events it has handled, which of them somebody may still lack, and what the
-// other owners have said (design, section 4).
+// What one replica knows of one group: the events that it has handled, those that another owner may still lack, and the other owners'
+// adverts (design, section 4).
 
 import CoterieCausality
 import CoteriePrimitives
 import NIOCore
 
-/// What another owner has last said to have handled, durably.
+/// Another owner's last advert: what it has durably handled.
 package struct HeardClock: Equatable {
     /// The owner's incarnation.
     package var life: UInt64
-    /// Counts its adverts within that incarnation; an older one changes nothing.
+    /// The advert's sequence number within that incarnation. An older advert changes nothing.
     package var number: UInt64
-    /// In which it was said.
+    /// The round in which the advert was sent.
     package var round: UInt64
     package var clock: PartitionClock
 
@@ -24,20 +24,20 @@ package struct HeardClock: Equatable {
 package struct GroupClocks {
     /// The events that are handled.
     package private(set) var clock = PartitionClock()
-    /// Of the handled events those that some other owner may lack.
+    /// The handled events that another owner may lack.
     package private(set) var index = DotIndex()
-    /// What of the clock is durable: only this is advertised, so that nobody forgets what a crash here could take back.
+    /// The durable part of the clock. Only this is advertised, so that no owner forgets what a crash here could take back.
     package private(set) var durable = PartitionClock()
     package var heard: [MemberNumber: HeardClock] = [:]
     /// Changed since the last checkpoint's summary.
     var isUnsummarised = false
-    /// The durable clock has grown since it was last told.
+    /// The durable clock has grown since it was last advertised.
     package var isUnadvertised = false
 
     /// Nothing is handled yet.
     init(heard: [MemberNumber: HeardClock] = [:]) { self.heard = heard }
 
-    /// The events of these that are not handled yet, each once, at most `ClockAnnotation.maxDots`.
+    /// The given dots that are not handled yet, without duplicates; at most `ClockAnnotation.maxDots`.
     package func unhandled(_ dots: some Sequence<Dot>) -> [Dot] {
         var found: [Dot] = []
         for dot in dots where !clock.contains(dot) && !found.contains(dot) {
@@ -47,16 +47,16 @@ package struct GroupClocks {
         return found
     }
 
-    /// Whether every event up to this one is handled. All of them, since a client's context may end below what it has not
-    /// seen, at an event that is another key's; and one that was lost with a tail may be what the client has seen.
+    /// Whether every event up to this one is handled. The last one alone is not enough. A client's context may end at another key's event,
+    /// just below a sibling that it has not seen, and an event that it has seen may have been lost with a log tail.
     func lacksNothing(upTo last: Dot) -> Bool { clock.base(of: last.replica) >= last.counter }
 
-    /// Takes an event in, with the key that it belongs to.
+    /// Adds an event of this key to the clock and the index.
     mutating func handle(_ dot: Dot, of key: ByteBuffer) {
         if handleUnindexed(dot) { index.insert(dot, key) }
     }
 
-    /// The first half of `handle`; false where the event was handled before, and has no second.
+    /// Adds an event to the clock only. Returns false if it was already handled, and so must not be indexed.
     mutating func handleUnindexed(_ dot: Dot) -> Bool {
         guard clock.add(dot) else { return false }
         isUnsummarised = true
@@ -65,7 +65,7 @@ package struct GroupClocks {
 
     package mutating func index(_ dot: Dot, of key: UnsafeRawBufferPointer) { index.insert(dot, key) }
 
-    /// Takes events in of which nothing is left that could be offered.
+    /// Adds events to the clock of which nothing is left to offer.
     mutating func handleAbsent(_ dots: [Dot]) {
         for dot in dots where clock.add(dot) { isUnsummarised = true }
     }
@@ -77,7 +77,8 @@ package struct GroupClocks {
         if index.count != before { isUnsummarised = true }
     }
 
-    /// Events of the key that are lost here are not handled any more, and the others are told so: the newest advert counts. O(index).
+    /// Removes the key's lost events from the clock. The other owners learn that from the next advert, because the newest advert counts.
+    /// O(index).
     package mutating func takeBack(_ key: ByteBuffer, where isLost: (Dot) -> Bool) -> DotSet {
         let dots = DotSet(index.all.filter { $0.key == key && isLost($0.dot) }.map(\.dot))
         takeBack(dots)
@@ -102,7 +103,7 @@ package struct GroupClocks {
             && others.allSatisfy { hasTold($0, of: context) }
     }
 
-    /// Whether that owner has told that it has the last event of each entry durably.
+    /// Whether that owner has advertised the last event of each entry.
     package func hasTold(_ owner: MemberNumber, of context: VersionVector) -> Bool {
         heard[owner]?.clock.hasLastDots(of: context) == true
     }
@@ -123,20 +124,20 @@ package struct GroupClocks {
         return next <= last.counter && mayBeOfKey(next ... last.counter)
     }
 
-    /// The event is safe here.
+    /// Records that the event is durable here.
     mutating func isDurable(_ dot: Dot) {
-        guard clock.contains(dot) else { return }  // It was given up meanwhile, with the identity of this replica.
+        guard clock.contains(dot) else { return }  // The clock was discarded meanwhile, with this replica's identity.
         if durable.add(dot) { isUnadvertised = true }
     }
 
-    /// Takes over what a source of a complete scan had handled durably when the scan began (rule 16).
+    /// Adopts the durable clock that a complete scan's source had when the scan began (rule 16).
     package mutating func adopt(_ other: PartitionClock) {
         clock.merge(other)
         isUnsummarised = true
     }
 
     package mutating func adoptedIsDurable(_ other: PartitionClock) {
-        guard other.isSubset(of: clock) else { return }  // Given up meanwhile, as in `isDurable`.
+        guard other.isSubset(of: clock) else { return }  // Discarded meanwhile, as in `isDurable`.
         durable.merge(other)
         isUnadvertised = true
     }
@@ -154,7 +155,7 @@ package struct GroupClocks {
         forget(inAll: clocks)
     }
 
-    /// Forgets what this owner and one other have durably. What nobody else has stays: if its record is lost, only the index
+    /// Forgets what this owner and one other have durably. An event that no other owner has stays: if its record is lost, only the index
     /// tells which events went with it (`takeBack`).
     package mutating func forgetEarly(heldByAnyOf others: [MemberNumber]) {
         for member in others { if let heard = heard[member] { forget(inAll: [durable, heard.clock]) } }
@@ -199,7 +200,7 @@ extension GroupClocks {
         return out
     }
 
-    /// Adds what a summary says; false where the bytes are none. Adding twice, or besides notes, does no harm.
+    /// Merges a summary; false if the bytes are malformed. Merging one twice, or on top of annotations, is harmless.
     mutating func restore(_ bytes: ByteBuffer) -> Bool {
         var bytes = bytes
         guard bytes.readInteger() == Self.formatVersion, let handled = try? PartitionClock(decoding: &bytes),
@@ -216,8 +217,8 @@ extension GroupClocks {
         return bytes.readableBytes == 0
     }
 
-    /// What was replayed is in the store. Where the index holds anything it is looked at once what of it may be forgotten:
-    /// a group with one owner is told of by nobody.
+    /// All that was replayed is durable. A non-empty index is marked as unadvertised, so that it is checked once for events to forget: a
+    /// group with one owner gets no adverts.
     mutating func restoreIsOver() {
         durable = clock
         isUnadvertised = !index.isEmpty

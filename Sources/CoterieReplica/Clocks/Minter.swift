@@ -1,4 +1,4 @@
-// Who this replica is, and the dots that it mints: each once, ever (INV 1).
+// This replica's identity, and the dots that it mints. No dot is ever minted twice (INV 1).
 
 import CoterieCausality
 import CoteriePrimitives
@@ -12,8 +12,7 @@ package struct Minter {
         identity = ReplicaID(member: member, incarnation: Incarnation(nonce: nonce))
     }
 
-    /// The rule left out (`OmittedRules.incarnation`): the identity of the store's first incarnation goes on, as far as the store
-    /// knows it.
+    /// For the mutant `OmittedRules.incarnation`: continues the store's first identity, with the counters that the store knows.
     init(goingOnIn store: UInt64, of member: MemberNumber, _ clocks: ReplicaClocks) {
         self.init(member: member, nonce: store)
         for group in clocks.known { counters[group, default: 0] = clocks.clock(of: group).last(of: identity) }
@@ -25,7 +24,7 @@ package struct Minter {
     /// The dot that is minted next.
     func next(in group: Group) -> Dot { Dot(identity, last(in: group) + 1) }
 
-    /// Dots that nobody has seen, at least one.
+    /// Mints one or more new dots.
     mutating func mint(_ count: Int = 1, in group: Group) -> DotRun {
         let run = DotRun(next(in: group), count: count)
         counters[group, default: 0] = run.last.counter
@@ -38,7 +37,7 @@ package struct Minter {
         return known > 0 && known > last(in: group)
     }
 
-    /// Dies and lives again: what was minted before is another's from now on.
+    /// Takes a new incarnation. Earlier dots belong to another identity from now on.
     mutating func renew() {
         identity = ReplicaID(member: identity.member, incarnation: identity.incarnation.next)
         counters = GroupTable()

@@ -1,15 +1,15 @@
-// The clocks and indexes of all groups of one replica, and how they survive.
+// The clocks and indexes of all groups of one replica, and how they survive a restart.
 //
-// They have no records of their own. Each record of the log names the events that were handled with it; a checkpoint
-// carries a summary of each group; opening adds both. An event is durable with the record that names it: the journal
-// keeps the events of which the next barriers will tell.
+// They have no records of their own. Each log record's annotation names the events that were handled with it, a checkpoint carries a
+// summary of each group, and opening merges both. An event is durable with the record that names it. The *journal* lists the events that
+// wait for a barrier.
 //
-// A node may lose a partition and get it back. What was here before is removed, and the notes of its records must tell
-// nothing any more; but compaction copies old records behind newer ones. So each partition that is taken over has a number,
-// its tenure, which stands in its notes: those of another tenure are not listened to.
+// A node may lose a partition and get it back. The annotations of the earlier records must then be ignored, but compaction can copy old
+// records behind newer ones. So each takeover of a partition has a number, its *tenure*, which stands in the annotations. Annotations of
+// another tenure are ignored.
 //
-// A class, because two hold it: the machine, and the store's hook that asks for the summary just before a checkpoint,
-// between two batches.
+// This is a class because it has two holders: the replica, and the store's hook that asks for the summary just before a checkpoint, between
+// two batches.
 
 import CoterieCausality
 import CoterieNodeBase
@@ -31,25 +31,25 @@ public final class ReplicaClocks {
         }
     }
 
-    /// The same for whoever needs only clocks: the indexes lack what is `unindexed`.
+    /// `groups` without indexing first, for callers that need only clocks. These indexes lack the events in `unindexed`.
     private var lagging = GroupTable<GroupClocks>()
-    /// By stripe.
+    /// Events that wait to be indexed, by stripe.
     private var unindexed = Array(repeating: UnindexedEvents(), count: Stripes.count)
-    /// Handled and not durable, in the order of the log; the first one's position.
+    /// Events that are handled and not durable, in log order. `journalStart` is the position of the first.
     private var journal: [(group: Group, dot: Dot)] = []
     package private(set) var journalStart: UInt64 = 0
-    /// What replayed records say, by tenure, until it is known which one counts.
+    /// The replayed annotations by tenure, until it is known which tenure counts.
     private var replayed: [UInt64: ReplayedNotes] = [:]
-    /// Of partitions that were taken over, or lost.
+    /// The tenures of partitions that were taken over or lost.
     private var tenures: [PartitionIndex: UInt64] = [:]
-    /// How often a rebuild began: what was read for an earlier one is void.
+    /// How many rebuilds have begun. What was read for an earlier rebuild is void.
     package private(set) var rebuilds = 0
     /// Whether the last rebuild began with the clocks kept.
     private(set) var isOfOldCopy = false
-    /// Groups in which a record could not be read, here or where their content came from: their clocks meet no floors.
-    /// With each the events that were taken back: the notes of older records, and a summary, go on telling of them.
+    /// Groups in which a record was unreadable, here or at the source of their content. Their clocks meet no floors. Each comes with the
+    /// events that were taken back, because older annotations and summaries still name those.
     private var lossy: [Group: DotSet] = [:]
-    /// Kept for their memory: each is done with by the time of the next one.
+    /// Buffers that are reused. Each value is finished with before the next is made.
     private var lastNote = ByteBuffer()
     private var lastList: [Dot] = []
 
@@ -60,12 +60,12 @@ public final class ReplicaClocks {
         return lagging[group] ?? GroupClocks()
     }
 
-    /// Without a copy of all else that is known of the group.
+    /// The group's clock, without copying the rest of its state.
     package func clock(of group: Group) -> PartitionClock {
         lagging.place(of: group).map { lagging.values[$0].clock } ?? PartitionClock()
     }
 
-    /// The same of what the other owners have told.
+    /// The other owners' adverts, without copying the rest of the group's state.
     package func heard(of group: Group) -> [MemberNumber: HeardClock] {
         lagging.place(of: group).map { lagging.values[$0].heard } ?? [:]
     }
@@ -80,7 +80,7 @@ public final class ReplicaClocks {
         return change(&lagging[group, default: GroupClocks()])
     }
 
-    /// The same, unless nothing is known of it.
+    /// Like `update`, but does nothing for an unknown group.
     private func updateKnown(_ group: Group, _ change: (inout GroupClocks) -> Void) {
         if lagging.place(of: group) != nil { update(group, change) }
     }
@@ -88,7 +88,7 @@ public final class ReplicaClocks {
     /// Groups of which anything is known, ascending.
     package var known: [Group] { lagging.groups.sorted() }
 
-    /// Groups whose durable clock has grown since it was last told, ascending.
+    /// Groups whose durable clock has grown since it was last advertised, ascending.
     package func unadvertised(in stripes: Stripes) -> [Group] { known(in: stripes) { $0.isUnadvertised } }
 
     /// `isWanted` must not look at the index.
@@ -106,9 +106,9 @@ public final class ReplicaClocks {
         lagging[group]?.unhandled(dots) ?? GroupClocks().unhandled(dots)
     }
 
-    /// The same of these events and of those that an object names, in the order of `namedDots` behind the events.
+    /// The unhandled dots among `events`, followed by those among the object's `namedDots`.
     package func unhandled(_ events: [Dot], andNamedBy object: CausalObject, in group: Group) -> [Dot] {
-        // A write mostly brings one new event, and its object names no other new one: the list is then returned as it is.
+        // A write usually brings one new event, and its object names no other. `events` is then returned without an allocation.
         var isAsGiven = events.count == 1 && !hasHandled(events[0], in: group)
         func look(at dot: Dot) { if isAsGiven, dot != events[0], !hasHandled(dot, in: group) { isAsGiven = false } }
         for place in 0 ..< object.context.count { look(at: object.context.dot(at: place)) }
@@ -116,7 +116,7 @@ public final class ReplicaClocks {
         return isAsGiven ? events : unhandled(events + object.namedDots, in: group)
     }
 
-    /// `[dot]`, in the memory of the last such list where nobody holds that any more.
+    /// `[dot]`, reusing the last such array's storage if nobody else holds it.
     package func list(of dot: Dot) -> [Dot] {
         if lastList.isEmpty { lastList = [dot] } else { lastList[0] = dot }
         return lastList
@@ -127,7 +127,7 @@ public final class ReplicaClocks {
         key.withUnsafeReadableBytes { key in for dot in dots { handle(dot, of: key, in: group) } }
     }
 
-    /// The same of one.
+    /// Handles one event of a key.
     package func handle(_ dot: Dot, of key: UnsafeRawBufferPointer, in group: Group) {
         journal.append((group, dot))
         let place = lagging.place(of: group, adding: GroupClocks())
@@ -136,7 +136,7 @@ public final class ReplicaClocks {
         if unindexed[group.stripe].isFull { index(group.stripe) }
     }
 
-    /// Advice: an event of the group is about to be handled.
+    /// A hint that an event of the group is about to be handled.
     package func prefetch(_ group: Group) {
         guard let place = lagging.place(of: group) else { return }
         prefetchObject(of: lagging.values[place].clock, bytes: 128)
@@ -156,16 +156,16 @@ public final class ReplicaClocks {
         for dot in dots { journal.append((group, dot)) }
     }
 
-    /// Whether every owner has handled, durably, the last event of each entry: each is handled here, the index holds no event of its
-    /// identity up to there, and the others have told so. (The index alone proves nothing: it may have forgotten early.)
-    /// O(entries × owners).
+    /// Whether every owner has durably handled the last event of each entry. That is so if each event is handled here, the index holds no
+    /// event of its identity up to it, and all other owners have advertised it. The index alone proves nothing, because it may have
+    /// forgotten early. O(entries × owners).
     package func isEverywhere(_ context: VersionVector, in group: Group, others: [MemberNumber]) -> Bool {
         index(group.stripe)
         return lagging[group]?.isEverywhere(context, others: others) ?? false
     }
 
-    /// Has the largest indexes forget early, until all together have no more than so many bytes or nothing that they may forget.
-    /// Events that are not indexed yet are no reason for it.
+    /// Makes the largest indexes forget early, until all together have at most `most` bytes or nothing that they may forget. Events that
+    /// are not indexed yet do not trigger this.
     /// - Parameter others: a group's owners besides this one.
     /// - Returns: how many events were forgotten. O(groups) where there is room.
     package func limitIndexes(to most: Int, others: (Group) -> [MemberNumber]) -> Int {
@@ -188,8 +188,8 @@ public final class ReplicaClocks {
     package func recordLost(in group: Group) { lossy[group] = lossy[group] ?? DotSet() }
     package func hasLosses(in group: Group) -> Bool { lossy[group] != nil }
 
-    /// Says so for later incarnations too, and what was taken back: to be applied with, or before, whatever takes a lost record's place.
-    /// Until then that record tells of the loss itself. And again behind a record with which any of that has come back.
+    /// The metadata that records the group's losses, and the events taken back, for later incarnations. Apply it with or before whatever
+    /// replaces a lost record; until then that record itself shows the loss. Apply it again after a record that brings such an event back.
     func losses(in group: Group) -> [MetadataChange] {
         guard let lacking = lossy[group]?.subtracting(clock(of: group).dots) else { return [] }
         var value = ByteBuffer(integer: UInt8(1))
@@ -199,28 +199,28 @@ public final class ReplicaClocks {
 
     func hasTakenBack(_ dot: Dot, in group: Group) -> Bool { !lossy.isEmpty && lossy[group]?.contains(dot) == true }
 
-    /// A key's record was lost, and this is all that the other owners have of it: what nobody but this one is known to have
-    /// handled, and the object does not know, is given up, so that it is asked for where it turns up again.
+    /// A key's record was lost, and `object` is all that the other owners have of it. Takes back the key's indexed events that the object
+    /// neither holds nor covers, so that they are fetched if they turn up again.
     package func takeBack(_ key: ByteBuffer, notIn object: CausalObject, in group: Group) {
         let dots = update(group) { $0.takeBack(key) { !object.holdsOrCovers($0) } }
         lossy[group, default: DotSet()].formUnion(dots)
-        // One that comes back is durable with its new record, not with the lost one. The journal's end stays where it is: what
-        // was before such an event may wait for a later barrier, and nothing becomes durable with an earlier one.
+        // An event that comes back is durable with its new record, not with the lost one. The journal's end does not move. So earlier
+        // events may wait for a later barrier, but no event becomes durable with an earlier one.
         let end = journalEnd
         journal.removeAll { $0.group == group && dots.contains($0.dot) }
         journalStart = end - UInt64(journal.count)
     }
 
-    /// The entries of a vector below which nothing is lacking. A clock that vouches for an event that its object does not
-    /// cover any more has seen it deleted, and the tombstone go.
+    /// The entries of a vector below which no event is missing. If the clock has an event that the object no longer covers, the event was
+    /// deleted and its tombstone removed.
     package func handled(of vector: VersionVector, in group: Group) -> VersionVector {
         guard !vector.isEmpty, !hasLosses(in: group), let known = lagging[group] else { return VersionVector() }
         if (0 ..< vector.count).allSatisfy({ known.lacksNothing(upTo: vector.dot(at: $0)) }) { return vector }
         return VersionVector(vector.lastDots.filter { known.lacksNothing(upTo: $0) })
     }
 
-    /// Nothing that was handled is believed any more: the store has lost records, and which cannot be told. What the
-    /// others have told of themselves stays: they tell it once.
+    /// Discards all clocks, because the store has lost records and cannot tell which. The other owners' adverts stay, because they are not
+    /// repeated.
     package func giveUp() {
         rebuilds += 1
         isOfOldCopy = false
@@ -229,13 +229,13 @@ public final class ReplicaClocks {
         journal.removeAll()
     }
 
-    /// The store is an old copy, and is rebuilt: what was handled stays so.
+    /// Begins the rebuild of an old copy, which keeps its clocks.
     func keepAsOldCopy() {
         rebuilds += 1
         isOfOldCopy = true
     }
 
-    /// A record's note as it is stored.
+    /// The encoded annotation for a record.
     @inline(__always)
     package func note(_ kind: ClockAnnotation.Kind, in group: Group) -> ByteBuffer {
         lastNote.clear()
@@ -246,8 +246,8 @@ public final class ReplicaClocks {
     @inline(__always)
     private func tenure(of group: Group) -> UInt64 { tenures.isEmpty ? 0 : tenures[group.partition] ?? 0 }
 
-    /// Nothing is known of a partition any more, whatever records may say of it. The changes are to be applied with
-    /// whatever else makes it so. O(`replicas`).
+    /// Begins a new tenure: all that is known of the partition is forgotten, whatever older records say. Apply the returned changes in the
+    /// batch that begins the tenure. O(`replicas`).
     package func begin(tenure: UInt64, of partition: PartitionIndex, replicas: Int) -> [MetadataChange] {
         precondition(tenure != 0, "the tenure 0 is the first one")
         tenures[partition] = tenure
@@ -263,7 +263,7 @@ public final class ReplicaClocks {
         return changes
     }
 
-    /// In a new epoch the owners tell anew what they have: they may be others.
+    /// In a new epoch the owners may be others, and all advertise again.
     func forgetHeard() { for place in lagging.values.indices { lagging.values[place].heard = [:] } }
 
     // MARK: Durability
@@ -274,8 +274,8 @@ public final class ReplicaClocks {
     /// Where the journal ends now: for a durable barrier that is taken now.
     package var journalEnd: UInt64 { journalStart + UInt64(journal.count) }
 
-    /// A durable barrier has completed that was taken when the journal ended here. What a barrier before it covered and
-    /// failed to make durable (a disk that was full) is durable with this one.
+    /// A durable barrier has completed that was taken when the journal ended at `end`. It also covers the events of earlier barriers that
+    /// failed, for example on a full disk.
     package func isDurable(upTo end: UInt64) {
         guard end > journalStart else { return }
         let count = Int(end - journalStart)
@@ -286,17 +286,17 @@ public final class ReplicaClocks {
         journalStart = end
     }
 
-    // MARK: Surviving
+    // MARK: Recovery
 
-    /// A record of the log, at opening.
+    /// Replays one log record while the store opens.
     public func replay(_ record: ReplayedRecord) {
         guard let note = ClockAnnotation(decoding: record.note) else { return }
         replayed[note.tenure, default: ReplayedNotes()].add(note, of: record)
     }
 
-    /// What the last checkpoint said, besides what was replayed.
+    /// Merges the last checkpoint's summaries with what was replayed.
     public func restore(from engine: any StorageEngine, _ layout: Layout) {
-        // Most stores have none of these: their names need not be made for each group.
+        // Most stores lack some of these records, and then no name has to be built for each group.
         let names = engine.metadataNames
         let (hasTenures, hasLosses, hasSummaries) = (
             names.contains { $0.hasPrefix("tenure/") }, names.contains { $0.hasPrefix("losses/") },
@@ -329,8 +329,8 @@ public final class ReplicaClocks {
         for group in known { update(group) { $0.restoreIsOver() } }
     }
 
-    /// For `LogEngine.beforeCheckpoint`: has the summary of each group recorded that has changed. Each by itself: while an owner is away
-    /// they grow with every write, and together they would be too large for one batch.
+    /// For `LogEngine.beforeCheckpoint`: records the summary of each group that has changed. Each summary is its own batch: while an owner
+    /// is away they grow with every write, and together they would exceed one batch.
     public func summarise(_ record: (MetadataChange) throws(StorageFailure) -> Void) throws(StorageFailure) {
         for group in known(where: { $0.isUnsummarised }) {
             try record(summary(of: group))
@@ -338,7 +338,7 @@ public final class ReplicaClocks {
         }
     }
 
-    /// What is recorded of a group whose clock was taken over from others: what they had lost, too.
+    /// The metadata for a group whose clock was adopted, including its sources' losses.
     package func adoption(of group: Group) -> [MetadataChange] { [summary(of: group)] + losses(in: group) }
 
     private func summary(of group: Group) -> MetadataChange {
@@ -354,12 +354,12 @@ public final class ReplicaClocks {
     }
 }
 
-/// What the notes of one tenure say.
+/// The replayed annotations of one tenure.
 private struct ReplayedNotes {
     typealias Gone = (key: ByteBuffer, context: VersionVector)
 
     var groups: [Group: GroupClocks] = [:]
-    /// Keys that are gone: what else is replayed, or in a summary, speaks of their events still.
+    /// Keys that were removed. Other annotations and summaries may still name their events.
     var gone: [Group: [Gone]] = [:]
 
     mutating func add(_ note: ClockAnnotation, of record: ReplayedRecord) {

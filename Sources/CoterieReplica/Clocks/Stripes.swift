@@ -1,5 +1,5 @@
-// To index, advertise or forget the events of all groups would keep a busy replica's requests waiting for a millisecond. So that is done
-// for one *stripe* of them at a time.
+// Indexing, advertising or forgetting the events of all groups would delay a busy replica's requests by a millisecond. So that work is done
+// for one *stripe* of the groups at a time.
 
 import CoteriePrimitives
 
@@ -14,7 +14,7 @@ package struct Stripes: OptionSet {
 }
 
 extension Stripes {
-    /// One, of `0 ..< count`.
+    /// The set of one stripe in `0 ..< count`.
     package init(_ stripe: Int) { rawValue = 1 &<< stripe }
 }
 

@@ -1,18 +1,18 @@
-// Writes fall into hundreds of groups in turn, and the end of a group's index has left the processor's caches by the time of its next one.
-// So events are noted one behind the other first, and thousands of a few groups are indexed at once: dozens for each end that is fetched.
+// Writes spread over hundreds of groups, so the end of a group's index has left the CPU's caches before the group's next write. Events are
+// therefore appended to one buffer first. Thousands of them, for a few groups, are then indexed at once: dozens for each cache miss.
 
 import CoterieCausality
 import CoteriePrimitives
 import NIOCore
 
-/// Events of one stripe that their groups' clocks have, and their indexes not yet; each with its key.
+/// Events of one stripe, with their keys, that are in their groups' clocks and not yet in the indexes.
 struct UnindexedEvents {
     private var events: [(dot: Dot, group: Group, keyLength: UInt32)] = []
     private var keys = ByteBuffer()
 
     var isEmpty: Bool { events.isEmpty }
 
-    /// To index more would keep requests waiting.
+    /// Indexing more events at once would delay requests.
     var isFull: Bool { events.count >= 2_048 || keys.writerIndex >= 128 << 10 }
 
     mutating func add(_ dot: Dot, of key: UnsafeRawBufferPointer, in group: Group) {
@@ -20,7 +20,7 @@ struct UnindexedEvents {
         keys.write(atMost: key.count) { $0.raw(key) }
     }
 
-    /// Hands all on in their order, and forgets them.
+    /// Passes all events to `body` in order, and empties the buffer.
     mutating func drain(_ body: (Group, Dot, _ key: UnsafeRawBufferPointer) -> Void) {
         keys.withUnsafeReadableBytes { keys in
             var start = 0

@@ -1,9 +1,8 @@
-// Who a fallback is, and the dots that it mints (design, section 4, rule 13): in each group one identity at a time, which
-// ends when something of it may be known here no more. Its numbers of incarnations are apart from those of the owner that this
-// member is in other groups.
+// A fallback's identities, and the dots that it mints (design, section 4, rule 13). Each group has one identity at a time, which ends when
+// this node may have forgotten one of its dots. The incarnation numbers are disjoint from those that this member uses as an owner.
 //
-// An identity for each group, so that what is delivered in one ends none in another: a key's context grows by one entry for
-// each identity that wrote it.
+// Identities are per group, so that a delivery in one group ends no identity in another. A key's context grows by one entry for each
+// identity that wrote it.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -19,7 +18,7 @@ struct FallbackMinter {
         self.nonce = nonce
     }
 
-    /// Under which identity it mints in a group; nil where the next dot begins a new one.
+    /// The group's present identity; nil if the next dot begins a new one.
     func identity(in group: Group) -> ReplicaID? { current[group]?.identity }
 
     /// The dot that is minted next.
@@ -28,7 +27,7 @@ struct FallbackMinter {
         return Dot(ReplicaID(member: member, incarnation: Incarnation(nonce: nonce, sub: 1 << 31 + lives)), 1)
     }
 
-    /// Dots that nobody has seen, at least one.
+    /// Mints one or more new dots.
     mutating func mint(_ count: Int = 1, in group: Group) -> DotRun {
         let run = DotRun(next(in: group), count: count)
         if current[group] == nil { lives += 1 }
@@ -36,12 +35,12 @@ struct FallbackMinter {
         return run
     }
 
-    /// Nothing is minted any more under the group's identity, or under the one that it would have had.
+    /// Ends the group's identity, or skips the one that it would have got next.
     mutating func renew(in group: Group) {
         if current.removeValue(forKey: group) == nil { lives += 1 }
     }
 
-    /// The same in every group of a partition.
+    /// Ends the identities of all groups of a partition.
     mutating func renew(in partition: PartitionIndex) {
         for group in current.keys where group.partition == partition { current[group] = nil }
     }

@@ -1,14 +1,15 @@
-// Where a hint lies in the store: in a group of its partition that has no replicas (n = 0), under a key that begins with
-// the owner for whom it is kept. So one owner's hints are one range of each partition, in the order of their keys.
+// Where a hint is stored: in its partition's group with n = 0, under a key that begins with the target. So one target's hints are one range
+// in each partition, in key order.
 //
 //     key := target (4 bytes, big-endian), object key, round (8 bytes), bytes of the value (4 bytes)
 //     value := 1 (1 byte), encoded object
 //            | 2 (1 byte), epoch (8 bytes), encoded object
 //
-// Object keys are prefix-free, so what stands behind one leaves the order as it is. Round and size stand in the key
-// because keys are in memory: how many hints wait for whom, how large they are, and how old, is known at once after a
-// restart, and no value is read for it. There is one hint for a target and an object key; more only where rot has taken
-// the record that removed an older one. All of those are read, and each is delivered by itself.
+// Object keys are prefix-free, so the suffix does not change the order. Round and size are part of the key because keys are in memory:
+// after a restart, the number, size and age of each target's hints are known without reading a value.
+//
+// A target has one hint for each object key. It has more only if rot has taken the record that removed an older hint. All of those are
+// read, and each is delivered separately.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -16,15 +17,15 @@ import NIOCore
 
 /// The name of one hint within its partition.
 package struct HintKey: Hashable {
-    /// The owner for whom it is kept.
+    /// The owner for whom the hint is kept.
     package let target: MemberNumber
     package let key: ObjectKey
-    /// The oldest round in which any of its content left a store.
+    /// The oldest round in which any of the hint's content left a store.
     package let round: UInt64
-    /// Bytes of its value; a few more where another hint had that name.
+    /// The size of the hint's value, raised slightly if another hint had the same name.
     package let bytes: UInt32
 
-    /// What a hint's key has beyond its object's.
+    /// How many bytes longer a hint's key is than its object's key.
     static let overhead = 16
 
     /// Where a partition's hints are.
@@ -48,7 +49,7 @@ package struct HintKey: Hashable {
         self.bytes = UInt32(clamping: bytes)
     }
 
-    /// Takes a key as the store has it; nil where it is none.
+    /// Decodes a stored key; nil if it is no hint's key.
     package init?(encoded: ByteBuffer) {
         var bytes = encoded
         guard let target: UInt32 = bytes.readInteger(), bytes.readableBytes > 12,
@@ -74,7 +75,7 @@ package struct HintKey: Hashable {
 
 /// The value of a hint's record.
 enum HintValue {
-    /// `epoch`: the oldest under which any of it was kept. Hints of the first layout do without.
+    /// `epoch`: the oldest epoch under which any of the content was kept. Hints of the first layout omit it.
     static func encode(_ object: ByteBuffer, keptAt epoch: Epoch) -> ByteBuffer {
         var out = ByteBuffer(capacity: object.readableBytes + 9)
         if epoch.rawValue <= 1 {
@@ -101,11 +102,11 @@ enum HintValue {
 /// What one or more hints hold.
 package struct HeldHint {
     package var object: CausalObject
-    /// The oldest under which any of it was kept.
+    /// The oldest epoch under which any of the content was kept.
     package var epoch: Epoch
 }
 
-/// A hint, wherever it lies.
+/// A hint's partition and name.
 package struct HintPlace: Hashable {
     package let partition: PartitionIndex
     package let name: HintKey

@@ -1,4 +1,4 @@
-// Reads of hints that go through the disk, and what goes on when they have come.
+// Disk reads of hints, and what continues when each completes.
 
 import CoterieCausality
 import CoterieNodeBase
@@ -7,23 +7,23 @@ import CoterieStorage
 import CoterieWire
 import NIOCore
 
-/// What goes on with a hint that was read.
+/// Why a hint is read.
 enum HintPurpose {
-    /// An object is merged into it.
+    /// An object is to be merged into the hint.
     case keep(Store, from: MemberNumber)
-    /// It is one of those of its key that are being merged.
+    /// All hints of the key are being merged.
     case collect(HintCollection)
-    /// It is sent to its target.
+    /// The hint is to be sent to its target.
     case deliver
 
-    /// About what it takes in memory while it waits.
+    /// About how much memory the waiting read takes.
     fileprivate var bytes: Int {
         guard case .keep(let store, _) = self else { return LoadTable.bytesOfEach }
         return LoadTable.bytesOfEach + store.object.readableBytes
     }
 }
 
-/// All hints of one key that this node keeps, on the way to being merged.
+/// The progress of merging all hints that this node keeps for one key.
 struct HintCollection {
     enum Reader {
         /// A read or a write that this node coordinates.
@@ -34,9 +34,9 @@ struct HintCollection {
     let reader: Reader
     let group: Group
     let key: ObjectKey
-    /// The targets whose hints have not been looked at, the next one first.
+    /// The targets whose hints have not been read, the next one first.
     var left: ArraySlice<MemberNumber>
-    /// The last hint that was looked at of the next target.
+    /// The next target's last hint that was read.
     var last: HintKey?
     var found = HintContent()
 }
@@ -44,7 +44,7 @@ struct HintCollection {
 /// What one or more hints of a key hold, merged.
 package struct HintContent {
     package var object: CausalObject?
-    /// The oldest round and epoch of any of it; nil where there is nothing.
+    /// The oldest round and epoch of the content; nil without content.
     package var round: UInt64?
     package var epoch: Epoch?
 }
@@ -60,7 +60,7 @@ struct HintLoads {
     }
 
     private var entries: [LoadTicket: Entry] = [:]
-    /// About how much memory waits for them.
+    /// About how much memory the waiting reads take.
     private(set) var bytes = 0
 
     mutating func insert(
@@ -76,7 +76,7 @@ struct HintLoads {
         return entry
     }
 
-    /// A hint of the key was stored over or removed. O(reads under way).
+    /// A hint of the key was overwritten or removed. O(reads in progress).
     mutating func changed(_ key: ObjectKey) {
         for (ticket, entry) in entries where entry.name.key == key { entries[ticket]?.isCurrent = false }
     }

@@ -1,4 +1,4 @@
-// How many hints wait for whom: figures over what the store holds, rebuilt from its keys at each start.
+// How many hints wait for each target. The counts are rebuilt from the store's keys at each start.
 
 import CoterieNodeBase
 import CoteriePrimitives
@@ -8,22 +8,22 @@ import NIOCore
 
 /// The hints of one node, counted.
 package struct HintTable {
-    /// Those for one target.
+    /// The hints for one target.
     package struct Waiting: Equatable {
         package var count = 0
         package var bytes = 0
-        /// In each partition so many.
+        /// The count in each partition.
         package var partitions: [PartitionIndex: Int] = [:]
-        /// Of each round so many.
+        /// The count of each round.
         package var rounds: [UInt64: Int] = [:]
     }
 
     package private(set) var waiting: [MemberNumber: Waiting] = [:]
-    /// In this incarnation, since when there have been any for the target; not there: since the start.
+    /// Since when each target has had hints. A target without an entry has had them since the start.
     package private(set) var since: [MemberNumber: Instant] = [:]
     package private(set) var count = 0
     package private(set) var bytes = 0
-    /// Rounds of hints that are gone and whose removal is not durable yet: a crash would bring them back.
+    /// The rounds of hints whose removal is not durable yet. A crash would bring those hints back.
     private var leaving: Deque<UInt64> = []
     private var left: UInt64 = 0
 
@@ -48,12 +48,12 @@ package struct HintTable {
 
     package var isEmpty: Bool { count == 0 }
 
-    /// Whether there is any for that target in the partition. O(1).
+    /// Whether the partition has a hint for that target. O(1).
     package func has(_ target: MemberNumber, in partition: PartitionIndex) -> Bool {
         count > 0 && waiting[target]?.partitions[partition] != nil
     }
 
-    /// Those for whom hints wait, ascending.
+    /// The targets that have hints, ascending.
     package var targets: [MemberNumber] { waiting.keys.sorted() }
 
     /// The oldest round of the hints that are held, or that a crash could bring back; nil where there are none.
@@ -76,7 +76,7 @@ package struct HintTable {
         left += 1
     }
 
-    /// Another stands in its place, whose round is no later.
+    /// Uncounts a hint that was replaced by one whose round is no later.
     package mutating func replaced(_ key: HintKey, _ partition: PartitionIndex) {
         count -= 1
         bytes -= Int(key.bytes)
@@ -100,7 +100,7 @@ package struct HintTable {
 
     var hasLeaving: Bool { !leaving.isEmpty }
 
-    /// Counts the removals so far, for a barrier that is taken now.
+    /// The number of removals so far, for a barrier that is taken now.
     var removals: UInt64 { left }
 
     /// The removals that were counted when the barrier was taken are durable.
@@ -109,7 +109,7 @@ package struct HintTable {
         if leaving.count > still { leaving.removeFirst(leaving.count - still) }
     }
 
-    /// Traps where the figures are not those of the store. O(hints).
+    /// Traps if the counts differ from the store's content. O(hints).
     package func checkInvariants(_ engine: any StorageEngine) {
         let counted = HintTable(countedIn: engine)
         precondition(

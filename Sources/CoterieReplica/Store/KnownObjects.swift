@@ -1,23 +1,22 @@
-// Large objects that were stored or read lately, as they are in the store: what changed in them can be told without
-// reading them again.
+// A cache of recently stored or read large objects, equal to their stored state. A change can be computed without reading the object again.
 //
-// Two generations: what was not used while the younger one filled up is forgotten with the older one. So it takes no order
-// of use to be kept, and no look at all of them to forget one.
+// The cache has two generations. An object that was not used while the young one filled is dropped with the old one. So eviction needs
+// neither an LRU order nor a scan.
 
 import CoterieCausality
 import CoteriePrimitives
 import NIOCore
 
-/// The present state of a large object, and the records that hold it. A class: with each write its list of patches would be copied.
+/// The present state of a large object, and the records that hold it. As a struct, its list of patches would be copied with each write.
 final class KnownObject {
     var object: CausalObject
     /// `object.digest`, kept with each change.
     var digest: UInt64
     /// Bytes of the record that holds the base.
     let baseBytes: Int
-    /// The patches upon it, in their order.
+    /// The patches on the base, in order.
     var patches: [Patch]
-    /// In which generation it is kept, and as how many bytes it counts there; nil: in none.
+    /// The object's generation, and the bytes that it counts for there; nil if it is in none.
     fileprivate var counted: (generation: Int, bytes: Int)?
 
     init(object: CausalObject, digest: UInt64, baseBytes: Int, patches: [Patch] = []) {
@@ -32,11 +31,11 @@ final class KnownObject {
 
     var patchBytes: Int { patches.indices.reduce(0) { $0 + patches[$1].bytes } }
 
-    /// About what it takes in memory: the siblings' array beside their payloads.
+    /// The approximate memory: the payloads and the array of siblings.
     var memory: Int { baseBytes + patchBytes + object.siblings.count * MemoryLayout<Sibling>.stride }
 }
 
-/// The known ones, by place.
+/// The cached objects, by group and key.
 struct KnownObjects {
     struct Place: Hashable {
         let group: Group
@@ -46,9 +45,9 @@ struct KnownObjects {
     private var young: [Place: KnownObject] = [:]
     private var old: [Place: KnownObject] = [:]
     private var youngBytes = 0
-    /// The number of the younger one.
+    /// The number of the young generation.
     private var generation = 0
-    /// About how many bytes may be known. One object is, however large it is.
+    /// About how many bytes may be cached. One object is cached however large it is.
     private let limit: Int
 
     init(limit: Int) { self.limit = limit }
@@ -69,7 +68,7 @@ struct KnownObjects {
         youngBytes -= known.counted.take()?.bytes ?? 0
     }
 
-    /// In the place of what was known of it; also where that is the same one, and was used or changed.
+    /// Replaces the key's cached object. Also call this after the cached object was used or changed.
     mutating func put(_ known: KnownObject, _ group: Group, _ key: ByteBuffer) {
         guard limit > 0 else { return }
         if let counted = known.counted, counted.generation == generation {

@@ -1,7 +1,7 @@
-// Reads of the own store that go through the disk, and who waits for them.
+// Disk reads of the local store, and who waits for them.
 //
-// A key may be stored over while it is read. A write over what was read would then lose what came meanwhile, so the table marks
-// such reads, and they are done again (rule 2).
+// A key may be written while it is being read. A write over the stale result would lose that other write. So the table marks such reads,
+// and they are repeated (rule 2).
 
 import CoterieNodeBase
 import CoteriePrimitives
@@ -14,7 +14,7 @@ enum AwaitedLoad {
     case store(Store, from: MemberNumber)
     case fetch(Fetch, from: MemberNumber)
     case inspect(ReplyToken)
-    /// Another machine, which holds so many bytes meanwhile.
+    /// Another machine waits, and holds this many bytes meanwhile.
     case token(WaitToken, bytes: Int)
 
     /// About how much memory the wait takes, here and in the engine.
@@ -33,9 +33,9 @@ struct LoadTable {
         let awaited: AwaitedLoad
         let group: Group
         let key: ObjectKey
-        /// Under which the wait began.
+        /// The epoch in which the wait began.
         let epoch: Epoch
-        /// Nothing was stored over the key since the read began.
+        /// The key has not been written since the read began.
         var isCurrent = true
     }
 
@@ -44,7 +44,7 @@ struct LoadTable {
 
     private var entries: [LoadTicket: Entry] = [:]
     private var tickets: [ObjectKey: [LoadTicket]] = [:]
-    /// About how much memory all of them take.
+    /// About how much memory all waiting reads take.
     private(set) var bytes = 0
 
     mutating func insert(_ entry: Entry, _ ticket: LoadTicket) {
@@ -60,7 +60,7 @@ struct LoadTable {
         }
     }
 
-    /// The key was stored over. O(1) if nothing is under way.
+    /// The key was written. O(1) if no read is in progress.
     mutating func changed(_ key: ObjectKey) {
         guard !entries.isEmpty, let tickets = tickets[key] else { return }
         for ticket in tickets { entries[ticket]?.isCurrent = false }

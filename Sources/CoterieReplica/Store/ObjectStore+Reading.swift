@@ -1,24 +1,24 @@
-// Reading a large object: its base and its patches, some of which may lie on disk. Whoever asked waits for one ticket, and
-// gets the whole object.
+// Reads a large object from its base and patches, some of which may have to come from disk. The caller waits for one ticket, and gets the
+// whole object.
 
 import CoterieCausality
 import CoteriePrimitives
 import CoterieStorage
 import NIOCore
 
-/// Objects of which some record is on its way from the disk.
+/// Objects of which some record is being read from disk.
 struct ReadingsOfParts {
     struct Reading {
         let group: Group
         let key: ByteBuffer
-        /// Of the patches, ascending.
+        /// The patches' numbers, ascending.
         let numbers: [UInt32]
-        /// The base, then the patches; nil of those on their way.
+        /// The base, then the patches; nil for a record that is still being read.
         var parts: [ReadResult?]
-        /// Nothing was stored over any of them since.
+        /// The object has not been written since the reading began.
         var isCurrent = true
 
-        /// Whether the object's records were found, all of them and no others.
+        /// Whether exactly the known object's records were found.
         func isOf(_ known: KnownObject) -> Bool {
             parts[0]?.size == known.baseBytes && numbers.count == known.patches.count
                 && numbers.indices.allSatisfy {
@@ -27,9 +27,9 @@ struct ReadingsOfParts {
         }
     }
 
-    /// By the ticket for which somebody waits.
+    /// The readings, by the ticket that the caller waits for.
     private var readings: [LoadTicket: Reading] = [:]
-    /// By the engine's ticket: whose part comes with it.
+    /// The reading and part that each of the engine's tickets belongs to.
     private var places: [LoadTicket: (reading: LoadTicket, part: Int)] = [:]
     private var last: UInt64 = 0
 
@@ -60,7 +60,7 @@ struct ReadingsOfParts {
 
     func isPart(_ ticket: LoadTicket) -> Bool { places[ticket] != nil }
 
-    /// Takes a part; the reading, with whom it is for, where it was the last one.
+    /// Takes a part. If it was the last one, returns the reading with its caller's ticket.
     mutating func take(_ result: ReadResult, _ own: LoadTicket) -> (LoadTicket, Reading)? {
         guard let (ticket, part) = places.removeValue(forKey: own) else { return nil }
         readings[ticket]?.parts[part] = result
@@ -78,7 +78,7 @@ extension ObjectStore {
         result(of: Self.reading(group, key, numbers, get))
     }
 
-    /// Nil where all records are at hand, sound and those of `known`: they need not be put together, and it stays known for longer.
+    /// Returns nil if all records are in memory, sound, and those of `known`. They then need no assembling, and `known` stays cached.
     func read(_ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], unless known: KnownObject) -> ReadResult? {
         let reading = Self.reading(group, key, numbers, engine.get)
         guard reading.isOf(known) else { return result(of: reading) }
@@ -103,7 +103,7 @@ extension ObjectStore {
         return ReadingsOfParts.Reading(group: group, key: key, numbers: numbers, parts: parts)
     }
 
-    /// Puts the whole object in the place of the engine's answers that bring its parts.
+    /// Replaces the engine's events for the parts of an object by one event with the whole object.
     func takeParts(_ events: inout [StorageEvent], from first: Int) {
         var others: [StorageEvent] = []
         for event in events[first...] {
@@ -116,7 +116,7 @@ extension ObjectStore {
                 others.append(.loaded(ticket, assembled(reading)))
                 continue
             }
-            // What was stored meanwhile counts.
+            // The object was written meanwhile, so it is read again.
             let numbers = patchNumbers(reading.group, reading.key)
             let again = Self.reading(reading.group, reading.key, numbers) { engine.get($0, $1) }
             if again.parts.contains(where: { $0?.isPending == true }) {
@@ -128,7 +128,7 @@ extension ObjectStore {
         events.replaceSubrange(first..., with: others)
     }
 
-    /// The object of which all parts were read; from now on it is known.
+    /// Assembles an object whose parts have all been read, and caches it.
     private func assembled(_ reading: ReadingsOfParts.Reading) -> ReadResult {
         if reading.numbers.isEmpty { return reading.parts[0] ?? .absent }
         switch Self.object(of: reading) {
@@ -162,9 +162,9 @@ extension ObjectStore {
                 }
             }
             guard var object = base, let last = patches.last else { return .failure(fault("no record was read")) }
-            // From the end, where the small ones are.
+            // Join from the end, where the small patches are.
             let change = patches.dropLast().reversed().reduce(last.content) { $1.content.followed(by: $0) }
-            // A record that went back, or came from elsewhere: the key is lost here, as with any that cannot be read.
+            // A record has regressed, or came from elsewhere. The key is lost here, as with any unreadable record.
             guard change.added.context.descends(object.context) else {
                 return .failure(fault("the patches were not made upon this base"))
             }
@@ -178,9 +178,9 @@ extension ObjectStore {
     }
 }
 
-/// An object as a store holds it, for whoever looks into one from outside.
+/// Reads objects from a store outside of a node.
 public enum StoredObject {
-    /// The bytes of the whole object, as `NodeMachine` reads it; `.pending` where some record lies on disk.
+    /// The bytes of the whole object, as the replica reads it; `.pending` if a record has to come from disk.
     public static func read(_ group: Group, _ key: ByteBuffer, in engine: any StorageEngine) -> ReadResult {
         if ObjectStore.patches(of: group, in: engine) == nil { return engine.get(group, key) }
         let store = ObjectStore(engine, largeBytes: .max, knownBytes: 0)

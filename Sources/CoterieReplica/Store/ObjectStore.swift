@@ -1,19 +1,18 @@
-// The store as the machine sees it: an engine, in which a large object is a base and a few patches upon it.
+// The store as the replica sees it: an engine in which a large object is a base and a few patches.
 //
-// Adding to a set of 100,000 elements writes a patch of the size of the element. What must hold: **whoever reads a key gets
-// its whole object, in the bytes that it would have as one record.** So scans, offers, the scrub, digests and the removal
-// of tombstones know nothing of patches. Base and patches are keys like others: what the engine vouches for, it vouches for
-// here; a change of several of them is one batch; and where one of them cannot be read, the object is lost, and never
-// older.
+// Adding to a set of 100,000 elements writes a patch of the element's size. What must hold: **a read of a key returns its whole object, in
+// the bytes that it would have as one record.** So scans, offers, the scrub, digests and tombstone removal know nothing of patches. Base
+// and patches are ordinary keys: the engine vouches for them, and a change of several is one batch. If one of them is unreadable, the
+// object is lost; it never reads as an older state.
 //
-//   - A patch is written only upon a state that is known to be the stored one (`KnownObjects`). Else the whole is.
-//   - Once the patches have as many bytes as the base, the whole is written anew, and they go.
-//   - Where sixteen patches of about one size have come together they are joined into one. So an element is written once for
-//     each power of sixteen between it and the base, and there are never more than a few dozen patches to be read. (The
-//     logarithmic method of Bentley and Saxe, "Decomposable searching problems", 1980.)
+//   - A patch is written only on a state that is known to be the stored one (`KnownObjects`). Otherwise the whole object is written.
+//   - Once the patches are as large as the base, the whole object is written again and the patches are removed.
+//   - Sixteen patches of about one size are joined into one. So an element is rewritten once for each power of sixteen between its size and
+//     the base's, and an object has at most a few dozen patches. This is the logarithmic method of Bentley and Saxe ("Decomposable
+//     searching problems", 1980).
 //
-// Rejected: an element a key. It writes least, but a type is a function of the whole object, users' own ones too, and each
-// merge and each read would gather a hundred thousand records.
+// Rejected: one key for each element. That writes least, but a type is a function of the whole object, also a user's own type. Each merge
+// and each read would gather a hundred thousand records.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -23,7 +22,7 @@ import NIOCore
 /// An engine whose large objects are kept as a base and patches. Used from one event loop; not thread-safe.
 final class ObjectStore {
     let engine: any StorageEngine
-    /// The same, if it can tell.
+    /// The engine, if it can report record sizes.
     private let sizes: (any RecordSizes)?
     /// Objects of several values with at least so many bytes are large.
     private let largeBytes: Int
@@ -39,8 +38,8 @@ final class ObjectStore {
         known = KnownObjects(limit: knownBytes)
     }
 
-    /// Whether the object is one that is patched, and of which events travel by themselves. A single value is written whole
-    /// whenever it changes: nothing is gained.
+    /// Whether the object is stored as patches, and its events are sent alone. A single value is never large: each change replaces all of
+    /// it.
     func isLarge(_ object: CausalObject) -> Bool {
         let count = object.siblings.count
         // A sibling has three bytes or more beside its payload.
@@ -48,14 +47,14 @@ final class ObjectStore {
             && (count >= largeBytes / Self.leastEntryBytes || object.payloadBytes + 3 * count >= largeBytes)
     }
 
-    /// Entries count as so many bytes at least: the time for a whole object goes with their number, however short they are.
+    /// Entries count as at least this many bytes, because the time to process an object grows with their number, however short they are.
     private static let leastEntryBytes = 32
 
-    /// A large object as it is stored, where that is known without reading.
+    /// The stored state of a large object, if it is cached.
     @inline(__always)
     func object(_ group: Group, _ key: ByteBuffer) -> CausalObject? { known.isEmpty ? nil : known[group, key]?.object }
 
-    /// The same in pages, where it has a labelling, and so it is kept from now on (`CausalObject.page(by:)`).
+    /// Like `object(_:_:)`, but the cached object is first split into pages if its type has a labelling (`CausalObject.page(by:)`).
     @inline(__always)
     func object(_ group: Group, _ key: ByteBuffer, pagedBy labelling: () -> (any Labelling.Type)?) -> CausalObject? {
         known.isEmpty ? nil : paged(group, key, by: labelling)?.object
@@ -70,12 +69,12 @@ final class ObjectStore {
         return found
     }
 
-    /// The digest of an object that is stored under the key. O(1) where it is known.
+    /// The digest of the object that is stored under the key. O(1) if the object is cached.
     func digest(of object: CausalObject, _ group: Group, _ key: ByteBuffer) -> UInt64 {
         object.siblings.count > 1 ? known[group, key]?.digest ?? object.digest : object.digest
     }
 
-    /// The same of any state of the key, by way of the known one; nil where none is known.
+    /// The digest of any state of the key, derived from the cached state; nil if none is cached.
     func digest(ofAnyState object: CausalObject, _ group: Group, _ key: ByteBuffer) -> UInt64? {
         known[group, key].map { object.digest(near: $0.object, whoseDigestIs: $0.digest) }
     }
@@ -92,8 +91,8 @@ final class ObjectStore {
         case read(ReadResult)
     }
 
-    /// What `get` finds, or a large object as it is known. Its records are read all the same, once in a tick, so that rot is
-    /// found; but they are not put together.
+    /// The result of `get`, or a cached large object. A cached object's records are still read once in a tick, so that rot is found, but
+    /// they are not assembled.
     @inline(__always)
     func find(_ group: Group, _ key: ByteBuffer, pagedBy labelling: () -> (any Labelling.Type)?) -> Found {
         guard !known.isEmpty, let found = paged(group, key, by: labelling) else { return .read(get(group, key)) }
@@ -107,12 +106,12 @@ final class ObjectStore {
 
     func tickEnded() { if !checked.isEmpty { checked = [] } }
 
-    /// Stores an object: the whole, or of a large one what has changed.
+    /// Stores an object: whole, or as a patch if it is large.
     ///
     /// - Parameters:
-    ///   - encoded: its bytes, where they are at hand.
-    ///   - event: what has made it of the stored state, where that is known; `detached`.
-    ///   - note: what the record tells beside it (`ClockAnnotation`).
+    ///   - encoded: the object's bytes, if the caller has them.
+    ///   - event: the event that turned the stored state into this object, if known. It must be `detached`.
+    ///   - note: the record's annotation (`ClockAnnotation`).
     func put(
         _ object: CausalObject, _ encoded: ByteBuffer?, by event: CausalEvent? = nil,
         note: ByteBuffer, _ group: Group, _ key: ByteBuffer
@@ -130,7 +129,7 @@ final class ObjectStore {
         remember(KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes), group, key)
     }
 
-    /// Writes what has changed, and only then changes what is known; false where the whole should be written instead.
+    /// Writes a patch, and only then updates the cache. Returns false if the whole object should be written instead.
     private func patch(
         _ stored: KnownObject, to object: CausalObject, by event: CausalEvent?, _ note: ByteBuffer, _ group: Group,
         _ key: ByteBuffer
@@ -159,7 +158,7 @@ final class ObjectStore {
             try engine.apply(Batch([put] + removals))
         }
         readings.changed(key, group)
-        // What a merge has made lies in the message that brought it.
+        // A merged object shares the buffer of the message that brought it, so the cache takes the detached patch instead.
         if told == nil { stored.object.apply(change) } else { stored.object = object }
         stored.digest = digest
         stored.patches.removeLast(joined)
@@ -180,15 +179,15 @@ final class ObjectStore {
         }
     }
 
-    /// Sizes of one rank differ by less than sixteen times.
+    /// Sizes of one rank differ by less than a factor of sixteen.
     private static func rank(_ bytes: Int) -> Int { (Int.bitWidth - bytes.leadingZeroBitCount) / 4 }
 
     func remember(_ object: KnownObject, _ group: Group, _ key: ByteBuffer) { known.put(object, group, key) }
 
-    /// What is stored under the key is not what was known of it.
+    /// Drops the cached object, which is no longer the stored one.
     func forget(_ group: Group, _ key: ByteBuffer) { known.remove(group, key) }
 
-    /// Where a group's records are: its objects, then what is left when these are removed, patches that have outlived their base.
+    /// The groups that hold a group's records: that of its objects, then that of its patches, which can outlive their base.
     func places(of group: Group) -> [Group] { [group] + (PatchKey.group(of: group).map { [$0] } ?? []) }
 
     /// The numbers of an object's patches, ascending. O(1) in a group that has none.
@@ -203,7 +202,7 @@ final class ObjectStore {
 
     private func numbers(of key: ByteBuffer, in patches: Group) -> [UInt32] {
         var numbers: [UInt32] = []
-        // Most keys have none: one look at what would be the first tells.
+        // Most keys have no patch, which the first lookup shows.
         var limit = 1
         while true {
             let keys = engine.keys(in: patches, from: PatchKey.key(key, (numbers.last ?? 0) + 1), limit: limit)
@@ -218,7 +217,7 @@ final class ObjectStore {
 }
 
 extension ObjectStore: StorageEngine {
-    /// What a batch puts or removes takes the patches of its keys with it.
+    /// Putting or removing a key also removes its patches.
     func apply(_ batch: Batch) throws(StorageFailure) {
         var removals: [Change] = []
         for place in batch.changes.indices {
@@ -274,7 +273,7 @@ extension ObjectStore: StorageEngine {
 
     func count(in group: Group) -> Int { engine.count(in: group) }
 
-    /// Of objects and patches. Both are looked at, whatever the first one says.
+    /// Audits objects and patches. The patches are audited even if the objects fail.
     func audit(_ group: Group) -> Bool {
         let objects = engine.audit(group)
         return PatchKey.group(of: group).map { engine.audit($0) } ?? true && objects

@@ -1,10 +1,9 @@
-// Where the patches of a large object lie: in a group of their own beside the object's, so that whoever walks over the
-// keys of a group meets objects alone.
+// The patches of large objects have a group of their own, so that a walk over a group's keys meets only objects.
 //
 //     group := the object's, with the highest bit of n set (no key has so many replicas)
 //     key   := object key, number (4 bytes, big-endian): patches are applied in this order
 //
-// Object keys are prefix-free, so the patches of one are a range of their own.
+// Object keys are prefix-free, so each object's patches are one range.
 
 import CoteriePrimitives
 import CoterieStorage
@@ -13,10 +12,10 @@ import NIOCore
 /// Names the record of a patch.
 enum PatchKey {
     private static let mark: UInt8 = 0x80
-    /// What a patch's key has beyond its object's.
+    /// How many bytes longer a patch's key is than its object's key.
     static let overhead = 4
 
-    /// Where the patches of a group's objects lie; nil of a group that has no objects (hints are never patched).
+    /// The group of a group's patches; nil for a group of hints, which are never patched.
     @inline(__always)
     static func group(of objects: Group) -> Group? {
         objects.n == 0 ? nil : Group(partition: objects.partition, n: objects.n | mark)
@@ -40,7 +39,7 @@ enum PatchKey {
         return key.getInteger(at: key.readerIndex + length)
     }
 
-    /// The object whose patch a record of the log holds, with its group; nil of all other records.
+    /// The group and key of the object whose patch a log record holds; nil for all other records.
     static func object(of record: ReplayedRecord) -> (group: Group, key: ByteBuffer)? {
         let length = record.key.readableBytes - overhead
         guard isGroup(record.group), let key = record.key.getSlice(at: record.key.readerIndex, length: length) else {

@@ -1,10 +1,10 @@
-// A patch as it is stored: behind the digest of the object that it makes. A patch says nothing of the state that it was made
-// of. Where rot has taken one out of the middle, those behind it would make an object that never was, in which values are
-// missing as if they had been deleted; and merges would delete them everywhere.
+// A stored patch carries the digest of the object that it produces. A patch does not name the state that it applies to. If rot took one
+// from the middle, the later ones would produce an object that never existed. Values would be missing as if deleted, and merges would
+// delete them everywhere.
 //
 //     stored := 2 (1 byte), digest (8, big-endian), patch
 //
-// Records of before there were digests are a patch alone, which begins with its version, 1.
+// A record of format 1 is a bare patch, which begins with its own version, 1.
 
 import CoterieCausality
 import NIOCore
@@ -14,7 +14,7 @@ struct StoredPatch {
     private static let formatVersion: UInt8 = 2
 
     let content: ObjectPatch
-    /// Of the whole object once the patch is applied; nil in an old record.
+    /// The digest of the whole object after the patch; nil in a record of format 1.
     let digest: UInt64?
 
     init(decoding bytes: ByteBuffer) throws {

@@ -1,10 +1,9 @@
-// One slot that a node takes over: how far it has come, and how that survives a crash of either side.
+// The progress of one slot that this node takes over, which survives a crash of either side.
 //
-// The successor begins with nothing of the partition: what an earlier time has left is removed first. From then on it takes
-// every write, and scans what its sources hold, in the order of the keys. A scan is worth what its source's clock vouched
-// for, durably, when it began; what it has brought is durable before its place is, since both lie in one log. So an incarnation of
-// either side goes on where the one before had come to. When all scans are complete the clocks are adopted, in one batch
-// (section 4, rule 16).
+// The successor starts empty: leftovers of an earlier tenure are removed first. It then accepts every write, and scans its sources in key
+// order. A scan is worth the clock that its source had durably when the scan began. A batch is durable before the scan's position is,
+// because both are in one log, so a new incarnation of either side resumes from that position. When all scans are complete, the clocks are
+// adopted in one batch (section 4, rule 16).
 
 import CoterieCausality
 import CoteriePrimitives
@@ -13,7 +12,7 @@ import CoterieStorage
 import CoterieWire
 import NIOCore
 
-/// A slot on its way here.
+/// A slot that is moving to this node.
 package struct Takeover: Equatable {
     /// One group, from one source.
     package struct Scan: Equatable {
@@ -23,30 +22,30 @@ package struct Takeover: Equatable {
         package var vouching: UInt64 = 0
         /// What the source had handled durably when the scan began.
         package var clock: PartitionClock?
-        /// Where to go on; empty: at the beginning.
+        /// The key at which to continue; empty: at the beginning.
         package var start = ByteBuffer()
         package var isComplete = false
         package var keys = 0
         package var bytes = 0
         /// How many keys the source had at the last batch.
         package var of = 0
-        /// A batch that is being merged: some of it may wait for the disk.
+        /// A batch that is being merged. Some of its objects may wait for the disk.
         package var batch: Batch?
-        /// Why the source gives nothing, as it said last.
+        /// The source's last refusal.
         package var refusal: ErrorCode?
-        /// It was asked in vain, and is asked again at the next tick of the timer.
+        /// The last request failed, and is repeated at the timer's next tick.
         package var isHeld = false
 
         package var mayBeAsked: Bool { !isComplete && !isHeld && batch == nil }
 
-        /// What a batch has brought is here.
+        /// Moves the scan's position behind a batch that is merged.
         package mutating func advance(behind batch: Batch) {
             keys += batch.keys
             bytes += batch.bytes
             if let next = batch.next { start = next.detached } else { isComplete = true }
         }
 
-        /// Forgets all that was told.
+        /// Discards the scan's progress.
         package mutating func restart() { self = Scan(group: group, source: source) }
     }
 
@@ -54,7 +53,7 @@ package struct Takeover: Equatable {
         package let next: ByteBuffer?
         package let keys: Int
         package let bytes: Int
-        /// Something of it could not be stored: it is asked for again.
+        /// Part of the batch could not be stored, so it is requested again.
         package var hasFailed = false
 
         package init(next: ByteBuffer?, keys: Int, bytes: Int) {
@@ -63,23 +62,24 @@ package struct Takeover: Equatable {
     }
 
     package let move: SlotMove
-    /// Names this try; another one after each loss.
+    /// Identifies this attempt. Each loss begins another.
     package var attempt: UInt64 = 0
     package var scans: [Scan]
-    /// Nothing is left of what was here before: the node takes what is the slot's.
+    /// The leftovers are removed, so the node accepts the slot's writes.
     package var isCleared: Bool
-    /// The clocks are adopted; durable or not yet.
+    /// The clocks are adopted, though perhaps not durably yet.
     package var isAdopted = false
-    /// All of it is durable.
+    /// The content and the adopted clocks are durable.
     package var isDone = false
-    /// So is a record of that which names the present epoch. Only then is it told: under any other record the next incarnation begins anew.
+    /// The record of completion is durable and names the present epoch. Only then is completion reported: with any other record, the next
+    /// incarnation starts again.
     package var mayBeTold = false
-    /// An earlier attempt may have been told in this epoch, and the next version may make this node the owner for that. Until it
-    /// is known what that version is, nothing is removed: what is here may be all that is left of the slot then.
+    /// An earlier attempt may have been reported in this epoch, so the next version may make this node the owner. Nothing is removed until
+    /// that version is known, because this copy may then be all that is left of the slot.
     package var awaitsVersion = false
     /// Keys of which no owner has the record any more.
     package var lost: Set<ObjectKey> = []
-    /// When it began in this incarnation; for people.
+    /// When the takeover began in this incarnation; only for the status.
     package var since: Instant?
 
     package init(_ move: SlotMove, isCleared: Bool) {
@@ -92,7 +92,7 @@ package struct Takeover: Equatable {
         for source in sources { scans.append(Scan(group: group, source: source)) }
     }
 
-    /// A new epoch begins: what was under way in the old one is done again.
+    /// A new epoch begins, so the steps in progress are repeated.
     package mutating func interrupt() {
         for place in scans.indices { scans[place].batch = nil }
         if !isDone { isAdopted = false }
@@ -100,10 +100,10 @@ package struct Takeover: Equatable {
         awaitsVersion = false
     }
 
-    /// Time has passed: sources that were asked in vain may be asked again.
+    /// The timer's tick: sources whose last request failed may be asked again.
     package mutating func release() { for place in scans.indices { scans[place].isHeld = false } }
 
-    /// What the sources of a group had handled, all together.
+    /// The union of the sources' clocks for a group.
     package func clock(of group: Group) -> PartitionClock {
         scans.reduce(into: PartitionClock()) { clock, scan in
             if scan.group == group, let own = scan.clock { clock.merge(own) }
@@ -143,7 +143,7 @@ extension Takeover {
         return out
     }
 
-    /// Nil where the bytes are no such record. `epoch`: nil where one of any epoch is wanted.
+    /// Nil if the bytes are no such record. `epoch`: nil accepts a record of any epoch.
     package init?(decoding bytes: ByteBuffer, of partition: PartitionIndex, at epoch: Epoch? = nil) {
         var bytes = bytes
         guard bytes.readInteger() == Self.formatVersion, let written: UInt64 = bytes.readInteger(),
