@@ -32,7 +32,7 @@ public struct SparedReplicas: Hashable, Sendable {
         self.patience = patience
     }
 
-    /// As nodes do it (CoterieReplication's Haste.swift): where a majority is asked for and not all; nil elsewhere.
+    /// As nodes do it (`PreferredReplicas`): where a majority is asked for and not all; nil elsewhere.
     public init?(n: Int, w: Int, patience: Double) {
         guard patience > 0, w < n, w * 2 > n else { return nil }
         self.init(w: w, patience: patience)

@@ -1,49 +1,48 @@
-// Rules of the design that tests leave out, one at a time, to show that a schedule or a checker finds it: a rule whose
-// absence nobody notices is not tested.
+// Design rules that tests switch off one at a time, to show that a schedule or a checker notices. Each comment describes the resulting bug.
 
 import CoterieTypes
 
-/// Rules of section 4 that are not kept. Always empty but in tests: the configuration has no name for it.
+/// Rules that are switched off; those without a section are of section 4. Empty except in tests: no setting names it.
 public struct OmittedRules: OptionSet, Hashable, Sendable {
     public let rawValue: UInt64
 
     public init(rawValue: UInt64) { self.rawValue = rawValue }
 
-    /// Rule 1: a node lives on under its store's first identity, with the counters that the store knows (INV 1).
+    /// Rule 1: a node keeps its store's first identity, and continues the counters that the store knows (INV 1).
     public static let incarnation = OmittedRules(rawValue: 1 << 8)
     /// Rule 1: an identity outlives the loss of what was minted under it (INV 2).
     public static let renewal = OmittedRules(rawValue: 1 << 9)
-    /// Rule 2: what was read from disk is gone over, whatever was stored meanwhile.
+    /// Rule 2: a write uses what was read from disk, although the key was written meanwhile.
     public static let reloading = OmittedRules(rawValue: 1 << 10)
     /// Rule 3: a write is taken although its minter has forgotten an event of its own.
     public static let memory = OmittedRules(rawValue: 1 << 11)
     /// Rule 4: all events up to those that an object names are handled with it.
     public static let namedEvents = OmittedRules(rawValue: 1 << 12)
-    /// Rule 5: an object is taken although it shows that the own one went back.
+    /// Rule 5: an object is accepted although it shows that the local record has regressed.
     public static let regression = OmittedRules(rawValue: 1 << 13)
-    /// Rule 6: a clock is told before it is durable.
+    /// Rule 6: a clock is advertised before it is durable.
     public static let durableClock = OmittedRules(rawValue: 1 << 14)
-    /// Rule 6: events are offered, and taken, with an object that knows nothing of them.
+    /// Rule 6: events are offered and accepted with an object that neither holds nor covers them.
     public static let provenEvents = OmittedRules(rawValue: 1 << 15)
     /// Rule 7: an event is forgotten, and taken to be everywhere, as soon as one other owner has it.
     public static let forgetting = OmittedRules(rawValue: 1)
     /// Rule 8: objects of every age are taken.
     public static let rounds = OmittedRules(rawValue: 2)
-    /// Rule 9: a tombstone goes as soon as all owners have its events.
+    /// Rule 9: a tombstone is removed as soon as all owners have its events.
     public static let rest = OmittedRules(rawValue: 4)
-    /// Rule 9: a tombstone goes whatever has become of it meanwhile (INV 14).
+    /// Rule 9: a tombstone is removed although its key has changed (INV 14).
     public static let exactState = OmittedRules(rawValue: 8)
     /// Rule 10: a tombstone is stored where nothing is left of its key.
     public static let absence = OmittedRules(rawValue: 16)
     /// Rule 11: a store whose digest disagrees is believed.
     public static let vouching = OmittedRules(rawValue: 1 << 16)
-    /// Rule 12: what is stored is read, and not compared with another owner's.
+    /// Rule 12: the scrub reads records, but does not compare them with another owner's.
     public static let comparison = OmittedRules(rawValue: 1 << 17)
     /// Rule 13: a fallback goes on minting under an identity of which a hint was delivered.
     public static let fallbackIdentity = OmittedRules(rawValue: 1 << 18)
     /// Rule 14: a read does not look at its floor.
     public static let floors = OmittedRules(rawValue: 1 << 19)
-    /// Rule 16: what the source has handled and has not stays.
+    /// Rule 16: a rebuild keeps values that its source has handled and no longer has.
     public static let dropping = OmittedRules(rawValue: 32)
     /// Section 7: a slot that is handed over acknowledges when its owner has a write.
     public static let bothOfASlot = OmittedRules(rawValue: 1 << 23)
@@ -51,27 +50,27 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     public static let readsFromOwners = OmittedRules(rawValue: 1 << 24)
     /// Section 7, rule 5: a new owner acknowledges although the former one may not have learnt the version.
     public static let fences = OmittedRules(rawValue: 1 << 25)
-    /// Section 7, rule 2: a scan is worth what its source had handled when it ended.
+    /// Section 7, rule 2: the successor adopts the source's clock of the scan's end.
     public static let startClock = OmittedRules(rawValue: 1 << 26)
     /// Section 7, rule 3: a slot is said to be taken over, and recorded as such, before that is durable.
     public static let durableFlag = OmittedRules(rawValue: 1 << 27)
     /// Section 7, rule 8: the slot of a lost owner is rebuilt from one of the others.
     public static let allSurvivors = OmittedRules(rawValue: 1 << 28)
-    /// Section 7, rule 7: an owner removes what it has as soon as its successor has it too.
+    /// Section 7, rule 7: an owner removes its data as soon as its successor has a copy.
     public static let keepingUntilDropped = OmittedRules(rawValue: 1 << 29)
-    /// Section 7, rule 7: a listing goes on where it was begun, whatever that node owns by then.
+    /// Section 7, rule 7: a listing continues at the node where it began, whatever that node owns by then.
     public static let listingsOfOwners = OmittedRules(rawValue: 1 << 31)
-    /// Section 8: an update's operation id is not looked at where it is performed (INV 11).
+    /// Section 8: an owner ignores an update's operation id (INV 11).
     public static let recognising = OmittedRules(rawValue: 1 << 20)
     /// Section 8: an update acts on what its owner holds, although its client saw more (INV 8).
     public static let takingIn = OmittedRules(rawValue: 1 << 21)
-    /// Section 8: of the dots of one event only the first is handled at its minter.
+    /// Section 8: a minter handles only the first dot of an event.
     public static let wholeRuns = OmittedRules(rawValue: 1 << 22)
-    /// Section 8: an event that comes by itself is applied whatever was seen here (INV 12).
+    /// Section 8: an event without its object is applied although its base is missing (INV 12).
     public static let base = OmittedRules(rawValue: 1 << 30)
     /// Section 5: requests that nobody waits for any more are served.
     public static let shedding = OmittedRules(rawValue: 64)
-    /// Section 5: background work goes on as fast as it may, whatever becomes of requests (INV 30).
+    /// Section 5: background work keeps its full rate while requests are slow (INV 30).
     public static let yielding = OmittedRules(rawValue: 128)
 
     /// Voters that have lost their votes together wait for each other, although all members are there.
@@ -115,7 +114,7 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
 }
 
 extension TypeRegistry {
-    /// The same types, with that of Redis' keys as a mutant where one of its rules is omitted.
+    /// The same types, but with a mutant of the Redis type if one of its rules is omitted.
     func omitting(_ omitted: OmittedRules) -> TypeRegistry {
         var rules = ExpiryRules()
         rules.dropsOrphanedTTL = !omitted.contains(.droppingOrphanedTTLs)

@@ -1,5 +1,4 @@
-// What a bucket type's one setting `type` makes of its keys: which requests they take, and what becomes of an object after
-// a merge.
+// The behaviour that a bucket type's `type` gives its keys: which requests they accept, and what happens to an object after a merge.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -8,19 +7,18 @@ import CoterieTypes
 import CoterieWire
 import NIOCore
 
-/// The rule of one type. The two types that hold contents as they are have cases of their own: they are the hot path.
+/// The rule of one type. The two types that store plain values have their own cases, because they are the hot path.
 ///
-/// What each request asks is a `switch`, which looks at the type in place; `if case` would count a reference to it.
+/// Members on that path use `switch`, which reads the type in place; `if case` would retain it.
 package enum TypeRule: Sendable {
     /// All siblings stay.
     case siblings
-    /// A put replaces all that its owner holds; of concurrent ones that stay beside each other readers see the latest
-    /// (`LastWriterWins`).
+    /// A put replaces all that its owner holds. Concurrent puts are all stored, and readers see the latest (`LastWriterWins`).
     case lastWriterWins
     /// Operations, performed by a replicated type.
     case typed(AnyReplicatedType)
 
-    /// Traps where the type is not known: no layout with such a one is ever acted on (`TypeRegistry.objection`).
+    /// Traps if the type is unknown. A node never adopts a layout with such a type (`TypeRegistry.objection`).
     package init(_ kind: TypeKind, in types: TypeRegistry) {
         switch kind {
         case .siblings: self = .siblings
@@ -42,7 +40,7 @@ package enum TypeRule: Sendable {
         }
     }
 
-    /// Drops what can never matter again, after a merge; says how many values were discarded. O(siblings).
+    /// After a merge, drops what can never matter again. Returns how many values were discarded. O(siblings).
     @discardableResult
     package func settle(_ object: inout CausalObject) -> Int {
         switch self {
@@ -51,7 +49,7 @@ package enum TypeRule: Sendable {
         }
     }
 
-    /// The same after an event on an object that was settled.
+    /// Like `settle(_:)`, after one event on an object that was settled.
     package func settle(_ object: inout CausalObject, since settled: CausalObject) -> Int {
         switch self {
         case .siblings, .lastWriterWins: 0
@@ -75,7 +73,7 @@ package enum TypeRule: Sendable {
         }
     }
 
-    /// How payloads are labelled in the pages of a large object; nil: it is not kept in pages.
+    /// How payloads are labelled in the pages of a large object; nil if the type is not paged.
     package var labelling: (any Labelling.Type)? {
         switch self {
         case .siblings, .lastWriterWins: nil
@@ -91,7 +89,7 @@ package enum TypeRule: Sendable {
         }
     }
 
-    /// See `Projecting`; nil where the type is not.
+    /// See `Projecting`. Nil if the type has no projections.
     package func project(_ object: CausalObject, _ projection: Projection) -> CausalObject? {
         guard case .typed(let type) = self else { return projection.omitsValues ? omittingValues(of: object) : nil }
         let part = type.projecting?.projection(of: object, onto: projection.names)
@@ -139,12 +137,12 @@ package enum TypeRule: Sendable {
         }
     }
 
-    /// Whether a client finds anything there at a time.
+    /// Whether the key exists for a client at that time.
     package func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
         if case .typed(let type) = self { type.isThere(object, at: time) } else { !object.siblings.isEmpty }
     }
 
-    /// The object as a client sees it. Its context covers what is not shown: a write that brings it replaces that too.
+    /// The object as a client sees it. The context also covers hidden values, so a write with that context replaces them.
     package func shown(_ object: CausalObject) -> CausalObject {
         if let folding = outageFolding { return folding.shown(object) }
         guard case .lastWriterWins = self, object.siblings.count > 1 else { return object }
@@ -154,7 +152,7 @@ package enum TypeRule: Sendable {
         return shown
     }
 
-    /// Throws why the type has no such request, naming it and what it takes.
+    /// Throws if the type does not accept the operation. The failure names the type and what it accepts.
     package func check(_ operation: Operation) throws(Failure) {
         switch (self, operation) {
         case (_, .get), (.siblings, .put), (.siblings, .delete), (.lastWriterWins, .put), (.lastWriterWins, .delete):
@@ -173,20 +171,20 @@ package enum TypeRule: Sendable {
         }
     }
 
-    /// Whether a write, whose outcome nobody knows, may be made again through another owner.
+    /// Whether a write with an unknown outcome may be repeated at another owner.
     package func mayRepeat(_ operation: Operation) -> Bool {
         guard case .update(let bytes, _, _?) = operation else { return false }
         return (try? traits(of: bytes).mayRepeat) ?? false
     }
 
-    /// Whether a write is left to owners. What takes away is: a fallback knows a part of what is there, or nothing.
+    /// Whether only an owner may mint the write. That holds for removals, because a fallback knows at most part of the object.
     package func needsOwner(_ operation: Operation) -> Bool {
         if case .delete = operation, case .typed = self { return true }
         guard case .update(let bytes, _, _) = operation else { return false }
         return (try? traits(of: bytes).needsOwner) ?? false
     }
 
-    /// Whether the write's result depends on whether the key has expired .
+    /// Whether the write's result depends on whether the key has expired.
     package func judgesExpiry(_ operation: Operation) -> Bool {
         guard case .update(let bytes, _, _) = operation else { return false }
         return name != RedisUnion.name || !RedisOperation.ignoresExpiry(bytes)
@@ -223,12 +221,12 @@ package enum TypeRule: Sendable {
 }
 
 extension TypeRule: Equatable {
-    /// Types are one where their names are.
+    /// Types are equal if their names are.
     package static func == (a: Self, b: Self) -> Bool { a.name == b.name }
 }
 
 extension TypeRegistry {
-    /// Why a node with these types cannot serve under this layout, naming the type and the known ones; nil where it can.
+    /// Names a type of the layout that is not registered, and lists the known ones; nil if all are registered.
     public func objection(to layout: Layout) -> String? {
         let known = names
         for type in layout.bucketTypes where !known.contains(type.kind.rawValue) {

@@ -4,7 +4,7 @@ import CoteriePrimitives
 
 /// Something that waits.
 public struct Waiting: Equatable, Sendable {
-    /// In a few words: `3 parts of a refill`.
+    /// What waits, in a few words, such as `layout 7`.
     public var what: String
     public var why: String
     /// For how long.

@@ -21,7 +21,7 @@ public struct PeerStatus: Equatable, Sendable {
     public var clockAhead: TimeSpan?
 }
 
-/// The membership as a node lives it.
+/// The membership as one node sees it.
 public struct MembershipStatus: Equatable, Sendable {
     public var counters: MembershipCounters
     /// So many times as long as usual it waits for answers, because it seems slow itself; 1 is healthy.
