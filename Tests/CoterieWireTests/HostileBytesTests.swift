@@ -98,27 +98,47 @@ struct HostileBytesTests {
         }
     }
 
-    /// What is taken can be taken apart.
-    @Test func theWritesOfABatchAreWholeOrRefused() throws {
-        let whole = Samples.batch.writes.bytes
-        func stores(_ writes: ByteBuffer) -> [Store]? {
-            var body = ByteBuffer()
-            body.writeField(3, varint: 3)
-            body.writeField(4, bytes: writes)
-            guard case .storeBatch(let batch)? = try? Message.decode(kind: .storeBatch, body: body) else { return nil }
-            return batch.stores
+    private func body(of message: Message) -> ByteBuffer {
+        var frame = ByteBuffer()
+        message.encode(into: &frame)
+        frame.moveReaderIndex(forwardBy: Frame.headerBytes)
+        return frame.slice()
+    }
+
+    @Test func aTruncatedBatchHasWholePartsOrIsRefused() {
+        func truncations(of message: Message) -> [Message] {
+            let whole = body(of: message)
+            return (0 ... whole.readableBytes).compactMap {
+                try? Message.decode(kind: message.kind, body: whole.getSlice(at: 0, length: $0)!)
+            }
         }
-        let first = try #require(stores(whole)?.first)
-        #expect(first.key == Samples.key && first.object == Samples.object.encoded() && first.event?.previous == 3)
-        let cuts = (0 ..< whole.readableBytes).compactMap { stores(whole.getSlice(at: 0, length: $0)!)?.count }
-        #expect(cuts == [0, 1])
+        let (stores, fetches) = (Samples.storeBatch.stores, Samples.fetchBatch.fetches)
+        #expect(
+            truncations(of: .storeBatch(Samples.storeBatch))
+                == (0 ... 2).map { .storeBatch(StoreBatch(stores: Array(stores.prefix($0)))) })
+        #expect(
+            truncations(of: .fetchBatch(Samples.fetchBatch))
+                == (0 ... 2).map { .fetchBatch(FetchBatch(fetches: Array(fetches.prefix($0)))) })
+    }
+
+    @Test func aDamagedBatchNamesNoImpossibleEvent() {
+        let whole = body(of: .storeBatch(Samples.storeBatch))
         for place in 0 ..< whole.readableBytes {
             for byte in [0, 7, 0x7f, 0xff] as [UInt8] {
                 var damaged = whole
                 damaged.setInteger(byte, at: place)
-                #expect((stores(damaged) ?? []).allSatisfy { $0.event.map { $0.previous < $0.dot.counter } == true })
+                guard case .storeBatch(let batch)? = try? Message.decode(kind: .storeBatch, body: damaged) else {
+                    continue
+                }
+                #expect(batch.stores.compactMap(\.event).allSatisfy { $0.previous < $0.dot.counter })
             }
         }
+    }
+
+    @Test func aFetchReplyWithPartOfARequestIDIsRefused() {
+        var body = self.body(of: .fetchReply(FetchReply(exchange: 1, epoch: Epoch(1), status: .same)))
+        body.writeField(11, bytes: ByteBuffer(repeating: 1, count: 9))
+        #expect(throws: (any Error).self) { try Message.decode(kind: .fetchReply, body: body) }
     }
 
     @Test func impossibleValuesAreNamedByKindAndField() {
@@ -131,8 +151,9 @@ struct HostileBytesTests {
         expect(.fetch, .valueOutOfRange(field: 3)) { $0.writePresent(3, varint: 65_536) }
         expect(.fetch, .wrongWireType(field: 1)) { $0.writePresent(1, fixed64: 1) }
         expect(.fetch, .missingField(4)) { $0.writeField(5, bytes: Samples.key.bytes) }
-        expect(.confirm, .missingField(3)) { $0.writeField(4) { $0.writeField(2, bytes: Samples.key.bytes) } }
-        expect(.confirmed, .valueOutOfRange(field: 1)) { $0.writeField(4) { $0.writePresent(1, varint: 1 << 32) } }
+        expect(.fetchBatch, .missingField(4)) { $0.writeField(1) { $0.writeField(5, bytes: Samples.key.bytes) } }
+        expect(.fetchBatch, .wrongWireType(field: 1)) { $0.writePresent(1, varint: 1) }
+        expect(.storeBatch, .wrongWireType(field: 1)) { $0.writePresent(1, varint: 1) }
         expect(.store, .valueOutOfRange(field: 4)) { $0.writeField(8) { $0.writePresent(4, varint: 1 << 63) } }
         expect(.store, .valueOutOfRange(field: 5)) {
             $0.writeField(8) {

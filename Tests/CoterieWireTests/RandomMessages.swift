@@ -227,7 +227,7 @@ struct RandomMessages {
             ]
             return .comparison(
                 Comparison(exchange: number(), epoch: epoch(), status: generator.pick(statuses) ?? .same))
-        case .store, .storeBatch, .storeReply, .fetch, .fetchReply, .confirm, .confirmed, .scan, .scanReply, .adverts,
+        case .store, .storeBatch, .storeReply, .fetch, .fetchReply, .fetchBatch, .scan, .scanReply, .adverts,
             .pull, .offer, .contextQuery, .contextReply,
             .roundReport,
             .handoverDone, .transitionReport, .listPage, .listedPage:
@@ -243,50 +243,27 @@ struct RandomMessages {
 
     private mutating func nextOfReplicas(_ kind: MessageKind) -> Message {
         switch kind {
-        case .storeBatch:
-            var writes = PackedWrites()
-            for dot in list({ $0.dot() }) {
-                writes.add(number(), group().partition, key(), dot, previous: number() % dot.counter, bytes())
-            }
-            return .storeBatch(
-                StoreBatch(
-                    epoch: epoch(), round: number(), n: group().n, writes: writes, durable: flag(), isPatient: flag(),
-                    mayPutOffFsync: flag()))
+        case .storeBatch: return .storeBatch(StoreBatch(stores: list { $0.store() }))
         case .storeReply:
             return .storeReply(
                 StoreReply(
                     exchange: number(), epoch: epoch(),
                     status: flag() ? .stored(durable: flag()) : flag() ? .refused(errorCode()) : .lacksBase,
                     others: list { $0.generator.next() }))
-        case .fetch:
-            return .fetch(
-                Fetch(
-                    exchange: number(), epoch: epoch(), group: group(), key: key(), digest: maybe { $0.number() },
-                    floor: vector(), hints: flag(),
-                    timeLeft: maybe { TimeSpan(nanoseconds: Int64(bitPattern: $0.number())) },
-                    abridgement: abridgement())
-            )
+        case .fetch: return .fetch(fetch())
+        case .fetchBatch: return .fetchBatch(FetchBatch(fetches: list { $0.fetch() }))
         case .fetchReply:
-            return .fetchReply(
-                FetchReply(exchange: number(), epoch: epoch(), round: number(), status: status(), handled: vector()))
-        case .confirm:
-            let keys = list {
-                Confirm.Key(
-                    partition: $0.group().partition, key: $0.key(), digest: $0.number(), abridgement: $0.abridgement())
-            }
-            return .confirm(Confirm(exchange: number(), epoch: epoch(), keys: keys, timeLeft: span()))
+            var reply = FetchReply(
+                exchange: number(), epoch: epoch(), round: number(), status: status(), handled: vector())
+            reply.others = list { $0.generator.next() }
+            reply.hasLosses = flag()
+            return .fetchReply(reply)
         case .contextQuery:
             let keys = list { ContextQuery.Key(request: $0.number(), partition: $0.group().partition, key: $0.key()) }
             return .contextQuery(ContextQuery(epoch: epoch(), keys: keys))
         case .contextReply:
             let answers = list { ContextReply.Answer(request: $0.number(), context: $0.maybe { $0.vector() }) }
             return .contextReply(ContextReply(epoch: epoch(), answers: answers))
-        case .confirmed:
-            let exceptions = list { random in
-                Confirmed.Exception(
-                    place: UInt32(truncatingIfNeeded: random.number()), status: random.maybe { $0.status() })
-            }
-            return .confirmed(Confirmed(exchange: number(), epoch: epoch(), round: number(), exceptions: exceptions))
         case .scan:
             return .scan(
                 Scan(
@@ -350,20 +327,28 @@ struct RandomMessages {
                     exchange: number(), epoch: epoch(), round: number(),
                     status: flag()
                         ? .batch(offered, isLast: flag(), forgotten: flag()) : .refused(errorCode())))
-        default:
-            let event = maybe { random in
-                let dot = random.dot()
-                let count = 1 + Int(random.generator.below(Limits.maxRunDots))
-                return Store.Event(
-                    dot: dot, previous: random.number() % dot.counter,
-                    count: min(count, Int(clamping: Dot.maximumCounter - dot.counter) + 1))
-            }
-            return .store(
-                Store(
-                    exchange: number(), epoch: epoch(), round: number(), group: group(), key: key(), object: bytes(),
-                    digest: maybe { $0.generator.next() }, event: event, durable: flag(), isPatient: flag(),
-                    mayPutOffFsync: flag(), hintFor: maybe { $0.member() }
-                ))
+        default: return .store(store())
         }
+    }
+
+    private mutating func store() -> Store {
+        let event = maybe { random in
+            let dot = random.dot()
+            let count = 1 + Int(random.generator.below(Limits.maxRunDots))
+            return Store.Event(
+                dot: dot, previous: random.number() % dot.counter,
+                count: min(count, Int(clamping: Dot.maximumCounter - dot.counter) + 1))
+        }
+        return Store(
+            exchange: number(), epoch: epoch(), round: number(), group: group(), key: key(), object: bytes(),
+            digest: maybe { $0.generator.next() }, event: event, durable: flag(), isPatient: flag(),
+            mayPutOffFsync: flag(), hintFor: maybe { $0.member() })
+    }
+
+    private mutating func fetch() -> Fetch {
+        Fetch(
+            exchange: number(), epoch: epoch(), group: group(), key: key(), digest: maybe { $0.number() },
+            floor: vector(), hints: flag(),
+            timeLeft: maybe { TimeSpan(nanoseconds: Int64(bitPattern: $0.number())) }, abridgement: abridgement())
     }
 }

@@ -28,11 +28,27 @@ enum Samples {
         return object
     }
 
-    static var batch: StoreBatch {
-        var writes = PackedWrites()
-        writes.add(9, group.partition, key, Dot(minter, 7), previous: 3, object.siblings[0].payload)
-        writes.add(10, PartitionIndex(300), key, Dot(minter, 8), previous: 0, ByteBuffer())
-        return StoreBatch(epoch: Epoch(4), round: 2, n: 3, writes: writes, durable: true, isPatient: true)
+    static var storeBatch: StoreBatch {
+        StoreBatch(stores: [
+            Store(
+                exchange: 9, epoch: Epoch(4), group: group, key: key, object: object.encoded(),
+                event: Store.Event(dot: Dot(minter, 7), previous: 3), durable: true),
+            Store(
+                exchange: 0, epoch: Epoch(4), round: 2, group: group, key: key, object: object.encoded(), event: nil,
+                durable: false),
+        ])
+    }
+
+    static var fetchBatch: FetchBatch {
+        FetchBatch(fetches: [0, nil].map { Fetch(exchange: 300, epoch: Epoch(4), group: group, key: key, digest: $0) })
+    }
+
+    private static func fetchReply(_ status: FetchReply.Status, others: [UInt64] = [], hasLosses: Bool = false)
+        -> Message
+    {
+        var reply = FetchReply(exchange: 300, epoch: Epoch(4), status: status)
+        (reply.others, reply.hasLosses) = (others, hasLosses)
+        return .fetchReply(reply)
     }
 
     static var content: Content {
@@ -222,7 +238,7 @@ enum Samples {
                         exchange: 9, epoch: e, round: 2, group: group, key: key, object: ByteBuffer(bytes: [1, 2]),
                         digest: 0, event: write, durable: false))
             ),
-            ("store-batch", .storeBatch(batch)),
+            ("store-batch", .storeBatch(storeBatch)),
             ("store-lacks-base", .storeReply(StoreReply(exchange: 9, epoch: e, status: .lacksBase))),
             ("fetch-hints", .fetch(Fetch(exchange: 300, epoch: e, group: group, key: key, digest: nil, hints: true))),
             ("stored", .storeReply(StoreReply(exchange: 9, epoch: e, status: .stored(durable: false)))),
@@ -276,16 +292,9 @@ enum Samples {
             ),
             ("fetch-absent", .fetchReply(FetchReply(exchange: 300, epoch: e, status: .absent))),
             ("fetch-refused", .fetchReply(FetchReply(exchange: 300, epoch: e, status: .refused(.notInSync)))),
-            (
-                "confirm",
-                .confirm(
-                    Confirm(
-                        exchange: 300, epoch: e,
-                        keys: [
-                            Confirm.Key(partition: group.partition, key: key, digest: 7),
-                            Confirm.Key(partition: PartitionIndex(0), key: key, digest: 0),
-                        ], timeLeft: .milliseconds(1_500)))
-            ),
+            ("fetch-batch", .fetchBatch(fetchBatch)),
+            ("fetch-same-all", fetchReply(.same, others: [8, 301])),
+            ("fetch-absent-losses", fetchReply(.absent, hasLosses: true)),
             (
                 "context-query",
                 .contextQuery(
@@ -298,17 +307,6 @@ enum Samples {
                     ContextReply(
                         epoch: e,
                         answers: [object.context, VersionVector(), nil].map { .init(request: 300, context: $0) }))
-            ),
-            ("confirmed", .confirmed(Confirmed(exchange: 300, epoch: e, round: 4))),
-            (
-                "confirmed-but-for",
-                .confirmed(
-                    Confirmed(
-                        exchange: 300, epoch: e, round: 4,
-                        exceptions: [
-                            Confirmed.Exception(place: 0, status: .object(object.encoded())),
-                            Confirmed.Exception(place: 1, status: .absent), Confirmed.Exception(place: 2, status: nil),
-                        ]))
             ),
             ("scan", .scan(Scan(exchange: 1, epoch: e, group: group, start: ByteBuffer(), maxBytes: 65_536))),
             ("scan-from", .scan(Scan(exchange: 1, epoch: e, group: group, start: key.bytes, maxBytes: 1))),
@@ -511,19 +509,5 @@ enum Samples {
                         known: [KnownStore(MemberNumber(1), store: 9), KnownStore(MemberNumber(300), store: 0)]))
             ),
         ]
-    }
-}
-
-extension PackedWrites {
-    mutating func add(
-        _ exchange: UInt64, _ partition: PartitionIndex, _ key: ObjectKey, _ dot: Dot, previous: UInt64,
-        _ payload: ByteBuffer
-    ) {
-        payload.withUnsafeReadableBytes { payload in
-            let object = SoleObject(context: VersionVector([dot]), dot: dot, payload: payload)
-            key.bytes.withUnsafeReadableBytes {
-                _ = append(exchange: exchange, partition, key: $0, object, previous: previous)
-            }
-        }
     }
 }

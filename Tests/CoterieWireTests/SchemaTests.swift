@@ -71,8 +71,7 @@ extension MessageKind {
         case .fetchReply: ProtoFetchReply.self
         case .scan: ProtoScan.self
         case .scanReply: ProtoScanReply.self
-        case .confirm: ProtoConfirm.self
-        case .confirmed: ProtoConfirmed.self
+        case .fetchBatch: ProtoFetchBatch.self
         case .adverts: ProtoAdverts.self
         case .pull: ProtoPull.self
         case .offer: ProtoOffer.self

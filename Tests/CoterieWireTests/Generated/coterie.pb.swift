@@ -1156,7 +1156,7 @@ nonisolated struct ProtoStore: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// Stores for one peer, all under one epoch. It means what they mean, one after the other.
+/// Kind 45. Stores for one peer, all under one epoch. It means what they mean, one after the other.
 nonisolated struct ProtoStoreBatch: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1428,7 +1428,7 @@ nonisolated struct ProtoFetchReply: Sendable {
   fileprivate var _handled: Data? = nil
 }
 
-/// The same of fetches.
+/// Kind 38. Fetches for one peer, all under one epoch. It means what they mean, one after the other.
 nonisolated struct ProtoFetchBatch: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
