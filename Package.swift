@@ -247,10 +247,41 @@ let package = Package(
             resources: [.copy("golden.txt")]),
         tests("Storage", uses: ["Primitives", "Storage", "Simulation", "FileDisk", "Seeds"], [nioCore]),
         tests("FileDisk", uses: ["Primitives", "Storage", "FileDisk"], [nioCore]),
+        // A store in memory and a bench for one machine, for the tests of the node.
+        .target(
+            name: "CoterieNodeTestSupport",
+            dependencies: [
+                "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRing", "CoterieWire", "CoterieStorage",
+                "CoterieNodeBase", "CoterieControl", "CoterieReplica", nioCore,
+            ], path: "Tests/CoterieNodeTestSupport", swiftSettings: strict),
+        tests("NodeBase", uses: ["Primitives", "NodeBase"], [nioCore]),
+        tests(
+            "Control",
+            uses: ["Primitives", "Ring", "Wire", "Storage", "NodeBase", "Control", "NodeTestSupport", "Seeds"],
+            [nioCore]),
+        tests(
+            "Replica",
+            uses: [
+                "Primitives", "Causality", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica",
+                "NodeTestSupport",
+            ], [nioCore]),
+        tests(
+            "Coordinator",
+            uses: [
+                "Primitives", "Causality", "Ring", "Wire", "NodeBase", "Control", "Replica", "Coordinator",
+                "NodeTestSupport",
+            ], [nioCore]),
+        tests(
+            "Repair",
+            uses: [
+                "Primitives", "Causality", "Ring", "Wire", "NodeBase", "Control", "Replica", "Coordinator", "Repair",
+                "NodeTestSupport",
+            ], [nioCore]),
         tests(
             "Replication",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication", "Seeds",
+                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "NodeBase", "Control",
+                "Replica", "Coordinator", "Repair", "Replication", "NodeTestSupport", "Seeds",
             ],
             [nioCore]),
         tests(

@@ -2,12 +2,11 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 import CoterieWire
 import NIOCore
 import Testing
-
-@testable import CoterieReplication
 
 @Suite struct AfterALossTests {
     private func lose(at owner: Int, in cluster: TestCluster) {
@@ -25,29 +24,13 @@ import Testing
         lose(at: 1, in: cluster)
         try #require(cluster.held(1, "k")?.values == ["a"])
         cluster.restart(1)
-        #expect(!cluster[1].machine.knowledge.hasHandled(dot, in: store.group))
+        #expect(!cluster[1].machine.clock(of: store.group).contains(dot))
 
         cluster.deliver(late, from: 1, to: 2)
         cluster.pass(.seconds(5))
         #expect(cluster.held(1, "k")?.values.contains("b") == true && !cluster[1].notes.contains(.quarantined))
         cluster.restart(1)
-        #expect(cluster[1].machine.knowledge.hasHandled(dot, in: store.group))
-    }
-
-    /// Seed 890022583.
-    @Test func anEventThatWasLostBeforeItWasDurableIsDurableOnlyWithTheRecordThatBringsItBack() {
-        let (knowledge, group) = (ReplicaClocks(), Group(partition: PartitionIndex(0), n: 2))
-        let dots = (1 ... 3).map { Dot(ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 7)), $0) }
-        for (dot, name) in zip(dots, ["a", "lost", "b"]) { knowledge.handle([dot], of: key(name).bytes, in: group) }
-        let barrier = knowledge.journalEnd
-        knowledge.takeBack(key("lost").bytes, notIn: CausalObject(), in: group)
-        #expect(knowledge.unhandled(dots, in: group) == [dots[1]])
-
-        knowledge.handle([dots[1]], of: key("lost").bytes, in: group)
-        knowledge.isDurable(upTo: barrier)
-        #expect(dots.map(knowledge[group].durable.contains) == [true, false, true])
-        knowledge.isDurable(upTo: knowledge.journalEnd)
-        #expect(dots.allSatisfy(knowledge[group].durable.contains) && !knowledge.hasJournal)
+        #expect(cluster[1].machine.clock(of: store.group).contains(dot))
     }
 
     /// Seed 890014934.
@@ -57,7 +40,7 @@ import Testing
         _ = cluster.call(1, delete("k") { $0.w = .all })
         for node in 1 ... 3 {
             cluster.kill(node)
-            cluster[node].engine.loseNotes()
+            cluster[node].engine.loseAnnotations()
         }
         try #require(cluster.copies("k") == 3)
         for node in 1 ... 3 { cluster.restart(node) }

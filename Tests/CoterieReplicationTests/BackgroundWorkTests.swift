@@ -159,7 +159,7 @@ import Testing
         var sent = 0
         cluster.onSend = { message, _, _ in
             switch message {
-            case .store, .fetch, .confirm, .request: sent += 1
+            case .store, .fetch, .request: sent += 1
             default: break
             }
             return true

@@ -162,11 +162,3 @@ private final class LargeValue {
         #expect(cluster.reply(token)?.failure?.code == .timeout)
     }
 }
-
-extension ToyEngine: RecordSizes {
-    func size(_ group: Group, _ key: ByteBuffer) -> Int {
-        var size = 0
-        key.withUnsafeReadableBytes { look(group, $0) { size = $0?.count ?? 0 } }
-        return size
-    }
-}

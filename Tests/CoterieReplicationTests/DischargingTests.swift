@@ -101,8 +101,8 @@ import Testing
         cluster.feed(.peer(try #require(late), from: MemberNumber(1)), to: MemberNumber(3))
         cluster.write(.remove, at: 2)
         cluster.pass(.seconds(30))
-        try #require(cluster[1].machine.rounds.current >= 5)
-        #expect(cluster[1].machine.reclaimStatus(at: cluster.now.monotonic).noted == 1)
+        try #require(cluster[1].machine.view.rounds.current >= 5)
+        #expect(cluster.reclaim(1).noted == 1)
         cluster.onSend = nil
         cluster.pass(.seconds(30))
         #expect(try cluster.number("k", at: 1) == 2)
@@ -128,40 +128,11 @@ import Testing
         cluster.write(.remove, names, at: 2)
         cluster.onSend = nil
         cluster.pass(.seconds(20))
-        func looks() -> Int { Int(cluster[1].machine.background.used[BackgroundKind.reclaim.rawValue].operations) }
+        func looks() -> Int { cluster.status(1).background.kinds[BackgroundKind.reclaim.rawValue].operations }
         let before = looks()
         cluster.pass(.seconds(10))
         #expect(looks() == before)
         for name in names { #expect(try cluster.number(name, at: 1) == 2) }
-    }
-
-    @Test func newOnesDoNotStandBehindThoseThatWait() {
-        let keys = (0 ..< 1_000).map { KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key("\($0)")) }
-        var queue = FoldQueue(limit: keys.count)
-        for key in keys[..<500] { queue.putBack(key) }
-        for key in keys { queue.add(key) }
-        func tick() -> [KeptKey] {
-            queue.lookAgain()
-            var seen: [KeptKey] = []
-            while let key = queue.next() {
-                seen.append(key)
-                if keys[..<500].contains(key) { queue.putBack(key) }
-            }
-            return seen
-        }
-        #expect(tick() == Array(keys[500...] + keys[..<256]))
-        #expect(tick() == Array(keys[256 ..< 500] + keys[..<12]))
-        #expect(!queue.isIncomplete)
-    }
-
-    @Test func thoseThatWaitHaveTheirTurnHoweverManyNewOnesJoinThem() {
-        let keys = (0 ..< 400).map { KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key("\($0)")) }
-        var queue = FoldQueue(limit: keys.count)
-        queue.putBack(keys[0])
-        for key in keys { queue.add(key) }
-        queue.lookAgain()
-        for _ in keys.dropFirst() { queue.putBack(queue.next()!) }
-        #expect(queue.next() == keys[0])
     }
 }
 
@@ -210,7 +181,7 @@ extension DischargingTests {
         handover.finalise(at: handover.third)
         handover.cluster.write(.remove, at: handover.second)
         handover.cluster.pass(.seconds(30))
-        try #require(handover.cluster[handover.second].machine.rounds.current > 6)
+        try #require(handover.cluster[handover.second].machine.view.rounds.current > 6)
         handover.cluster.onSend = nil
         handover.cluster.pass(.seconds(30))
         #expect(try handover.cluster.number("k", at: handover.second) == 2)

@@ -140,7 +140,7 @@ import Testing
         for i in 0 ..< 50 { _ = cluster.call(1, put("k\(i)", "v") { $0.w = .all }) }
         cluster.pass(.seconds(5))
         cluster.kill(3)
-        cluster[3].engine.loseNotes()
+        cluster[3].engine.loseAnnotations()
         cluster.restart(3)
         cluster.pass(.seconds(60))
         for node in 1 ... 3 {

@@ -115,8 +115,15 @@ import Testing
         for value in ["u", "v", "w"] {
             #expect(handover.write(handover.second, value, w: 2).isStored)
             cluster.pass(cluster.limits.defaultTimeout * 2)
-            #expect(cluster[handover.successor].machine.transition.held.values.joined().count == 1)
         }
+        var released = 0
+        cluster.swallow { message, from, _ in
+            if case .storeReply(let reply) = message, from == handover.successor { released += 1 + reply.others.count }
+            return false
+        }
+        cluster.restart(handover.owner)
+        cluster.pass(.seconds(10))
+        #expect(released == 1, "only the last acknowledgement is still held when the fence falls")
     }
 
     /// Rule 2: an event comes to the source when the scan has passed its key, and never to the successor.
@@ -327,7 +334,8 @@ import Testing
     {
         let handover = try Handover.completeWithTheOnlyCopy()
         let (cluster, successor) = (handover.cluster, handover.successor)
-        var earlier = try #require(cluster[successor].machine.transition.takeovers[handover.partition])
+        let record = try #require(cluster[successor].engine.metadata(MetadataName.takeover(handover.partition)))
+        var earlier = try #require(Takeover(decoding: record, of: handover.partition))
         earlier.isAdopted = false
         let left = hasEarlierRecord ? earlier.encoded(at: cluster.layout.epoch) : ByteBuffer()
         try handover.setBackAtTheSuccessor(MetadataName.takeover(handover.partition), to: left)

@@ -5,7 +5,6 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieTypes
 import CoterieWire
-import DequeModule
 import NIOCore
 import Testing
 
@@ -46,7 +45,7 @@ import Testing
         for _ in 0 ..< 2 {
             cluster.part(1)
             for _ in 0 ..< 20 { #expect(cluster.call(1, get("k") { $0.r = .one }).values == [large]) }
-            #expect(machine.confirmations.lingering.count == 4 && machine.lingering.count == 4)
+            #expect(machine.coordinator.lingeringReads == 4)
             cluster.onSend = nil
             cluster.pass(.seconds(15))
         }
@@ -57,27 +56,21 @@ import Testing
             exchange: 1, epoch: Epoch(9), round: 1, group: cluster.layout.group(for: key("k"), n: 3), key: key("k"),
             object: ByteBuffer(string: large), event: nil, durable: false)
         for _ in 0 ..< 2 {
+            var refusals = 0
+            cluster.swallow { message, _, _ in
+                if case .storeReply(let reply) = message, reply.status == .refused(.wrongEpoch) { refusals += 1 }
+                return false
+            }
             for _ in 0 ..< 20 { cluster.deliver(.store(store), from: 2, to: 1) }
-            #expect(cluster[1].machine.early.waiting.count == 4)
+            #expect(refusals == 20 - 4)
             cluster.pass(.seconds(7))
         }
-    }
-
-    @Test func theKeyOfAnEndingIsKeptByItself() throws {
-        let end = WallTime(milliseconds: cluster.now.wall.milliseconds + 5_000)
-        _ = cluster.call(
-            1, update("k", RedisUnion.self, .assign(ByteBuffer(string: large), .until(end)), bucketType: "redis"))
-        cluster.settle()
-        var endings = cluster[2].machine.endings
-        endings.look(at: WallTime(milliseconds: .max))
-        let kept = endings.next()
-        #expect(try #require(kept).key.bytes.storageCapacity < large.count)
     }
 
     @Test func theKeyOfAMergeIsKeptByItself() throws {
         for node in 1 ... 2 { _ = cluster.ask(node, put("k", large)) }
         cluster.settle()
-        let merge = try #require(cluster[3].machine.mergeMemory.merges(of: key("k")).first)
+        let merge = try #require(cluster[3].machine.rememberedMerges(of: key("k")).first)
         #expect(merge.key.bytes.storageCapacity < large.count)
     }
 
@@ -89,7 +82,8 @@ import Testing
             _ = cluster.call(1, update("k", ReplicatedSet.self, SetOperation(adds: elements)))
             cluster.pass(.seconds(5))
             let key = key("k", type: "sets")
-            let kept = try #require(cluster[2].machine.engine.object(cluster.layout.group(for: key, n: 3), key.bytes))
+            let kept = try #require(
+                cluster[2].machine.replica.store.knownObject(cluster.layout.group(for: key, n: 3), key))
             #expect(kept.siblings.count == numbers.upperBound)
             #expect(kept.siblings.count { $0.payload.storageCapacity >= cluster.socketBytes } == 0, "\(numbers)")
         }

@@ -40,17 +40,7 @@ import Testing
         let cluster = try cluster { $0.background.operationsPerSecond = 1_000 }
         write(0 ..< 600, to: cluster)
         cluster.pass(.seconds(3))
-        #expect(cluster[1].machine.background.used[BackgroundKind.reclaim.rawValue].waits > 0)
-    }
-
-    @Test func aSmallWriteDoesNotPayForALargeRecord() {
-        var (prepaid, budget) = (Prepaid(), BackgroundBudget(BackgroundSettings()))
-        prepaid.pay(bytes: 100)
-        prepaid.spend(bytes: 1 << 20, or: &budget)
-        for _ in 0 ..< 100 { prepaid.pay(bytes: 100) }
-        #expect(!prepaid.hasCredit)
-        prepaid.pay(bytes: 1 << 20)
-        #expect(prepaid.hasCredit)
+        #expect(cluster.status(1).background.kinds[BackgroundKind.reclaim.rawValue].waits > 0)
     }
 
     @Test func withoutWritesKeysEndAtThePaceOfTheBudget() throws {
@@ -105,17 +95,5 @@ import Testing
             before = now
         }
         #expect(before.reclaimed == 600 && most == (16, 16))
-    }
-
-    /// Steps grow with it.
-    @Test func theBacklogIsAllWhoseTimeHasCome() {
-        var endings = ExpiryQueue(limit: 10_000)
-        for number in 0 ..< 3_000 {
-            let key = ObjectKey(type: "redis", bucket: "b", key: "\(number)")
-            endings.note(KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key), at: Int64(1 + number % 3))
-        }
-        endings.look(at: WallTime(milliseconds: 2_000))
-        _ = endings.next()
-        #expect(endings.backlog == 1_999)
     }
 }

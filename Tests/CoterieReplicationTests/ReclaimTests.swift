@@ -104,7 +104,7 @@ import Testing
         let cluster = try TestCluster(nodes: 1, replicas: 1, settings: .fastRounds())
         _ = cluster.call(1, put("k", "v"))
         _ = cluster.call(1, delete("k"))
-        cluster[1].engine.loseNotes()
+        cluster[1].engine.loseAnnotations()
         cluster.restart(1)
         cluster.pass(.seconds(30))
         #expect(cluster.copies("k") == 0)
@@ -139,7 +139,7 @@ import Testing
         _ = cluster.call(1, delete("k"))
         cluster.pass(.seconds(30))
         #expect(cluster.copies("k") == 0)
-        cluster[3].engine.loseNotes()
+        cluster[3].engine.loseAnnotations()
         if afterARestart { for node in 1 ... 2 { cluster.restart(node) } }
         cluster.restart(3)
         cluster.pass(.seconds(60))

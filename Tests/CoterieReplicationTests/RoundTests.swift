@@ -12,7 +12,7 @@ import Testing
 
 @Suite struct RoundTests {
     private func rounds(_ cluster: TestCluster) -> [UInt64] {
-        cluster.numbers.map { cluster[Int($0.rawValue)].machine.rounds.current }
+        cluster.numbers.map { cluster[Int($0.rawValue)].machine.view.rounds.current }
     }
 
     private func deleteSomething(_ cluster: TestCluster, _ name: String = "k") {

@@ -16,11 +16,11 @@ import Testing
     ) throws -> String? {
         let engine = cluster[owner].engine.backup()
         try engine.apply(Batch(metadata: names.map { MetadataChange(name: $0, value: ByteBuffer()) }))
-        let knowledge = ReplicaClocks()
-        for record in engine.log { knowledge.replay(record) }
-        let birth = NodeMachine.Configuration(
-            member: MemberNumber(starter), nonce: 99, layout: cluster.layout, knowledge: knowledge)
-        return NodeMachine(birth, engine: engine).foreignStoreOwner
+        let clocks = ReplicaClocks()
+        for record in engine.log { clocks.replay(record) }
+        let configuration = NodeMachine.Configuration(
+            member: MemberNumber(starter), nonce: 99, layout: cluster.layout, clocks: clocks)
+        return NodeMachine(configuration, engine: engine).foreignStoreOwner
     }
 
     private let everyKnown = (1 ... 5).map { "known/\($0)" }

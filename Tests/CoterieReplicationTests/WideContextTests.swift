@@ -2,14 +2,13 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 import CoterieStorage
 import CoterieTypes
 import CoterieWire
 import NIOCore
 import Testing
-
-@testable import CoterieReplication
 
 @Suite struct WideContextTests {
     private func dot(_ life: Int) -> Dot {
@@ -45,7 +44,7 @@ import Testing
         #expect(reply.failure == nil)
         let dots = try #require(cluster.held(2, "hot", type: "redis")).liveDots
         let group = cluster.layout.group(for: hot, n: 3)
-        #expect(dots.count >= lives && dots.allSatisfy { cluster[2].machine.knowledge.hasHandled($0, in: group) })
+        #expect(dots.count >= lives && dots.allSatisfy { cluster[2].machine.clock(of: group).contains($0) })
         cluster.pass(.seconds(60))
         for node in 1 ... 3 {
             #expect(cluster.held(node, "hot", type: "redis")?.siblings.count == (operation == .remove ? nil : 1))

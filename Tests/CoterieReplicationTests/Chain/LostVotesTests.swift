@@ -185,7 +185,7 @@ extension TestCluster {
         cluster.part(1, 5)
         #expect(try cluster.createType("wishes", at: 4)?.isStored == true)
         var unsent = Effects()
-        cluster[5].machine.loseVotes(cluster.now, &unsent)
+        cluster[5].machine.control.handle(.votesLost, cluster.now, &unsent)
         cluster.pass(.seconds(2))
         cluster.onSend = nil
         cluster.pass(.seconds(10))

@@ -52,18 +52,6 @@ import Testing
         #expect(staged.joining?.process == 2 && staged.weight == 2 && staged.replaces == "n3")
     }
 
-    @Test func namesOfThePastMakeRoomForNewOnes() {
-        var table = StagingTable()
-        let most = LayoutLimits.members.upperBound
-        for number in 0 ..< most + 10 {
-            let change = StagedChange(node: "n\(number)", weight: 2)
-            #expect(table.hasRoom(for: change.node))
-            _ = table.take(
-                StagedUpdate(change: change, isOver: number > 0, time: UInt64(number), author: MemberNumber(1)))
-        }
-        #expect(table.updates.count == most && table.changes.map(\.node) == ["n0"])
-    }
-
     // MARK: A node dies
 
     private func commit(_ change: StagedChange, _ cluster: TestCluster) throws {

@@ -7,6 +7,7 @@ import CoterieStorage
 import CoterieWire
 import Testing
 
+@testable import CoterieControl
 @testable import CoterieReplication
 
 @Suite struct NodeChainTests {
@@ -80,21 +81,21 @@ import Testing
         propose(try next(cluster, at: 1, type: "a"), at: 1, cluster, token: 900)
         cluster.pass(.seconds(1))
         #expect(cluster[1].machine.layout.epoch == Epoch(1), "one vote is no majority")
-        let votes = cluster[2].machine.chain.votes
+        let votes = cluster[2].machine.view.votes
         #expect(votes?.promised != Ballot.none)
         cluster[2].diskHangs = false
         cluster.pass(.seconds(1))
         #expect(cluster[2].machine.layout.epoch == Epoch(2))
         cluster.restart(2)
         cluster.settle()
-        #expect(cluster[2].machine.chain.votes?.isWhole == true)
+        #expect(cluster[2].machine.view.votes?.isWhole == true)
     }
 
     @Test func aNodeWhoseStoreIsLostVotesOnlyOnceTheOthersHaveToldIt() throws {
         let cluster = try TestCluster()
         cluster.restart(3, wiped: true)
         cluster.pass(.seconds(5))
-        #expect(cluster[3].machine.isServing && cluster[3].machine.chain.votes?.isWhole == true)
+        #expect(cluster[3].machine.isServing && cluster[3].machine.view.votes?.isWhole == true)
 
         // Of three two have lost theirs: the third alone cannot tell them, and version 2 is never decided.
         cluster.kill(2)
@@ -102,7 +103,7 @@ import Testing
         cluster.restart(2, wiped: true)
         cluster.restart(3, wiped: true)
         cluster.pass(.seconds(1))
-        #expect(cluster[2].machine.chain.votes?.canVote != true && cluster[3].machine.chain.votes?.canVote != true)
+        #expect(cluster[2].machine.view.votes?.canVote != true && cluster[3].machine.view.votes?.canVote != true)
         propose(try next(cluster, at: 1, type: "a"), at: 1, cluster, token: 900)
         cluster.pass(.seconds(11))
         #expect(failure(cluster.reply(900))?.outcome == .notApplied)

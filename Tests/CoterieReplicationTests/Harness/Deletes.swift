@@ -72,12 +72,7 @@ extension Message {
     var isRoundReport: Bool { if case .roundReport = self { true } else { false } }
     var isStore: Bool { if case .store = self { true } else { false } }
     /// An owner is asked what it has of a key.
-    var isFetch: Bool {
-        switch self {
-        case .fetch, .confirm: true
-        default: false
-        }
-    }
+    var isFetch: Bool { if case .fetch = self { true } else { false } }
     var isPull: Bool { if case .pull = self { true } else { false } }
     var isScanReply: Bool { if case .scanReply = self { true } else { false } }
 }

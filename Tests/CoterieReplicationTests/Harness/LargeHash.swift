@@ -33,7 +33,7 @@ final class LargeHash {
         strangers = Set(1 ... 5).subtracting(owners).sorted()
         cluster.onSend = { [unowned self] message, _, to in
             switch message {
-            case .fetchReply, .confirmed, .response:
+            case .fetchReply, .response:
                 var frame = ByteBuffer()
                 message.encode(into: &frame)
                 bytes += frame.readableBytes

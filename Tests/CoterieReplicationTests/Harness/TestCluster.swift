@@ -11,6 +11,8 @@ import CoterieWire
 import NIOCore
 import Testing
 
+@_exported import CoterieNodeTestSupport
+
 /// Two members' connection.
 struct Pair: Hashable {
     let low: MemberNumber
@@ -75,8 +77,10 @@ final class TestCluster {
     var socketBytes = 0
     /// Lets a test look at, change or swallow what is sent.
     var onSend: ((Message, MemberNumber, MemberNumber) -> Bool)?
-    /// Else it sees the writes of a batch one by one.
+    /// Whether `onSend` sees batches and joined fetch replies whole. Otherwise it sees their parts one by one.
     var showsBatches = false
+    /// The parts of a batch travel as messages of their own.
+    var splitsBatches = false
 
     init(
         nodes count: Int = 3, replicas: Int = 3, zones: Int = 1, seed: UInt64 = 1,
@@ -86,21 +90,13 @@ final class TestCluster {
     ) throws {
         self.onSend = onSend
         self.patience = patience
-        let members = (1 ... count).map { i in
-            Member(
-                number: MemberNumber(UInt32(i)), name: "n\(i)", zone: "z\(i % zones)",
-                peer: Endpoint(host: "127.0.0.1", port: 7100 + i), http: Endpoint(host: "127.0.0.1", port: 8100 + i))
-        }
-        layout = try Layout(
-            first: ClusterDefinition(
-                name: "test", partitions: 16, replicas: replicas, members: members,
-                bucketTypes: types))
+        layout = try Layout(nodes: count, replicas: replicas, zones: zones, types: types)
         firstLayout = layout
         self.settings = settings
         self.limits = limits
         self.registry = registry
         generator = SeededGenerator(seed: seed)
-        for member in members {
+        for member in layout.members {
             let engine = ToyEngine()
             nodes[member.number] = TestNode(member.number, birth(member.number, life: 1, engine), engine)
         }
@@ -110,24 +106,20 @@ final class TestCluster {
     }
 
     private func birth(_ member: MemberNumber, life: UInt64, _ engine: ToyEngine) -> NodeMachine {
-        let knowledge = ReplicaClocks()
-        for record in engine.log { knowledge.replay(record) }
+        let clocks = ReplicaClocks()
+        for record in engine.log { clocks.replay(record) }
         let stored = engine.metadata("layout").flatMap { try? Layout(decoding: $0) }
         return NodeMachine(
             .init(
                 member: member, nonce: UInt64(member.rawValue) << 32 | life, layout: stored ?? firstLayout,
                 settings: settings,
-                limits: limits, types: registry, storeIsDoubtful: engine.isDoubtful, knowledge: knowledge,
-                patience: patience),
+                limits: limits, types: registry, storeIsDoubtful: engine.isDoubtful, clocks: clocks,
+                linger: patience),
             engine: engine)
     }
 
     var numbers: [MemberNumber] { nodes.keys.sorted() }
-    var now: Now {
-        Now(
-            monotonic: Instant(nanoseconds: clock),
-            wall: WallTime(milliseconds: 1_700_000_000_000 + clock / 1_000_000))
-    }
+    var now: Now { Now(nanoseconds: clock) }
 
     /// What time it is for a member.
     func now(of member: MemberNumber) -> Now {
@@ -342,16 +334,19 @@ final class TestCluster {
 
     private func send(_ message: Message, from: MemberNumber, to: MemberNumber) {
         if decidesByHand, message.isOfTheChain { return }
-        if onSend != nil, !showsBatches, case .storeBatch(let batch) = message {
-            return batch.stores.forEach { send(.store($0), from: from, to: to) }
-        }
-        if let onSend, !onSend(message, from, to) { return }
+        guard let onSend else { return transmit(message, from: from, to: to) }
+        let parts = showsBatches ? [message] : message.parts
+        let kept = parts.filter { onSend($0, from, to) }
+        for message in kept.count == parts.count ? [message] : kept { transmit(message, from: from, to: to) }
+    }
+
+    private func transmit(_ message: Message, from: MemberNumber, to: MemberNumber) {
         let pair = Pair(from, to)
         guard links[pair] == true else {
             feed(.unsent(message, to: to), to: from)
             return
         }
-        wires[pair]![from < to ? 0 : 1].append(coded(message))
+        wires[pair]![from < to ? 0 : 1] += (splitsBatches ? message.parts : [message]).map(coded)
     }
 
     /// Through the production codec and back.

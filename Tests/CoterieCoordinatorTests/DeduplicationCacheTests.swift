@@ -1,17 +1,18 @@
-// The requests that an owner remembers, against a plain list of them.
+// The deduplication cache against a list of requests.
 
+import CoterieNodeTestSupport
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieCoordinator
 
-@Suite struct RememberedRequestsTests {
+@Suite struct DeduplicationCacheTests {
     /// Requests of three senders, of which some overtake others and some come again.
     @Test(arguments: [1, 7, 300], [false, true]) func theLatestAreRemembered(limit: Int, sendersGoOn: Bool) {
         var generator = SeededGenerator(seed: UInt64(limit))
-        var remembered = DeduplicationCache(limit: limit, bytes: 0)
+        var cache = DeduplicationCache(limit: limit, bytes: 0)
         var (list, gone): ([(id: RequestID, slot: UInt64)?], [UInt64: UInt64]) = ([], [:])
         func forget(_ place: Int) {
             if let id = list[place].take()?.id { gone[id.origin] = max(gone[id.origin] ?? 0, id.sequence) }
@@ -22,7 +23,7 @@ import Testing
                 return RequestID(origin: UInt64(generator.below(3)), sequence: step - min(step, UInt64(back)))
             }
             let id = draw()
-            remembered.begin(id, slot: step)
+            cache.begin(id, slot: step)
             if let place = list.firstIndex(where: { $0?.id == id }) {
                 list[place]?.slot = step
             } else {
@@ -34,63 +35,63 @@ import Testing
             }
             if sendersGoOn, generator.chance(1, in: 20) {
                 let bound = draw()
-                remembered.forget(before: bound.sequence, of: bound)
+                cache.forget(before: bound.sequence, of: bound)
                 for (place, entry) in list.enumerated() {
                     if let id = entry?.id, id.origin == bound.origin, id.sequence < bound.sequence { forget(place) }
                 }
             }
             let left = list.compactMap { $0 }
             for asked in [id, left.first?.id ?? id, draw()] {
-                #expect(remembered[asked] == left.first { $0.id == asked }.map { .underWay($0.slot) })
+                #expect(cache[asked] == left.first { $0.id == asked }.map { .underWay($0.slot) })
                 #expect(
-                    remembered.mayHaveForgotten(asked) == (gone[asked.origin].map { asked.sequence <= $0 } ?? false))
+                    cache.mayHaveForgotten(asked) == (gone[asked.origin].map { asked.sequence <= $0 } ?? false))
             }
         }
     }
 
     @Test func shortLivedClientsAreForgottenButNoneThatMayStillRepeatAWrite() {
-        var remembered = DeduplicationCache(limit: 10, bytes: 0, originLimit: 50)
+        var cache = DeduplicationCache(limit: 10, bytes: 0, originLimit: 50)
         func write(from origin: UInt64, timeLeft: TimeSpan, at milliseconds: Int64) {
             let id = RequestID(origin: origin, sequence: 8)
             let request = Request(id: id, epoch: Epoch(1), timeLeft: timeLeft, request: put("k", "v"))
-            remembered.noteDeadline(of: request, at: Instant(nanoseconds: milliseconds * 1_000_000), limits: Limits())
-            #expect(remembered[id] == nil && !remembered.mayHaveForgotten(id), "a new client is never turned away")
-            remembered.begin(id, slot: origin)
-            #expect(remembered[id] == .underWay(origin))
+            cache.noteDeadline(of: request, at: Instant(nanoseconds: milliseconds * 1_000_000), limits: Limits())
+            #expect(cache[id] == nil && !cache.mayHaveForgotten(id), "a new client is never turned away")
+            cache.begin(id, slot: origin)
+            #expect(cache[id] == .underWay(origin))
         }
         write(from: 0, timeLeft: .seconds(60), at: 0)
         for origin in 1 ... 200 as ClosedRange<UInt64> { write(from: origin, timeLeft: .seconds(1), at: 0) }
-        #expect(remembered.originCount == 201)
+        #expect(cache.originCount == 201)
         for step in 1_001 ... 5_000 as ClosedRange<Int64> {
             write(from: UInt64(step), timeLeft: .milliseconds(5), at: step)
         }
-        #expect(remembered.originCount == 50)
-        #expect(remembered.mayHaveForgotten(RequestID(origin: 0, sequence: 8)))
-        #expect(remembered.mayHaveForgotten(RequestID(origin: 4_980, sequence: 8)))
+        #expect(cache.originCount == 50)
+        #expect(cache.mayHaveForgotten(RequestID(origin: 0, sequence: 8)))
+        #expect(cache.mayHaveForgotten(RequestID(origin: 4_980, sequence: 8)))
     }
 
     /// Mostly in the order of the requests; some overtake others, and some come when their request has fallen out.
     @Test(arguments: [1, 7, 300]) func anAnswerIsThatOfItsOwnRequest(limit: Int) throws {
         var generator = SeededGenerator(seed: UInt64(limit))
-        var remembered = DeduplicationCache(limit: limit, bytes: 0)
+        var cache = DeduplicationCache(limit: limit, bytes: 0)
         var (begun, waiting): ([RequestID], [Int]) = ([], [])
         var answers: [Int: DeduplicationCache.Memory] = [:]
         for step in 0 ..< 1_000 {
             // Each sequence is that of two senders.
             begun.append(RequestID(origin: UInt64(step % 2), sequence: UInt64(step / 2)))
-            remembered.begin(begun[step], slot: UInt64(step))
+            cache.begin(begun[step], slot: UInt64(step))
             waiting.append(step)
             while !waiting.isEmpty, generator.chance(1, in: 2) {
                 let number = waiting.remove(at: generator.chance(1, in: 4) ? generator.below(waiting.count) : 0)
                 let reply = ClientReply(
                     result: .failed(Failure(.timeout, "\(number)")),
                     receipt: Receipt(coordinator: MemberNumber(1), epoch: Epoch(1)))
-                remembered.finish(begun[number], with: reply)
+                cache.finish(begun[number], with: reply)
                 answers[number] = .answered(reply)
             }
             for number in begun.indices.suffix(min(limit + 1, 40)) {
                 let expected = number > step - limit ? answers[number] ?? .underWay(UInt64(number)) : nil
-                try #require(remembered[begun[number]] == expected)
+                try #require(cache[begun[number]] == expected)
             }
         }
     }

@@ -5,7 +5,7 @@ import CoteriePrimitives
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieReplica
 
 @Suite struct DotIndexTests {
     private let replicas = (1 ... 3).map {

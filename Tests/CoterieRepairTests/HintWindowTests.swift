@@ -3,7 +3,7 @@
 import CoteriePrimitives
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieRepair
 
 @Suite struct HintWindowTests {
     private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000) }

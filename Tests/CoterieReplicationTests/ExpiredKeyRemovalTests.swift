@@ -1,46 +1,22 @@
-// Keys that end are removed, however many they are.
+// Expired keys are removed, however many they are.
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 import CoterieTypes
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieCoordinator
 
-@Suite struct EndingsTests {
-    private func candidate(_ number: Int) -> KeptKey {
-        KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key("k\(number)"))
-    }
-
-    @Test func eachIsTakenOnceWhenItsSecondHasCome() {
-        let keys = (0 ..< 2_500).map(candidate)
-        var endings = ExpiryQueue(limit: keys.count)
-        for key in keys { endings.note(key, at: 7) }
-        endings.look(at: WallTime(milliseconds: 6_999))
-        #expect(!endings.hasWork)
-        endings.look(at: WallTime(milliseconds: 7_000))
-        let taken = keys.compactMap { _ in endings.next() }
-        #expect(Set(taken) == Set(keys) && !endings.hasWork)
-    }
-
-    @Test(arguments: [1, 9, 3_600, 86_400_000] as [Int64]) func oneWithoutRoomIsOverdueSoonAfterItsEnd(_ second: Int64)
-    {
-        var endings = ExpiryQueue(limit: 1)
-        for number in 0 ... 1 { endings.note(candidate(number), at: second) }
-        endings.look(at: WallTime(milliseconds: 1_000 * second - 1))
-        #expect(endings.overdue == 0)
-        endings.look(at: WallTime(milliseconds: 1_125 * second))
-        #expect(endings.overdue == 1)
-    }
-
+@Suite struct ExpiredKeyRemovalTests {
     /// Without a scrub, which would find them too.
-    private func cluster(remembering limit: Int, lasting: Int, ending: Int) throws -> TestCluster {
+    private func cluster(remembering limit: Int, lasting: Int, expiring: Int) throws -> TestCluster {
         var settings = ReplicationSettings()
         (settings.scrubInterval, settings.endingsRemembered) = (.zero, limit)
         let cluster = try TestCluster(settings: settings, types: [BucketType(name: "redis", n: 3, kind: .redis)])
-        let writes = (0 ..< lasting + ending).map { number in
+        let writes = (0 ..< lasting + expiring).map { number in
             let end = WallTime(milliseconds: cluster.now.wall.milliseconds + (number < lasting ? 3_600_000 : 5_000))
             return update(
                 "k\(number)", RedisUnion.self, .assign(ByteBuffer(string: "v"), .until(end)), bucketType: "redis")
@@ -55,7 +31,7 @@ import Testing
     }
 
     @Test(arguments: [10, 65_536]) func manyAreSoonRemovedEachByOneOwner(remembered: Int) throws {
-        let cluster = try cluster(remembering: remembered, lasting: 100, ending: 2_000)
+        let cluster = try cluster(remembering: remembered, lasting: 100, expiring: 2_000)
         cluster.pass(.milliseconds(6_900))
         #expect(live(cluster, of: 2_100) == 100)
         cluster.pass(.seconds(12))
@@ -64,13 +40,13 @@ import Testing
     }
 
     @Test func fewAreNotWorthAWalk() throws {
-        let cluster = try cluster(remembering: 10, lasting: 200, ending: 10)
+        let cluster = try cluster(remembering: 10, lasting: 200, expiring: 10)
         cluster.pass(.seconds(20))
         #expect(live(cluster, of: 210) == 210)
     }
 
     @Test(arguments: [1, 10] as [Int64]) func theyAreFoundAgainAfterARestart(downForSeconds: Int64) throws {
-        let cluster = try cluster(remembering: 1_000, lasting: 10, ending: 50)
+        let cluster = try cluster(remembering: 1_000, lasting: 10, expiring: 50)
         for node in 1 ... 3 { cluster.kill(node) }
         cluster.pass(.seconds(downForSeconds))
         for node in 1 ... 3 { cluster.restart(node) }

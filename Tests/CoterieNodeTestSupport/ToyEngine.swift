@@ -1,13 +1,13 @@
-// A store for tests of the machine: a dictionary, a barrier that completes when its disk work is performed, and knobs
+// A store for tests of the machines: a dictionary, a barrier that completes when its disk work is performed, and knobs
 // for what a disk may do to its owner.
 
 import CoteriePrimitives
 import CoterieStorage
 import NIOCore
 
-final class ToyEngine: StorageEngine {
-    /// Whether the next life finds that records were lost, and cannot tell which.
-    var isDoubtful = false
+package final class ToyEngine: StorageEngine, RecordSizes {
+    /// Whether the next incarnation finds that records were lost, and cannot tell which.
+    package var isDoubtful = false
     private struct Place: Hashable {
         let group: Group
         let key: ByteBuffer
@@ -21,34 +21,36 @@ final class ToyEngine: StorageEngine {
     /// What a read found when it began, as a disk's would.
     private var loads: [UInt64: (LoadTicket, ReadResult)] = [:]
     private var reads: [DiskWork] = []
-    private(set) var appliedBatches = 0
+    package private(set) var appliedBatches = 0
     /// Of keys and values.
-    private(set) var appliedBytes = 0
+    package private(set) var appliedBytes = 0
     private var writtenBytes = 0
-    private(set) var tidyings = 0
-    private(set) var isTidyingPutOff = false
+    package private(set) var tidyings = 0
+    package private(set) var isTidyingPutOff = false
     /// That it was advised to read ahead.
-    private(set) var keysAhead = 0
+    package private(set) var keysAhead = 0
     /// Every record, as replay would meet it.
-    private(set) var log: [ReplayedRecord] = []
+    package private(set) var log: [ReplayedRecord] = []
 
     /// Reads go through the disk.
-    var readsAreSlow = false
+    package var readsAreSlow = false
     /// Keys whose record cannot be read.
-    var corrupt: Set<ByteBuffer> = []
+    package var corrupt: Set<ByteBuffer> = []
     /// Groups whose content is not what was stored.
-    var disagreeing: Set<Group> = []
+    package var disagreeing: Set<Group> = []
     /// What is told with the next work that is done.
-    var announcements: [StorageEvent] = []
+    package var announcements: [StorageEvent] = []
     /// What `apply` throws.
-    var refusal: StorageFailure?
+    package var refusal: StorageFailure?
     /// Bytes that a write which adds data may have; nil: any number. Other writes always fit.
-    var room: Int?
-    var isMakingRoom = false
+    package var room: Int?
+    package var isMakingRoom = false
     /// What the next barriers fail with.
-    var barrierFailure: StorageFailure?
+    package var barrierFailure: StorageFailure?
 
-    func get(_ group: Group, _ key: ByteBuffer) -> ReadResult {
+    package init() {}
+
+    package func get(_ group: Group, _ key: ByteBuffer) -> ReadResult {
         if readsAreSlow, values[Place(group: group, key: key)] != nil {
             nextTicket += 1
             let ticket = LoadTicket(rawValue: nextTicket)
@@ -59,6 +61,11 @@ final class ToyEngine: StorageEngine {
         return now(Place(group: group, key: key))
     }
 
+    package func size(_ group: Group, _ key: ByteBuffer) -> Int {
+        guard !readsAreSlow, case .found(let value) = now(Place(group: group, key: key)) else { return 0 }
+        return value.readableBytes
+    }
+
     private func now(_ place: Place) -> ReadResult {
         if corrupt.contains(place.key) {
             return .corrupt(RecordFault(file: "toy", offset: 0, reason: "told so"))
@@ -66,18 +73,18 @@ final class ToyEngine: StorageEngine {
         return values[place].map { .found($0) } ?? .absent
     }
 
-    func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
+    package func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
         let keys = values.keys.filter { $0.group == group && !$0.key.isOrderedBefore(start) }.map(\.key)
         return Array(keys.sorted { $0.isOrderedBefore($1) }.prefix(limit))
     }
 
-    func count(in group: Group) -> Int { values.keys.count { $0.group == group } }
-    func audit(_ group: Group) -> Bool { disagreeing.remove(group) == nil }
-    var groups: [Group] { Set(values.keys.map(\.group)).sorted() }
-    func metadata(_ name: String) -> ByteBuffer? { records[name] }
-    var metadataNames: [String] { Array(records.keys) }
+    package func count(in group: Group) -> Int { values.keys.count { $0.group == group } }
+    package func audit(_ group: Group) -> Bool { disagreeing.remove(group) == nil }
+    package var groups: [Group] { Set(values.keys.map(\.group)).sorted() }
+    package func metadata(_ name: String) -> ByteBuffer? { records[name] }
+    package var metadataNames: [String] { Array(records.keys) }
 
-    func apply(_ batch: Batch) throws(StorageFailure) {
+    package func apply(_ batch: Batch) throws(StorageFailure) {
         if let refusal { throw refusal }
         appliedBatches += 1
         for change in batch.changes {
@@ -101,16 +108,16 @@ final class ToyEngine: StorageEngine {
         }
     }
 
-    func hasRoom(for bytes: Int, _ need: RoomNeed) -> Bool { need != .growing || bytes <= room ?? .max }
-    func willHaveRoom(for bytes: Int, _ need: RoomNeed) -> Bool { isMakingRoom }
+    package func hasRoom(for bytes: Int, _ need: RoomNeed) -> Bool { need != .growing || bytes <= room ?? .max }
+    package func willHaveRoom(for bytes: Int, _ need: RoomNeed) -> Bool { isMakingRoom }
 
-    func barrier(_ strength: BarrierStrength) -> BarrierTicket {
+    package func barrier(_ strength: BarrierStrength) -> BarrierTicket {
         nextTicket += 1
         waiting.append(BarrierTicket(rawValue: nextTicket))
         return BarrierTicket(rawValue: nextTicket)
     }
 
-    func nextWork() -> DiskWork? {
+    package func nextWork() -> DiskWork? {
         if let read = reads.popLast() { return read }
         guard !waiting.isEmpty, inFlight.isEmpty else { return nil }
         nextTicket += 1
@@ -119,7 +126,7 @@ final class ToyEngine: StorageEngine {
         return DiskWork(id: nextTicket, lane: .write, steps: [])
     }
 
-    func complete(_ completion: DiskCompletion, into events: inout [StorageEvent]) {
+    package func complete(_ completion: DiskCompletion, into events: inout [StorageEvent]) {
         events += announcements
         announcements = []
         if let (ticket, result) = loads.removeValue(forKey: completion.id) {
@@ -136,7 +143,7 @@ final class ToyEngine: StorageEngine {
     }
 
     /// As its directory is now.
-    func backup() -> ToyEngine {
+    package func backup() -> ToyEngine {
         let copy = ToyEngine()
         copy.values = values
         copy.records = records
@@ -145,35 +152,37 @@ final class ToyEngine: StorageEngine {
     }
 
     /// A record goes silently, as under a torn tail that was rot.
-    func lose(_ group: Group, _ key: ByteBuffer) { values[Place(group: group, key: key)] = nil }
+    package func lose(_ group: Group, _ key: ByteBuffer) { values[Place(group: group, key: key)] = nil }
 
     /// Nothing tells any more which events the records stand for.
-    func loseNotes() { log = [] }
+    package func loseAnnotations() { log = [] }
 
     /// Rot has taken what the member had noted of itself and of the others, and the next start sees that something is missing.
-    func loseMetadata() { (records, isDoubtful) = ([:], true) }
+    package func loseMetadata() { (records, isDoubtful) = ([:], true) }
 
     /// What a restarted process finds: nothing is under way.
-    func restart() {
+    package func restart() {
         waiting = []
         inFlight = [:]
         loads = [:]
         reads = []
     }
 
-    var statistics: StorageStatistics {
+    package var statistics: StorageStatistics {
         var figures = StorageStatistics()
         figures.waitingBytes = appliedBytes - writtenBytes
         return figures
     }
-    func tidyUp() { (tidyings, isTidyingPutOff) = (tidyings + 1, false) }
-    func putOffTidying() { isTidyingPutOff = true }
-    func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) { keysAhead += keys.count }
-    func checkInvariants() {}
+    package func tidyUp() { (tidyings, isTidyingPutOff) = (tidyings + 1, false) }
+    package func putOffTidying() { isTidyingPutOff = true }
+    package func readAhead(of ticket: LoadTicket, _ keys: ArraySlice<ByteBuffer>, bytes: Int) {
+        keysAhead += keys.count
+    }
+    package func checkInvariants() {}
 }
 
 extension StorageEvent {
     /// What the disk gave shows that records are missing, and cannot tell which.
-    static let lostRecords = StorageEvent.faultFound(
+    package static let lostRecords = StorageEvent.faultFound(
         RecordFault(file: "toy", offset: 0, reason: "told so", extent: .unknownKeys))
 }

@@ -1,12 +1,15 @@
 // The budget for background work: never more than it allows, never less than its floor for anybody, less while requests
 // are slow by their own measure (INV 30).
 
+import CoterieNodeBase
 import CoteriePrimitives
+import CoterieWire
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieCoordinator
+@testable import CoterieRepair
 
-@Suite struct BudgetTests {
+@Suite final class BudgetTests {
     private typealias Kind = BackgroundKind
 
     private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: 1_000_000_000 + milliseconds * 1_000_000) }
@@ -117,20 +120,27 @@ import Testing
 
     // MARK: Yielding
 
-    /// A refill takes all that it may have.
-    private func refill(_ budget: inout BackgroundBudget, at millisecond: Int64) {
+    /// The coordinator's part: it judges the requests, and the budget follows its verdicts.
+    private var foreground = ForegroundWatch(slowPercent: BackgroundSettings().slowPercent)
+
+    private func look(_ budget: inout BackgroundBudget, at now: Instant) {
+        if let (verdict, span) = foreground.look(at: now) { _ = budget.follow(verdict, of: span, at: now) }
+    }
+
+    /// A rebuild takes all that it may have.
+    private func rebuild(_ budget: inout BackgroundBudget, at millisecond: Int64) {
         while budget.admits(.refill, at: at(millisecond)) { budget.spend(.refill, bytes: 100) }
     }
 
-    /// Requests of that latency come in for so long, two each millisecond; a refill wants all that it may have.
+    /// Requests of that latency come in for so long, two each millisecond; a rebuild wants all that it may have.
     private func serve(
         _ budget: inout BackgroundBudget, _ microseconds: Int64, from start: Int64, for milliseconds: Int64,
-        isWrite: Bool = false, refills: Bool = true
+        isWrite: Bool = false, rebuilds: Bool = true
     ) {
         for millisecond in start ..< start + milliseconds {
-            for _ in 0 ..< 2 { budget.foreground.record(.microseconds(microseconds), isWrite: isWrite) }
-            if refills { refill(&budget, at: millisecond) }
-            budget.look(at: at(millisecond))
+            for _ in 0 ..< 2 { foreground.record(.microseconds(microseconds), isWrite: isWrite) }
+            if rebuilds { rebuild(&budget, at: millisecond) }
+            look(&budget, at: at(millisecond))
         }
     }
 
@@ -152,7 +162,7 @@ import Testing
     /// Nobody had a part of it for a while: the next one begins with a twentieth, and has all within half a second.
     @Test func besideRequestsItBeginsSlowly() {
         var budget = budget()
-        serve(&budget, 1_000, from: 0, for: 1_000, refills: false)
+        serve(&budget, 1_000, from: 0, for: 1_000, rebuilds: false)
         #expect(budget.rate == 50 && budget.yieldingSince == nil)
         let atOnce = greedy([.refill], for: 1, from: 1_000, &budget)[.refill] ?? 0
         #expect((1 ... 60).contains(atOnce))
@@ -172,7 +182,7 @@ import Testing
         serve(&budget, 1_000, from: 0, for: 1_000)
         serve(&budget, 9_000, from: 1_000, for: 1_000)
         #expect(budget.rate == 50)
-        for second in 1 ... 6 { budget.look(at: at(2_000 + Int64(second) * 1_000)) }
+        for second in 1 ... 6 { look(&budget, at: at(2_000 + Int64(second) * 1_000)) }
         #expect(budget.rate == BackgroundBudget.full)
     }
 
@@ -181,10 +191,10 @@ import Testing
         var budget = budget()
         func serve(_ microseconds: Int64, from start: Int64, for milliseconds: Int64) {
             for millisecond in start ..< start + milliseconds {
-                budget.foreground.record(.microseconds(1_000), isWrite: false)
-                if millisecond % 10 == 0 { budget.foreground.record(.microseconds(microseconds), isWrite: true) }
-                refill(&budget, at: millisecond)
-                budget.look(at: at(millisecond))
+                foreground.record(.microseconds(1_000), isWrite: false)
+                if millisecond % 10 == 0 { foreground.record(.microseconds(microseconds), isWrite: true) }
+                rebuild(&budget, at: millisecond)
+                look(&budget, at: at(millisecond))
             }
         }
         serve(1_000, from: 0, for: 1_000)
@@ -212,10 +222,10 @@ import Testing
         for millisecond in 0 ..< Int64(5_000) {
             for number in 0 ..< Int64(10) {
                 let isPause = (millisecond + number) % 20 == 0
-                budget.foreground.record(.microseconds(isPause ? 50_000 : 1_000), isWrite: false)
+                foreground.record(.microseconds(isPause ? 50_000 : 1_000), isWrite: false)
             }
-            refill(&budget, at: millisecond)
-            budget.look(at: at(millisecond))
+            rebuild(&budget, at: millisecond)
+            look(&budget, at: at(millisecond))
         }
         #expect(budget.rate == BackgroundBudget.full)
     }
@@ -223,9 +233,9 @@ import Testing
     @Test func aRefusalForOverloadIsAReasonWhateverTheLatency() {
         var budget = budget()
         for millisecond in 0 ..< Int64(1_000) {
-            budget.foreground.record(.microseconds(1_000), isWrite: false)
-            if millisecond % 50 == 0 { budget.foreground.refused() }
-            budget.look(at: at(millisecond))
+            foreground.record(.microseconds(1_000), isWrite: false)
+            if millisecond % 50 == 0 { foreground.refused() }
+            look(&budget, at: at(millisecond))
         }
         #expect(budget.rate == 50)
     }

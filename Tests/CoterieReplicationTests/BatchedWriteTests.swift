@@ -1,4 +1,4 @@
-// Plain writes go together and have no machines: they come to the same as others, and become such whenever anything is the matter.
+// The writes of a tick travel together. Each has the result that it would have alone, also when something fails.
 
 import CoterieCausality
 import CoterieMembership
@@ -12,16 +12,15 @@ import CoterieWire
 import NIOCore
 import Testing
 
-@Suite struct PlainWriteTests {
+@Suite struct BatchedWriteTests {
     private let names = (0 ..< 8).map { "k\($0)" }
 
-    private func cluster(nodes: Int = 3, without omitted: OmittedRules = []) throws -> TestCluster {
+    private func cluster(nodes: Int = 3, batches: Bool = true) throws -> TestCluster {
         var settings = ReplicationSettings()
         settings.scrubInterval = .zero
         settings.membership.probeInterval = .seconds(60)
-        settings.omitted = omitted
         let cluster = try TestCluster(nodes: nodes, settings: settings)
-        cluster.showsBatches = true
+        (cluster.showsBatches, cluster.splitsBatches) = (true, !batches)
         return cluster
     }
 
@@ -48,7 +47,7 @@ import Testing
         }
     }
 
-    // MARK: The same as others
+    // MARK: The same as single stores
 
     /// - Parameter quorum: of the writes that do not ask for one owner only.
     private func draw(_ draws: inout SeededGenerator, seen: [ObjectKey: VersionVector], quorum: Quorum?)
@@ -72,9 +71,8 @@ import Testing
         }
     }
 
-    /// Where any rule is left out no write is plain; that of listings has nothing to do with these.
-    @Test(arguments: 1 ... 6 * UInt64(seedsFactor)) func recordsAndAnswersAreThoseOfTheUsualWay(seed: UInt64) throws {
-        let clusters = [try cluster(), try cluster(without: .listingsOfOwners)]
+    @Test(arguments: 1 ... 6 * UInt64(seedsFactor)) func recordsAndAnswersAreThoseOfSingleStores(seed: UInt64) throws {
+        let clusters = [try cluster(), try cluster(batches: false)]
         var draws = SeededGenerator(seed: seed)
         var seen: [ObjectKey: VersionVector] = [:]
         for step in 1 ... 40 {
@@ -94,13 +92,13 @@ import Testing
                 cluster.settle()
                 return try tokens.map { try #require(cluster.reply($0)) }
             }
-            for (request, (plain, usual)) in zip(bursts.flatMap(\.requests), zip(replies[0], replies[1])) {
-                try #require(plain.result == usual.result, "step \(step): \(request)")
-                let (a, b) = (plain.receipt, usual.receipt)
+            for (request, (batched, single)) in zip(bursts.flatMap(\.requests), zip(replies[0], replies[1])) {
+                try #require(batched.result == single.result, "step \(step): \(request)")
+                let (a, b) = (batched.receipt, single.receipt)
                 try #require(a.written == b.written && a.asked == b.asked, "step \(step): \(request)")
                 try #require((a.met, a.metPrimary, a.metDurable) == (b.met, b.metPrimary, b.metDurable))
                 try #require(Set(a.responders.map(\.member)).count == a.met)
-                seen[request.key] = plain.context
+                seen[request.key] = batched.context
                 for node in 1 ... 3 {
                     let group = clusters[0].layout.group(for: request.key, n: 3)
                     let records = clusters.map { $0[node].engine.get(group, request.key.bytes) }
@@ -112,13 +110,13 @@ import Testing
             let counters = clusters.map { $0[node].machine.counters }
             #expect(counters[0].discardedSiblings == counters[1].discardedSiblings)
             #expect((counters[0].stores, counters[0].puts) == (counters[1].stores, counters[1].puts))
-            #expect(counters[0].plainWrites > 5 && counters[0].storeBatches > 0 && counters[1].plainWrites == 0)
+            #expect(counters[0].batchedWrites > 5 && counters[0].storeBatches > 0 && counters[1].storeBatches == 0)
         }
     }
 
-    /// What a restart builds its clocks of. (Where nodes write at once, notes depend on the order in which the messages come.)
-    @Test func soAreTheNotesOfTheRecords() throws {
-        let logs = try [cluster(), cluster(without: .listingsOfOwners)].map { cluster in
+    /// What a restart builds its clocks of. (Where nodes write at once, annotations depend on the order in which the messages come.)
+    @Test func soAreTheAnnotationsOfTheRecords() throws {
+        let logs = try [cluster(), cluster(batches: false)].map { cluster in
             for node in [1, 2, 1] {
                 _ = cluster.ask(node, names.map { set($0, "v") })
                 cluster.settle()
@@ -213,7 +211,7 @@ import Testing
         #expect(sent.sizes[2] == [8, 8, 4])
     }
 
-    // MARK: Whatever else comes of them
+    // MARK: Failures
 
     @Test(arguments: [false, true]) func theyFailWithTheirOwnersDisks(atTheBarrier: Bool) throws {
         let cluster = try cluster()
@@ -332,8 +330,8 @@ import Testing
         cluster[1].engine.readsAreSlow = true
         _ = cluster.ask(1, put("k", "slow", context: context))
         cluster[1].engine.readsAreSlow = false
-        _ = cluster.ask(1, put("k", "plain", context: context))
+        _ = cluster.ask(1, put("k", "fast", context: context))
         cluster.settle()
-        #expect(cluster.held(1, "k")?.values == ["plain", "slow"])
+        #expect(cluster.held(1, "k")?.values == ["fast", "slow"])
     }
 }

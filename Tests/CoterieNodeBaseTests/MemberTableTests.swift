@@ -3,7 +3,7 @@
 import CoteriePrimitives
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieNodeBase
 
 @Suite struct MemberTableTests {
     @Test(arguments: 0 ..< 20 as Range<UInt64>) func itIsADictionaryInTheOrderOfItsKeys(seed: UInt64) {

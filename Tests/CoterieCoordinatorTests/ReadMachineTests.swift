@@ -1,11 +1,12 @@
 // What a read makes of the answers of replicas, by itself.
 
 import CoterieCausality
+import CoterieNodeBase
 import CoteriePrimitives
 import CoterieWire
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieCoordinator
 
 @Suite struct ReadMachineTests {
     private let owners = [MemberNumber(1), MemberNumber(2), MemberNumber(3)]

@@ -6,7 +6,7 @@ import CoterieRing
 import CoterieWire
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieRepair
 
 @Suite struct BackgroundQueueTests {
     private let key = ObjectKey(type: "default", bucket: "b", key: "k")

@@ -1,12 +1,13 @@
 // The chain under faults: never two layouts with one number (INV 21), and an end to every proposal while a majority of the
 // voters is connected and remembers.
 
+import CoterieNodeBase
 import CoteriePrimitives
 import CoterieSeeds
 import CoterieWire
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieControl
 
 @Suite struct LayoutChainTests {
     @Test func aProposalBecomesTheNextVersionEverywhere() {

@@ -4,7 +4,7 @@ import CoteriePrimitives
 import CoterieWire
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieCoordinator
 
 @Suite struct QuorumTests {
     /// All sequences of that many answers.
@@ -99,62 +99,5 @@ import Testing
         var quorum = ReadQuorum(asked: AskedQuorum(n: 3, quorum: 1), notfoundOK: false, basicQuorum: true)
         expect(&quorum, .notFound, role: .primary, .waiting)
         expect(&quorum, .notFound, role: .primary, .enough)
-    }
-}
-
-@Suite struct TableTests {
-    @Test func aLateAnswerToAFinishedEntryNamesNothing() {
-        var table = SlotTable<String>(life: .max)
-        let first = table.reserve()
-        table.put("a", at: first)
-        #expect(table[first] == "a")
-        table.release(first)
-        #expect(!table.contains(first))
-        let second = table.reserve()
-        table.put("b", at: second)
-        #expect(second != first)
-        let (late, right) = (table.take(first), table.take(second))
-        #expect(late == nil)
-        #expect(right == "b")
-        #expect(table.ids.isEmpty)
-    }
-
-    @Test func twoLivesNumberDifferently() {
-        var (one, other) = (SlotTable<String>(life: 7), SlotTable<String>(life: 1 << 30))
-        let numbers = Set((0 ..< 1_000).flatMap { _ in [one.reserve(), other.reserve()] })
-        #expect(numbers.count == 2_000)
-    }
-
-    @Test func deadlinesComeInOrderWhateverOrderTheyWereSetIn() {
-        var queue = DeadlineQueue()
-        let instants: [Int64] = [5, 3, 9, 1, 3, 7]
-        for (index, at) in instants.enumerated() {
-            queue.insert(UInt64(index), at: .init(nanoseconds: at))
-        }
-        var order: [UInt64] = []
-        while let next = queue.popDue(at: .init(nanoseconds: 7)) { order.append(next) }
-        #expect(order == [3, 1, 4, 0, 5])
-        #expect(queue.earliest == .init(nanoseconds: 9))
-    }
-
-    @Test func finishedRequestsLeaveTheDeadlineQueue() {
-        var queue = DeadlineQueue()
-        for index in 0 ..< 5_000 { queue.insert(UInt64(index), at: .init(nanoseconds: Int64(index))) }
-        queue.prune(live: 10) { $0 % 500 == 0 }
-        #expect(queue.count == 10)
-        var order: [UInt64] = []
-        while let next = queue.popDue(at: .init(nanoseconds: 10_000)) { order.append(next) }
-        #expect(order == (0 ..< 10).map { $0 * 500 })
-    }
-
-    @Test func percentilesAreWithinOneSixteenth() {
-        var histogram = LatencyHistogram()
-        for microseconds in 1 ... 10_000 { histogram.record(.microseconds(Int64(microseconds))) }
-        for (percent, exact) in [(50.0, 5_000), (90, 9_000), (99, 9_900), (99.9, 9_990)] {
-            let found = histogram.percentile(percent)
-            #expect(found >= exact && found <= exact + exact / 16 + 1, "p\(percent): \(found)")
-        }
-        #expect(histogram.max == 10_000)
-        #expect(LatencyHistogram().percentile(50) == 0)
     }
 }

@@ -1,12 +1,13 @@
 // What the store knows of a large object, beside its records.
 
 import CoterieCausality
+import CoterieNodeTestSupport
 import CoteriePrimitives
 import CoterieStorage
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieReplica
 
 @Suite struct ObjectStoreTests {
     private let engine = ToyEngine()

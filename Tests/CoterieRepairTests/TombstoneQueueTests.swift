@@ -1,14 +1,15 @@
-// Markers as bytes are the markers that they were.
+// The queue stores tombstones as bytes, and returns them unchanged.
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieReplica
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieRepair
 
-@Suite struct MarkerQueueTests {
-    private func marker(_ random: inout SeededGenerator) -> Marker {
+@Suite struct TombstoneQueueTests {
+    private func tombstone(_ random: inout SeededGenerator) -> Tombstone {
         let dots = (0 ... random.below(4)).map {
             Dot(
                 ReplicaID(member: MemberNumber(UInt32($0 + 1)), incarnation: Incarnation(nonce: random.next())),
@@ -25,10 +26,10 @@ import Testing
         var random = SeededGenerator(seed: seed)
         var (queue, model) = (TombstoneQueue(), [Tombstone]())
         for _ in 0 ..< 300 {
-            let fresh = (0 ..< random.below(40)).map { _ in marker(&random) }
+            let fresh = (0 ..< random.below(40)).map { _ in tombstone(&random) }
             switch random.below(4) {
             case 0:
-                for marker in fresh { queue.append(marker) }
+                for tombstone in fresh { queue.append(tombstone) }
                 model += fresh
             case 1:
                 queue.append(contentsOf: fresh.reduce(into: TombstoneQueue()) { $0.append($1) })
@@ -49,8 +50,8 @@ import Testing
 
     @Test func longKeysCountAsSeveral() {
         var random = SeededGenerator(seed: 1)
-        var markers = Tombstones(limit: 16_384)
-        while markers.hasRoom { markers.add(marker(&random)) }
-        #expect((2_000_000 ... 2_100_000).contains(markers.waiting.bytes))
+        var tombstones = Tombstones(limit: 16_384)
+        while tombstones.hasRoom { tombstones.add(tombstone(&random)) }
+        #expect((2_000_000 ... 2_100_000).contains(tombstones.waiting.bytes))
     }
 }

@@ -1,10 +1,11 @@
 // How long a node keeps what it has read of others.
 
 import CoterieCausality
+import CoterieNodeTestSupport
 import CoteriePrimitives
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieCoordinator
 
 @Suite struct LastReadsTests {
     /// There is room for one.

@@ -1,12 +1,13 @@
 // For which versions a vote holds that was got back while a layout had been accepted.
 
+import CoterieNodeBase
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieControl
 
 @Suite struct VotesTests {
     private let voters = (1 ... 3).map { MemberNumber($0) }

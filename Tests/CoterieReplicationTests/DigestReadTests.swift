@@ -1,15 +1,16 @@
-// Reads of keys that this node has, which need another owner's word: asked for together, and the same as others in all else.
+// A read sends the digest of the own replica, and another owner confirms it. The reads of a tick travel together.
 
 import CoterieCausality
 import CoterieMembership
 import CoteriePrimitives
-import CoterieReplication
 import CoterieRing
 import CoterieWire
 import NIOCore
 import Testing
 
-@Suite struct ConfirmingTests {
+@testable import CoterieReplication
+
+@Suite struct DigestReadTests {
     private let names = (0 ..< 8).map { "k\($0)" }
 
     /// Three nodes that all have the same of each key.
@@ -29,14 +30,17 @@ import Testing
     /// What other owners are asked, and what they do not get.
     private final class Questions {
         var keys: [[String]] = []
+        /// Fetches without a digest.
         var fetches = 0
         var isLost = false
 
         init(_ cluster: TestCluster) {
+            cluster.showsBatches = true
             cluster.onSend = { message, _, _ in
-                if case .fetch = message { self.fetches += 1 }
-                guard case .confirm(let confirm) = message else { return true }
-                self.keys.append(confirm.keys.map { String(buffer: $0.key.key) })
+                let fetches = message.parts.compactMap { if case .fetch(let fetch) = $0 { fetch } else { nil } }
+                guard !fetches.isEmpty else { return true }
+                self.fetches += fetches.count { $0.digest == nil }
+                self.keys.append(fetches.map { String(buffer: $0.key.key) })
                 return !self.isLost
             }
         }
@@ -73,20 +77,19 @@ import Testing
         #expect(reads.map { cluster.reply($0)?.values } == [["v"], ["v"], [], ["v"], ["v"], ["v"]])
     }
 
-    @Test(arguments: [(onDisk: 1, questions: 1), (onDisk: 8, questions: 0)])
-    func onlyManyRecordsOnDiskEndTheQuestions(onDisk: Int, questions count: Int) throws {
+    @Test func recordsOnDiskDoNotEndTheBatches() throws {
         let cluster = try cluster()
         cluster[1].engine.readsAreSlow = true
-        for name in names.prefix(onDisk) { #expect(cluster.call(1, get(name)).values == ["v"]) }
+        for name in names { #expect(cluster.call(1, get(name)).values == ["v"]) }
         cluster[1].engine.readsAreSlow = false
         let watch = questions(cluster)
         _ = cluster.ask(1, names.map { get($0) })
         #expect(isOver(cluster))
-        #expect(watch.keys.count == count)
+        #expect(watch.keys == [names] && watch.fetches == 0)
     }
 
     /// R=1 is answered at once, and compared all the same.
-    @Test func whoNeedsOneReplicaWaitsForNoWord() throws {
+    @Test func aReadOfOneReplicaWaitsForNoConfirmation() throws {
         let cluster = try cluster()
         let watch = questions(cluster)
         let read = cluster.ask(1, get("k0") { $0.r = .one })
@@ -126,7 +129,6 @@ import Testing
         #expect(cluster.reply(read)?.object?.isEmpty == true)
         #expect(cluster.reply(read)?.receipt.responders.map(\.answer) == [.notFound, .notFound])
         #expect(watch.keys == [["missing"], ["missing"]])
-        #expect(watch.fetches == 0)
     }
 
     @Test func aQuestionThatIsLostBecomesReadsOfTheOther() throws {
@@ -135,6 +137,7 @@ import Testing
         watch.isLost = true
         let reads = cluster.ask(1, names.map { get($0) { $0.timeout = .seconds(5) } })
         cluster.settle()
+        watch.isLost = false
         #expect(reads.allSatisfy { cluster.reply($0) == nil })
         #expect(cluster[1].machine.underWay == names.count)
         cluster.pass(.milliseconds(200))
@@ -147,27 +150,18 @@ import Testing
     /// Reads that are answered, and wait for a comparison that never comes, are given up.
     @Test func whatIsNeverAnsweredIsForgotten() throws {
         let cluster = try cluster { $0.maxLingeringReads = 1 }
-        let watch = questions(cluster)
-        func isAskedTogether() -> Bool {
-            watch.keys = []
-            _ = cluster.ask(
-                1,
-                get("k0") {
-                    $0.r = .one; $0.timeout = .seconds(1)
-                })
-            cluster.settle()
-            return !watch.keys.isEmpty
+        questions(cluster).isLost = true
+        for _ in 0 ..< 2 {
+            let reads = cluster.ask(1, names.map { get($0) { ($0.r, $0.timeout) = (.one, .seconds(1)) } })
+            #expect(reads.allSatisfy { cluster.reply($0)?.values == ["v"] })
+            #expect(cluster[1].machine.coordinator.lingeringReads == 1)
+            cluster.pass(.seconds(5))
+            #expect(cluster[1].machine.coordinator.lingeringReads == 0)
         }
-        watch.isLost = true
-        #expect(isAskedTogether())
-        watch.isLost = false
-        #expect(!isAskedTogether())
-        cluster.pass(.seconds(5))
-        #expect(isAskedTogether())
     }
 
-    /// Patience may end before a question counts as late.
-    @Test func whoHasLittlePatienceIsToldInTime() throws {
+    /// A timeout may end before a fetch counts as late.
+    @Test func aShortTimeoutIsKept() throws {
         let cluster = try cluster()
         cluster.onSend = { message, _, _ in !message.isFetch }
         let read = cluster.ask(1, get("k0") { $0.timeout = .milliseconds(5) })
@@ -180,7 +174,7 @@ import Testing
         let cluster = try cluster()
         var asked = 0
         cluster.onSend = { message, _, to in
-            guard case .confirm = message else { return true }
+            guard message.isFetch else { return true }
             asked = Int(to.rawValue)
             return false
         }
@@ -207,23 +201,24 @@ import Testing
         #expect(reads.allSatisfy { cluster.reply($0)?.receipt.epoch == cluster.layout.epoch })
     }
 
-    /// A word counts only from whom it was asked, and once.
-    @Test func nobodyElsesWordCounts() throws {
+    /// A confirmation counts only from the owner that was asked, and once.
+    @Test func noOtherOwnersConfirmationCounts() throws {
         let cluster = try cluster()
-        var asked: (Confirm, Int)?
+        var asked: (Fetch, Int)?
         cluster.onSend = { message, _, to in
-            guard case .confirm(let confirm) = message else { return true }
-            asked = (confirm, Int(to.rawValue))
+            guard case .fetch(let fetch) = message else { return true }
+            asked = (fetch, Int(to.rawValue))
             return false
         }
         let read = cluster.ask(1, get("k0") { $0.timeout = .seconds(5) })
-        let (confirm, owner) = try #require(asked)
-        let word = Message.confirmed(Confirmed(exchange: confirm.exchange, epoch: confirm.epoch, round: 1))
-        cluster.deliver(word, from: owner == 2 ? 3 : 2, to: 1)
+        let (fetch, owner) = try #require(asked)
+        let confirmation = Message.fetchReply(
+            FetchReply(exchange: fetch.exchange, epoch: fetch.epoch, round: 1, status: .same))
+        cluster.deliver(confirmation, from: owner == 2 ? 3 : 2, to: 1)
         #expect(cluster.reply(read) == nil)
-        cluster.deliver(word, from: owner, to: 1)
+        cluster.deliver(confirmation, from: owner, to: 1)
         #expect(cluster.reply(read)?.values == ["v"])
-        cluster.deliver(word, from: owner, to: 1)
+        cluster.deliver(confirmation, from: owner, to: 1)
         #expect(isOver(cluster))
     }
 }

@@ -4,7 +4,7 @@ import CoteriePrimitives
 import CoterieRing
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieCoordinator
 
 @Suite struct MessageTimesTests {
     private let peer = MemberNumber(2)

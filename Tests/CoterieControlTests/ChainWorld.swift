@@ -1,13 +1,14 @@
 // Chains of several members in virtual time: messages are lost, repeated and overtake each other, processes crash with
 // what was not durable, stores are lost. A seed decides all of it. "Layouts" are short texts that name their voters.
 
+import CoterieNodeBase
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
 import NIOCore
 import Testing
 
-@testable import CoterieReplication
+@testable import CoterieControl
 
 final class ChainWorld {
     struct Plan {

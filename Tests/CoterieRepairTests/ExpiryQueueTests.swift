@@ -1,0 +1,48 @@
+// The expiry queue returns each key when it is due, and counts those for which it had no room.
+
+import CoterieNodeBase
+import CoterieNodeTestSupport
+import CoteriePrimitives
+import Testing
+
+@testable import CoterieRepair
+
+@Suite struct ExpiryQueueTests {
+    private func candidate(_ number: Int) -> KeptKey {
+        KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key("k\(number)"))
+    }
+
+    @Test func eachIsTakenOnceWhenItsSecondHasCome() {
+        let keys = (0 ..< 2_500).map(candidate)
+        var queue = ExpiryQueue(limit: keys.count)
+        for key in keys { queue.note(key, at: 7) }
+        queue.look(at: WallTime(milliseconds: 6_999))
+        #expect(!queue.hasWork)
+        queue.look(at: WallTime(milliseconds: 7_000))
+        let taken = keys.compactMap { _ in queue.next() }
+        #expect(Set(taken) == Set(keys) && !queue.hasWork)
+    }
+
+    @Test(arguments: [1, 9, 3_600, 86_400_000] as [Int64]) func oneWithoutRoomIsOverdueSoonAfterItsExpiry(
+        _ second: Int64
+    ) {
+        var queue = ExpiryQueue(limit: 1)
+        for number in 0 ... 1 { queue.note(candidate(number), at: second) }
+        queue.look(at: WallTime(milliseconds: 1_000 * second - 1))
+        #expect(queue.overdue == 0)
+        queue.look(at: WallTime(milliseconds: 1_125 * second))
+        #expect(queue.overdue == 1)
+    }
+
+    /// Steps grow with it.
+    @Test func theBacklogIsAllWhoseTimeHasCome() {
+        var queue = ExpiryQueue(limit: 10_000)
+        for number in 0 ..< 3_000 {
+            let key = ObjectKey(type: "redis", bucket: "b", key: "\(number)")
+            queue.note(KeptKey(group: Group(partition: PartitionIndex(0), n: 3), key: key), at: Int64(1 + number % 3))
+        }
+        queue.look(at: WallTime(milliseconds: 2_000))
+        _ = queue.next()
+        #expect(queue.backlog == 1_999)
+    }
+}
