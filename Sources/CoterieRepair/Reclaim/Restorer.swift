@@ -15,6 +15,8 @@ final class Restorer: RepairPart {
     /// Keys for which an owner did not answer.
     private var postponed: [ObjectKey] = []
     private var underWay = 0
+    /// How many of `LostRecords.found` have been queued.
+    private var added: UInt64 = 0
     /// How many reads may be under way.
     private var window = 1
     /// The size of the largest object that has come back since the last step.
@@ -38,10 +40,12 @@ final class Restorer: RepairPart {
 
     init(_ context: RepairContext) { self.context = context }
 
-    var hasWork: Bool { !queue.isEmpty || underWay > 0 }
+    /// A record that this very step has found lost counts too, although its event has yet to come.
+    var hasWork: Bool { !queue.isEmpty || underWay > 0 || added < store.lost.found }
 
     func add(_ key: ObjectKey) {
         queue.append(key)
+        added += 1
         foundSinceSearch += 1
         ticksWaited = 0
     }
