@@ -48,6 +48,9 @@ package enum ControlInput {
     case oldCopyMarked
     /// Repair wants all members to reach this round.
     case roundWanted(UInt64)
+    /// The answer to `roundReached` and `peerCaughtUp`, after repair has advertised: a member must hear this node's clocks before its
+    /// round. Nil stands for all members.
+    case reportRound(to: MemberNumber?)
     /// Nothing is left of the partitions that this node has lost.
     case leftoversRemoved
     /// This node has taken over the slot of a lost owner.

@@ -24,6 +24,8 @@ package final class ControlMachine: NodePart {
     private let introductions: Introductions
     private let transitions: TransitionReports
     private let properties: BucketOverrides
+    /// The replica has not reported its first `Service` yet.
+    private var isStarting = true
 
     package init(_ view: ClusterView, store: any ControlStore) {
         self.view = view
@@ -36,7 +38,7 @@ package final class ControlMachine: NodePart {
         succession = Succession(view, store, voter)
         rounds = RoundKeeper(view, log, events, voter)
         introductions = Introductions(view, log, events, voter, rounds)
-        transitions = TransitionReports(view, log, events, layouts, rounds, succession)
+        transitions = TransitionReports(view, log, events, layouts, succession)
         properties = BucketOverrides(view, log)
     }
 
@@ -92,16 +94,20 @@ package final class ControlMachine: NodePart {
         case .durable(let id, let failure):
             if let (wait, failure) = log.completed(id, failure, &effects) { resume(wait, failure, now, &effects) }
         case .started:
-            rounds.start(now, &effects)
-            if !layout.isFirst { transitions.tellAll(now, &effects) }
+            rounds.start(&effects)
         case .serviceChanged(let service):
             if service != .introducing { voter.open(now, &effects) }
             if service != .serving { introductions.begin(&effects) }
             transitions.schedule(now, &effects)
+            // A replica that is still starting cannot be marked as an old copy, and its node reports no transition.
+            guard exchange(&isStarting, with: false) else { return }
+            if !layout.isFirst { transitions.tellAll(now, &effects) }
+            rounds.step(now, &effects)
         case .votesLost: voter.loseVotes(now, &effects)
         case .oldCopyMarked: rounds.oldCopyIsMarked(now, &effects)
         case .roundWanted(let round): rounds.want(round, &effects)
-        case .leftoversRemoved: rounds.report(&effects)
+        case .leftoversRemoved, .reportRound(to: nil): rounds.report(&effects)
+        case .reportRound(let member?): rounds.report(to: member, &effects)
         case .moveCompleted(let partition, let attempt):
             transitions.complete(partition, attempt: attempt, now, &effects)
         case .attemptVoided(let attempt): view.transition.areVoid([attempt])

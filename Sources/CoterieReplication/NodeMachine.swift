@@ -215,11 +215,15 @@ public final class NodeMachine {
         case .storeIsOldCopy:
             tell(replica: .storeIsOldCopy, now, &effects)
             tell(control: .oldCopyMarked, now, &effects)
-        case .peerCaughtUp(let member): tell(repair: .peerCaughtUp(member), now, &effects)
+        case .peerCaughtUp(let member):
+            tell(repair: .peerCaughtUp(member), now, &effects)
+            tell(control: .reportRound(to: member), now, &effects)
         case .peerHeardFirst(let member): tell(repair: .peerHeardFirst(member), now, &effects)
         case .attemptsAreVoid: tell(repair: .attemptsAreVoid, now, &effects)
         case .slotHandedOver(let partition): tell(repair: .slotHandedOver(partition), now, &effects)
-        case .roundReached: tell(repair: .roundReached, now, &effects)
+        case .roundReached:
+            tell(repair: .roundReached, now, &effects)
+            tell(control: .reportRound(to: nil), now, &effects)
         case .introductionAnswered: tell(repair: .mayRebuild, now, &effects)
         }
     }

@@ -16,7 +16,6 @@ final class TransitionReports: NodePart {
     private let log: ControlLog
     private let events: EventQueue<ControlEvent>
     private let layouts: LayoutKeeper
-    private let rounds: RoundKeeper
     private let succession: Succession
     private var isTimerSet = false
     /// Firings of the timer since all members were told.
@@ -27,14 +26,12 @@ final class TransitionReports: NodePart {
 
     init(
         _ view: ClusterView, _ log: ControlLog, _ events: EventQueue<ControlEvent>, _ layouts: LayoutKeeper,
-        _ rounds: RoundKeeper,
         _ succession: Succession
     ) {
         self.view = view
         self.log = log
         self.events = events
         self.layouts = layouts
-        self.rounds = rounds
         self.succession = succession
     }
 
@@ -109,7 +106,7 @@ final class TransitionReports: NodePart {
 
     func connected(_ member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         tell(member, &effects)
-        tellProgress(to: member, &effects)
+        events.append(.peerCaughtUp(member))
         schedule(now, &effects)
     }
 
@@ -131,12 +128,6 @@ final class TransitionReports: NodePart {
     private func tell(_ member: MemberNumber, _ effects: inout Effects) {
         guard !layout.isFirst, log.store.service != .starting else { return }
         effects.append(.send(report(to: member, learntAndAwaited), to: member))
-    }
-
-    /// The member hears what counts only between two members under one layout.
-    private func tellProgress(to member: MemberNumber, _ effects: inout Effects) {
-        rounds.report(to: member, &effects)
-        events.append(.peerCaughtUp(member))
     }
 
     /// Members that have learnt this version and that a fence may wait for: few, in a large cluster.
@@ -170,7 +161,7 @@ final class TransitionReports: NodePart {
         if epoch == layout.epoch {
             if view.transition.heard.insert(member).inserted { events.append(.peerHeardFirst(member)) }
             guard !view.transition.behind.isEmpty, view.transition.isHere(member) else { return }
-            tellProgress(to: member, &effects)
+            events.append(.peerCaughtUp(member))
             lowerFences()
         } else if epoch > layout.epoch {
             layouts.ask(member, for: epoch, &effects)
@@ -200,7 +191,7 @@ final class TransitionReports: NodePart {
         if !report.learnt.contains(me) {
             tell(member, &effects)
             // The member has ignored what it was told before it had learnt this version.
-            if wasHeard { tellProgress(to: member, &effects) }
+            if wasHeard { events.append(.peerCaughtUp(member)) }
         }
         lowerFences()
         if !report.complete.isEmpty { succession.moveCompleted(now, &effects) }

@@ -45,10 +45,9 @@ final class RoundKeeper: NodePart {
     var roundForIntroduction: UInt64 { max(recorded, introduced) }
 
     /// What this incarnation found in its store is durable.
-    func start(_ now: Now, _ effects: inout Effects) {
+    func start(_ effects: inout Effects) {
         view.rounds.current = recorded
         report(&effects)
-        step(now, &effects)
     }
 
     /// A new or lost store takes the highest round that a majority of its peers has named, before it takes any object.
@@ -82,7 +81,7 @@ final class RoundKeeper: NodePart {
     // MARK: Moving
 
     /// Goes on if all members are ready, and no sooner than `roundInterval` allows.
-    private func step(_ now: Now, _ effects: inout Effects) {
+    func step(_ now: Now, _ effects: inout Effects) {
         guard !view.hasStopped, !awaitsMark, view.rounds.isMoving,
             let next = view.rounds.next(others: view.otherMembers, oldestHint: log.store.oldestHintRound)
         else { return }
@@ -120,7 +119,6 @@ final class RoundKeeper: NodePart {
         (view.rounds.current, view.rounds.since) = (round, now.monotonic)
         counters.rounds += 1
         events.append(.roundReached)
-        report(&effects)
         step(now, &effects)
     }
 
