@@ -196,11 +196,17 @@ import Testing
 
     @Test func theyLeaveBeforeAWriteThatBuildsOnThem() throws {
         let cluster = try cluster()
-        let sent = Sent(cluster)
+        var sent: [String] = []
+        cluster.swallow { message, _, to in
+            for case .store(let store) in message.parts where to == 2 {
+                sent.append(String(buffer: store.key.key))
+            }
+            return false
+        }
         let append = update("k1", RedisUnion.self, .append(ByteBuffer(string: "w")), bucketType: "redis")
         _ = cluster.ask(1, [set("k0", "v"), set("k1", "v"), append, set("k2", "v")])
         cluster.settle()
-        #expect(sent.sizes[2] == [3, 1], "the append waits for the write of its key, and no other write does")
+        #expect(sent == ["k0", "k1", "k2", "k1"], "the append waits for the write of its key, and no other write does")
     }
 
     @Test func aMessageIsBounded() throws {
@@ -208,7 +214,7 @@ import Testing
         let sent = Sent(cluster)
         _ = cluster.ask(1, (0 ..< 20).map { set("k\($0)", String(repeating: "v", count: 4_096)) })
         cluster.settle()
-        #expect(sent.sizes[2] == [8, 8, 4])
+        #expect(sent.sizes[2] == [7, 7, 6], "at most 32 KiB each")
     }
 
     // MARK: Failures

@@ -111,12 +111,11 @@ extension TestCluster {
         #expect(cluster.reply(asked[0])?.object?.siblings.isPaged == true)
     }
 
-    /// With all three there is no question: each is asked by itself.
     @Test(arguments: [Quorum.quorum, .all]) func whoConfirmsAReadLooksAtItsRecordsAndAtTheDigest(r: Quorum) throws {
         let cluster = try TestCluster()
         for numbers in [0 ..< 500, 500 ..< 501] { #expect(cluster.call(1, add(numbers, everywhere)).isStored) }
         func read() -> Int? { cluster.call(1, get("k", type: "sets") { $0.r = r }).object?.siblings.count }
-        #expect(read() == 501 && cluster[1].machine.counters.confirmedReads == (r == .all ? 0 : 1))
+        #expect(read() == 501 && cluster[1].machine.counters.confirmedReads == 1)
         cluster.part(1)
         #expect(cluster.call(2, add(501 ..< 502)).isStored)
         cluster.onSend = nil

@@ -54,10 +54,14 @@ import Testing
         for node in readers { #expect(try hash.read(7, at: node) == "new") }
     }
 
-    @Test(arguments: [false, true]) func anOwnerThatDiffersSaysWithItsWordWhatItHas(isWhole: Bool) throws {
+    @Test(arguments: [false, true]) func anOwnerThatDiffersSendsWhatItHasInItsFirstAnswer(isWhole: Bool) throws {
         let hash = try LargeHash()
         hash.write(hash.renew(9), missedBy: 1)
-        hash.cluster.swallow { message, _, _ in message.kind == .fetch }
+        var fetches = 0
+        hash.cluster.swallow { message, _, _ in
+            if message.isFetch { fetches += 1 }
+            return message.isFetch && fetches > 1
+        }
         let request = get("k", type: "redis") { $0.projection = isWhole ? nil : Projection(onto: [hash.name(9)]) }
         let object = try #require(hash.cluster.call(hash.owners[1], request).object)
         #expect(try hash.text(9, in: object) == "new" && object.siblings.count == (isWhole ? 300 : 2))
