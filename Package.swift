@@ -24,7 +24,7 @@ let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", packa
 
 /// Everything else stands on these, and they seldom change. Unoptimised they take half of the tests' time: the debug build optimises them
 /// too, and keeps their assertions and exclusivity checks.
-let footing: Set = ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"]
+let footing: Set = ["Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage"]
 /// These change often and are slow to optimise, so only a build that is made once does it (`make test ONCE=yes`).
 let simulated: Set = ["NodeBase", "Control", "Replica", "Coordinator", "Repair", "Replication", "Simulation"]
 let isBuiltOnce = Context.environment["COTERIE_OPTIMISE_FOR_TESTS"] != nil
@@ -67,6 +67,7 @@ let package = Package(
         .executable(name: "coterie-dev", targets: ["CoterieDev"]),
         .library(name: "CoterieClient", targets: ["CoterieClient"]),
         .library(name: "CoterieTypes", targets: ["CoterieTypes"]),
+        .library(name: "CoterieRedisTypes", targets: ["CoterieRedisTypes"]),
         .library(name: "CoterieLaws", targets: ["CoterieLaws"]),
         .library(name: "CoterieServer", targets: ["CoterieServer"]),
     ],
@@ -97,7 +98,8 @@ let package = Package(
         module("Primitives", uses: ["C_CZlib", "C_CCoterieChecksum", "C_CCoteriePrefetch"], [nioCore]),
         module("Causality", uses: ["Primitives"], [nioCore]),
         module("Types", uses: ["Primitives", "Causality"], [nioCore]),
-        module("Laws", uses: ["Primitives", "Causality", "Types"], [nioCore]),
+        module("RedisTypes", uses: ["Primitives", "Causality", "Types"], [nioCore]),
+        module("Laws", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
         module("Protobuf", uses: ["Primitives"], [nioCore, protobuf]),
         module("Ring", uses: ["Primitives", "Protobuf"], [nioCore], exclude: ["layout.proto"]),
         module("Membership", uses: ["Primitives"], [nioCore]),
@@ -126,7 +128,8 @@ let package = Package(
         module(
             "Replication",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "NodeBase", "Control",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
+                "Control",
                 "Replica", "Coordinator", "Repair",
             ], [nioCore]),
         module(
@@ -139,7 +142,8 @@ let package = Package(
         module(
             "Simulation",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
+                "Replication",
                 "ClientMachine", "History",
             ], [nioCore, deque, containers]),
 
@@ -172,12 +176,13 @@ let package = Package(
             [nioCore, nioPosix, logging, deque, protobuf],
             exclude: ["riak.proto", "Requests/requests.proto"]),
         module(
-            "RESP", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway"],
+            "RESP", uses: ["Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Gateway"],
             [nioCore, nioPosix, logging, deque]),
         module(
             "Server",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication", "Latency",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
+                "Replication", "Latency",
                 "FileDisk", "Transport", "Gateway", "HTTP", "Riak", "RESP", "C_CCoterieSystem",
             ],
             [
@@ -197,12 +202,16 @@ let package = Package(
             [nioCore, nioPosix, http1, argumentParser]),
         module(
             "DataCommands",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "HTTP", "Server", "Client", "CommandSupport"],
+            uses: [
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "HTTP", "Server", "Client",
+                "CommandSupport",
+            ],
             [nioCore, argumentParser]),
         module(
             "OperatingCommands",
             uses: [
-                "Primitives", "Types", "Ring", "FileDisk", "Transport", "HTTP", "Server", "Client", "CommandSupport",
+                "Primitives", "Types", "RedisTypes", "Ring", "FileDisk", "Transport", "HTTP", "Server", "Client",
+                "CommandSupport",
                 "DataCommands", "C_CCoterieSystem",
             ], [nioCore, http1, logging, argumentParser]),
         module(
@@ -227,7 +236,8 @@ let package = Package(
         .executableTarget(
             name: "CoterieDev",
             dependencies: [
-                "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRing", "CoterieWire", "CoterieStorage",
+                "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
+                "CoterieWire", "CoterieStorage",
                 "CoterieReplication", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport", "CoterieHTTP",
                 "CoterieRiak", "CoterieRESP", "CoterieServer", "CoterieClient", "CoterieCommandSupport",
                 "CoterieOperatingCommands", "CoterieExperimentCommands", nioCore, nioPosix, argumentParser, histogram,
@@ -237,8 +247,8 @@ let package = Package(
         .target(name: "CoterieSeeds", path: "Tests/CoterieSeeds", swiftSettings: strict),
         tests("Primitives", uses: ["Primitives"], [nioCore]),
         tests("Causality", uses: ["Primitives", "Causality"], [nioCore]),
-        tests("Types", uses: ["Primitives", "Causality", "Types"], [nioCore]),
-        tests("Laws", uses: ["Primitives", "Causality", "Types", "Laws", "Seeds"], [nioCore]),
+        tests("Types", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
+        tests("Laws", uses: ["Primitives", "Causality", "Types", "RedisTypes", "Laws", "Seeds"], [nioCore]),
         tests("Ring", uses: ["Primitives", "Ring", "Seeds"], [nioCore]),
         tests("Membership", uses: ["Primitives", "Membership"], [nioCore]),
         tests(
@@ -251,7 +261,8 @@ let package = Package(
         .target(
             name: "CoterieNodeTestSupport",
             dependencies: [
-                "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRing", "CoterieWire", "CoterieStorage",
+                "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
+                "CoterieWire", "CoterieStorage",
                 "CoterieNodeBase", "CoterieControl", "CoterieReplica", nioCore,
             ], path: "Tests/CoterieNodeTestSupport", swiftSettings: strict),
         tests("NodeBase", uses: ["Primitives", "NodeBase"], [nioCore]),
@@ -280,7 +291,8 @@ let package = Package(
         tests(
             "Replication",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "NodeBase", "Control",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
+                "Control",
                 "Replica", "Coordinator", "Repair", "Replication", "NodeTestSupport", "Seeds",
             ],
             [nioCore]),
@@ -295,7 +307,8 @@ let package = Package(
         .target(
             name: "CoterieFakeNode",
             dependencies: [
-                "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRing", "CoterieWire",
+                "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
+                "CoterieWire",
                 "CoterieTransport", "CoterieGateway", "CoterieHTTP", "CoterieSeeds", nioCore,
             ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
         tests(
@@ -305,13 +318,17 @@ let package = Package(
             resources: [.copy("OtherClients"), .copy("PythonClient"), .copy("Transcripts")]),
         tests(
             "RESP",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "RESP", "FakeNode"],
+            uses: [
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Gateway", "RESP",
+                "FakeNode",
+            ],
             [nioCore, logging, embedded],
             resources: [.copy("Transcripts")]),
         tests(
             "HTTP",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "RiakConventions", "HTTP", "FakeNode",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "RiakConventions",
+                "HTTP", "FakeNode",
             ],
             [nioCore, nioPosix, logging, .product(name: "HTTPTypes", package: "swift-http-types")],
             resources: [.copy("Transcripts")]),
@@ -345,7 +362,8 @@ let package = Package(
         tests(
             "DataCommand",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Wire", "Lab", "HTTP", "Server", "Client", "CommandSupport",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Lab", "HTTP", "Server", "Client",
+                "CommandSupport",
                 "DataCommands", "OperatingCommands", "ExperimentCommands",
             ],
             [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),

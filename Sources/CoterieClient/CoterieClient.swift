@@ -42,7 +42,8 @@ public final class CoterieClient: Sendable {
         public var settings = ClientSettings()
         /// What is refused before it is sent: sizes of keys and values. The nodes' own limits hold as well.
         public var limits = Limits()
-        /// The replicated types that the client can read without being told which (`Bucket.read`).
+        /// The replicated types that the client can read without being told which (`Bucket.read`). For `redis` too, set
+        /// `TypeRegistry.standard` of the module CoterieRedisTypes.
         public var types = TypeRegistry.builtIn
         /// Where all of it runs; nil: a thread of NIO's shared group.
         public var eventLoop: (any EventLoop)?

@@ -1,5 +1,6 @@
 // The types that come with Coterie, as they are checked.
 
+import CoterieRedisTypes
 import CoterieTypes
 
 /// A type to be checked, without its static type.
@@ -29,7 +30,7 @@ extension Lawful {
 }
 
 extension ResolverLaws {
-    /// All of `TypeRegistry.builtIn`.
+    /// All of `TypeRegistry.standard`.
     public static let builtIn = [
         LawfulType(ReplicatedSiblings.self), LawfulType(LastWriterWins.self), LawfulType(ReplicatedRegister.self),
         LawfulType(ReplicatedFlag.self), LawfulType(ReplicatedCounter.self, steps: 60),

@@ -21,7 +21,7 @@ package final class NodeContext {
         self.nonce = nonce
         self.settings = settings
         self.limits = limits
-        self.types = types.omitting(settings.omitted)
+        self.types = types
         lastCorrelationID = nonce
     }
 

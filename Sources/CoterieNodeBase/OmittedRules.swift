@@ -113,12 +113,11 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     public static let renewalAfterSharedLoss = OmittedRules(rawValue: 1 << 61)
 }
 
-extension TypeRegistry {
-    /// The same types, but with a mutant of the Redis type if one of its rules is omitted.
-    func omitting(_ omitted: OmittedRules) -> TypeRegistry {
-        var rules = ExpiryRules()
-        rules.dropsOrphanedTTL = !omitted.contains(.droppingOrphanedTTLs)
-        rules.marksAdditions = !omitted.contains(.markingAdditions)
-        return rules == ExpiryRules() ? self : replacing(AnyReplicatedType(RedisUnion.self, keeping: rules))
+extension ExpiryRules {
+    /// All rules but the omitted ones.
+    package init(omitting omitted: OmittedRules) {
+        self.init()
+        dropsOrphanedTTL = !omitted.contains(.droppingOrphanedTTLs)
+        marksAdditions = !omitted.contains(.markingAdditions)
     }
 }

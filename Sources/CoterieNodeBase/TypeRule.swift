@@ -187,7 +187,7 @@ package enum TypeRule: Sendable {
     /// Whether the write's result depends on whether the key has expired.
     package func judgesExpiry(_ operation: Operation) -> Bool {
         guard case .update(let bytes, _, _) = operation else { return false }
-        return name != RedisUnion.name || !RedisOperation.ignoresExpiry(bytes)
+        return (try? traits(of: bytes).ignoresExpiry) != true
     }
 
     /// Whether a write must win over those that were acknowledged before it began (`OperationTraits.overwrites`).

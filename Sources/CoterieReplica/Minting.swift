@@ -401,9 +401,9 @@ package final class Minting: NodePart {
     private func isLargeByHistory(_ object: CausalObject, over local: CausalObject, _ rule: TypeRule) -> Bool {
         guard object.context.count <= local.context.count + 1 else { return false }
         var allowance = max(0, local.context.count - Self.countedEntries) * Self.bytesPerEntry
-        if rule.name == RedisUnion.name {
+        if case .typed(let type) = rule, let recording = type.removalRecording {
             object.siblings.visit {
-                if $0.isNote, !local.holdsOrCovers($0.dot) { allowance += $0.payload.readableBytes }
+                if recording.isRemovalEntry($0), !local.holdsOrCovers($0.dot) { allowance += $0.payload.readableBytes }
             }
         }
         return object.isTombstone || !object.isLarger(than: limits.maxObjectBytes + allowance)

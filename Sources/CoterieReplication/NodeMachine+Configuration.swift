@@ -17,7 +17,7 @@ extension NodeMachine {
         public var layout: Layout
         public var settings: ReplicationSettings
         public var limits: Limits
-        /// The types that keys may have. The layout must name no other (`TypeRegistry.objection(to:)`).
+        /// The types that keys may have beside `redis`. The layout must name no other (`TypeRegistry.objection(to:)`).
         public var types: TypeRegistry
         /// Opening the store met losses that name no keys, so its content vouches for nothing.
         public var storeIsDoubtful: Bool

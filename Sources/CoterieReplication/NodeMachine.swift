@@ -4,8 +4,10 @@
 // (docs/internals/architecture.md). Events are routed depth first: all that follows from one event is done before the next one.
 
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieStorage
+import CoterieTypes
 import CoterieWire
 
 @_exported import CoterieControl
@@ -30,10 +32,11 @@ public final class NodeMachine {
     public init(_ configuration: Configuration, engine: any StorageEngine) {
         let (member, layout) = (configuration.member, configuration.layout)
         precondition(layout.member(member) != nil, "\(member) is not in the layout of epoch \(layout.epoch)")
-        if let objection = configuration.types.objection(to: layout) { preconditionFailure(objection) }
+        let types = configuration.types.includingRedis(keeping: ExpiryRules(omitting: configuration.settings.omitted))
+        if let objection = types.objection(to: layout) { preconditionFailure(objection) }
         let node = NodeContext(
             me: member, nonce: configuration.nonce, settings: configuration.settings, limits: configuration.limits,
-            types: configuration.types)
+            types: types)
         view = ClusterView(node, layout: layout)
         replica = Replica(
             view, engine: engine, clocks: configuration.clocks, isDoubtful: configuration.storeIsDoubtful,

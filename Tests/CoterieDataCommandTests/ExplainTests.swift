@@ -1,5 +1,6 @@
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 import Foundation
@@ -25,7 +26,7 @@ private struct Owners {
                 http: Endpoint(host: "127.0.0.1", port: 8100 + number))
         }
         layout = try Layout(first: ClusterDefinition(name: "test", partitions: 8, replicas: 3, members: members))
-        type = try TypeRegistry.builtIn[name]
+        type = try TypeRegistry.standard[name]
     }
 
     static func replica(_ number: Int, life: UInt64 = 1) -> ReplicaID {

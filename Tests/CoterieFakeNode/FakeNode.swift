@@ -5,6 +5,7 @@ import CoterieCausality
 import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTransport
 import CoterieTypes
@@ -51,11 +52,11 @@ package final class FakeNode: AdminGateway {
     /// - Parameter types: a program's own ones beside the built-in ones; each has a bucket type of its name.
     package init(
         limits: Limits = Limits(), defaultKind: TypeKind = .siblings, allowsFaults: Bool = false,
-        types: TypeRegistry = .builtIn
+        types: TypeRegistry = .standard
     ) {
         self.allowsFaults = allowsFaults
         self.types = types
-        let own = types.names.filter { !TypeRegistry.builtIn.names.contains($0) }
+        let own = types.names.filter { !TypeRegistry.standard.names.contains($0) }
             .map { BucketType(name: $0, n: 3, kind: TypeKind(rawValue: $0)) }
         let members = (1 ... 5).map { number in
             Member(

@@ -3,6 +3,7 @@
 import CoterieFakeNode
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import HTTPTypes
 import NIOCore
@@ -30,7 +31,7 @@ private enum LongestText: ReplicatedType {
 
 @Suite struct OwnTypeTests {
     private func node() throws -> FakeNode {
-        var types = TypeRegistry.builtIn
+        var types = TypeRegistry.standard
         try types.register(LongestText.self)
         return FakeNode(types: types)
     }

@@ -1,5 +1,6 @@
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRiakConventions
 import CoterieTypes
 import HTTPTypes
@@ -191,7 +192,7 @@ private func bytes(_ texts: String...) -> [ByteBuffer] { texts.map { ByteBuffer(
         "any JSON is refused, or is an operation that the type takes",
         arguments: ["counter", "set", "gset", "hll", "register", "flag", "max", "min", "map", "bcounter"])
     func anyJSONIsRefusedOrIsAnOperation(type: String) throws {
-        let registered = try TypeRegistry.builtIn[type]
+        let registered = try TypeRegistry.standard[type]
         var generator = SeededGenerator(seed: 11)
         let occasion = Occasion(
             minter: ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 7)),

@@ -1,13 +1,14 @@
 // All built-in types under the laws. COTERIE_SEEDS=n checks n times as many histories of each.
 
 import CoterieLaws
+import CoterieRedisTypes
 import CoterieSeeds
 import CoterieTypes
 import Testing
 
 @Suite struct BuiltInTests {
     @Test func everyTypeThatThereIsIsCheckedByTheCommandToo() {
-        #expect(ResolverLaws.builtIn.map(\.name).sorted() == TypeRegistry.builtIn.names)
+        #expect(ResolverLaws.builtIn.map(\.name).sorted() == TypeRegistry.standard.names)
     }
 
     private func check<T: Lawful>(_ type: T.Type, steps: Int = 24) throws -> LawReport {

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoterieLaws
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
 

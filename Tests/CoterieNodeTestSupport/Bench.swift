@@ -3,6 +3,7 @@
 import CoterieControl
 import CoterieNodeBase
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieStorage
 import CoterieTypes
@@ -23,7 +24,7 @@ package final class Bench {
 
     /// Both peers are connected.
     package init(service: Service = .serving) throws {
-        let node = NodeContext(me: MemberNumber(1), nonce: 1, settings: .init(), limits: .init(), types: .builtIn)
+        let node = NodeContext(me: MemberNumber(1), nonce: 1, settings: .init(), limits: .init(), types: .standard)
         view = ClusterView(node, layout: try Layout(nodes: 3))
         controlStore.service = service
         try controlStore.record([MetadataName.store, MetadataName.round].map { MetadataChange(name: $0, number: 1) })

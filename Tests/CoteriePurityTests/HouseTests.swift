@@ -98,7 +98,7 @@ import Testing
         #expect(Rules.forbidden(in: manifest) == ["CoterieTransport -> CoterieReplication"])
     }
 
-    @Test(arguments: [("Repair", "Coordinator"), ("Replica", "Gateway"), ("RESP", "Replica")])
+    @Test(arguments: [("Repair", "Coordinator"), ("Replica", "Gateway"), ("RESP", "Replica"), ("Client", "RedisTypes")])
     func anArrowBetweenSiblingsOrAcrossTheCoresEdgeIsFound(_ from: String, _ to: String) {
         let manifest = PackageManifest("module(\"\(from)\", uses: [\"Wire\", \"\(to)\"]),")
         #expect(Rules.forbidden(in: manifest) == ["Coterie\(from) -> Coterie\(to)"])

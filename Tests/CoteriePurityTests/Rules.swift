@@ -20,7 +20,8 @@ enum Rules {
     /// Modules without IO, clocks, randomness and Foundation.
     static let pureModules =
         [
-            "Primitives", "Protobuf", "Causality", "Types", "Laws", "Ring", "Membership", "Wire", "Storage",
+            "Primitives", "Protobuf", "Causality", "Types", "RedisTypes", "Laws", "Ring", "Membership", "Wire",
+            "Storage",
             "ClientMachine", "Simulation", "History", "Latency", "Lab",
         ].map { "Coterie\($0)" } + nodeModules
 
@@ -121,6 +122,12 @@ enum Rules {
         ]
         for (from, targets) in never {
             for to in targets where manifest.arrows[from]?.contains(to) == true { found.append("\(from) -> \(to)") }
+        }
+        // Neither the client, with all that it uses, nor one of the node's machines knows Redis' semantics.
+        let client = ["Client", "ClientMachine", "Transport", "Wire", "Types"].map { "Coterie\($0)" }
+        for from in client + nodeModules.filter({ $0 != "CoterieReplication" })
+        where manifest.arrows[from]?.contains("CoterieRedisTypes") == true {
+            found.append("\(from) -> CoterieRedisTypes")
         }
         for module in pureModules {
             for to in (manifest.arrows[module] ?? []).subtracting(pureModules).subtracting(harmless).sorted() {

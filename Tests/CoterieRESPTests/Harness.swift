@@ -3,6 +3,7 @@
 import CoterieFakeNode
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTransport
 import CoterieTypes

@@ -1,6 +1,7 @@
 // A short `SET`, which the reader recognises early, is the same request as any other, and keeps its place among the others.
 
 import CoterieFakeNode
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -1,6 +1,7 @@
 // A command tells an unmet condition from other refusals by its type, whatever the text says.
 
 import CoterieFakeNode
+import CoterieRedisTypes
 import CoterieTypes
 import CoterieWire
 import Synchronization

@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieReplication
 import CoterieRing
 import CoterieTypes

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoterieMembership
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieReplication
 import CoterieRing
 import CoterieStorage

@@ -1,6 +1,7 @@
 // Keys that end by themselves, where an owner has missed that one was made to last longer.
 
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieReplication
 import CoterieRing
 import CoterieTypes

@@ -1,6 +1,7 @@
 // What is deleted or expires goes as fast as it comes, and never all at once.
 
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieStorage
 import CoterieTypes

@@ -3,6 +3,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieReplication
 import CoterieRing
 import CoterieStorage
@@ -421,7 +422,7 @@ private func elements(_ names: String...) -> [ByteBuffer] { names.map { ByteBuff
             partitionCount: layout.partitionCount, replicas: layout.replicas, members: layout.members,
             bucketTypes: layout.bucketTypes + [BucketType(name: "x", n: 1, kind: TypeKind(rawValue: "longest"))],
             owners: layout.owners)
-        let objection = try #require(TypeRegistry.builtIn.objection(to: strange))
+        let objection = try #require(TypeRegistry.standard.objection(to: strange))
         #expect(objection.contains("'x'") && objection.contains("'longest'") && objection.contains("counter"))
         cluster.feed(
             .peer(.layoutReply(LayoutReply(layout: strange.encoded())), from: MemberNumber(2)), to: MemberNumber(1))

@@ -5,6 +5,7 @@ import CoteriePrimitives
 import NIOCore
 import Testing
 
+@testable import CoterieRedisTypes
 @testable import CoterieTypes
 
 @Suite struct HostileBytesTests {
@@ -24,11 +25,11 @@ import Testing
         ), ("redis", RedisOperation.add(RedisNumber(.max), to: .score("m"), isWhole: false).canonicalBytes()),
     ]
 
-    @Test func everyBuiltInTypeIsTried() { #expect(Self.operations.map(\.0).sorted() == TypeRegistry.builtIn.names) }
+    @Test func everyBuiltInTypeIsTried() { #expect(Self.operations.map(\.0).sorted() == TypeRegistry.standard.names) }
 
     @Test(arguments: operations.indices) func payloadsThatAreNoneThrow(index: Int) throws {
         let (name, operation) = Self.operations[index]
-        let type = try TypeRegistry.builtIn[name]
+        let type = try TypeRegistry.standard[name]
         var random = SeededGenerator(seed: UInt64(index))
         let occasion = Occasion(
             minter: Self.minter, now: WallTime(milliseconds: 1), id: OperationID(client: 1, number: 1))

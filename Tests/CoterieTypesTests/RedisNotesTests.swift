@@ -5,6 +5,7 @@ import CoteriePrimitives
 import NIOCore
 import Testing
 
+@testable import CoterieRedisTypes
 @testable import CoterieTypes
 
 @Suite struct RedisNotesTests {

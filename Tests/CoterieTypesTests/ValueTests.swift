@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
 import Testing
@@ -113,10 +114,13 @@ import Testing
         }
         var registry = TypeRegistry.builtIn
         let builtIn = [
-            "bcounter", "counter", "flag", "gset", "hll", "lww", "map", "max", "min", "redis", "register", "set",
-            "siblings",
+            "bcounter", "counter", "flag", "gset", "hll", "lww", "map", "max", "min", "register", "set", "siblings",
         ]
         #expect(registry.names == builtIn)
+        #expect(registry.includingRedis.names == (builtIn + ["redis"]).sorted())
+        #expect(throws: TypeFault.refused("the name \"redis\" is reserved: every node has that type")) {
+            try registry.register(RedisUnion.self)
+        }
         try registry.register(Mine.self)
         #expect(registry.names.contains("mine"))
         let fault = #expect(throws: TypeFault.self) { try registry.register(Mine.self) }

@@ -4,6 +4,7 @@ import CoterieCausality
 import CoterieClient
 import CoterieCommandSupport
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieServer
 import CoterieWire
@@ -16,6 +17,7 @@ package struct DataSession {
     init(_ cluster: KnownCluster) throws {
         self.cluster = cluster
         var configuration = CoterieClient.Configuration(seeds: cluster.nodes.compactMap(\.peerToTry))
+        configuration.types = .standard
         configuration.settings.name = "coterie command line"
         // `--node` means that node and no other.
         configuration.settings.routing = cluster.isChosen ? .seeds : .owners

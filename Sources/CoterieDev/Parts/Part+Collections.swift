@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
 
@@ -80,7 +81,7 @@ extension Part {
     private static func perform<T: ReplicatedType>(
         _ operation: T.Operation, _: T.Type, on object: CausalObject
     ) throws -> CausalObject {
-        let type = try TypeRegistry.builtIn[T.name]
+        let type = try TypeRegistry.standard[T.name]
         let occasion = Occasion(minter: dot.replica, now: WallTime(milliseconds: 1))
         let first = Dot(dot.replica, object.context[dot.replica] + 1)
         var after = object

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRESP
+import CoterieRedisTypes
 import CoterieReplication
 import CoterieRiak
 import CoterieRing

@@ -131,10 +131,10 @@ extension ReplicaReport {
     ) {
         context = object.context.lastDots.map { Seen(event: EventName($0, layout)) }
         contextText = CausalContext(object.context, of: key).text
-        let shown = Self.shown(of: object, datatype)
+        let shown = Self.shown(of: object, type)
         liveCount = object.siblings.count
         live = object.siblings.prefix(Self.maxLive).map { sibling in
-            let summary = PayloadSummary(of: sibling, type: datatype)
+            let summary = PayloadSummary(of: sibling, type: type)
             return Live(
                 event: EventName(sibling.dot, layout), says: summary.text ?? says(sibling, type),
                 bytes: sibling.payload.readableBytes, written: summary.written.map { HTTPDate.iso8601($0.wall) },
@@ -145,10 +145,10 @@ extension ReplicaReport {
     }
 
     /// The one live dot that a type of one value shows; nil of types that all live dots have a part in.
-    private static func shown(of object: CausalObject, _ datatype: String) -> Dot? {
-        guard datatype == LastWriterWins.name || datatype == ReplicatedRegister.name else { return nil }
+    private static func shown(of object: CausalObject, _ type: AnyReplicatedType) -> Dot? {
+        guard type.name == LastWriterWins.name || type.name == ReplicatedRegister.name else { return nil }
         return object.siblings.max { a, b in
-            let (x, y) = (PayloadSummary(of: a, type: datatype).written, PayloadSummary(of: b, type: datatype).written)
+            let (x, y) = (PayloadSummary(of: a, type: type).written, PayloadSummary(of: b, type: type).written)
             return x != y ? (x?.rawValue ?? 0) < (y?.rawValue ?? 0) : a.dot < b.dot
         }?.dot
     }
@@ -173,7 +173,7 @@ extension ReplicaReport {
                     (try? Content(decoding: sibling.payload)).map { JSONValue(bytes: $0.value) } ?? .null
                 })
         case LastWriterWins.name:
-            guard let dot = shown(of: object, datatype) else { return nil }
+            guard let dot = shown(of: object, type) else { return nil }
             return object.siblings.first { $0.dot == dot }.flatMap { try? Content(decoding: $0.payload) }
                 .map { JSONValue(bytes: $0.value) }
         default:

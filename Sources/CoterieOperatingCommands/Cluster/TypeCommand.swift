@@ -4,6 +4,7 @@ import ArgumentParser
 import CoterieCommandSupport
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieServer
 import CoterieTypes
 

@@ -3,6 +3,7 @@
 import CoterieCommandSupport
 import CoterieDataCommands
 import CoterieHTTP
+import CoterieRedisTypes
 import CoterieTypes
 
 /// Lines about a picture.

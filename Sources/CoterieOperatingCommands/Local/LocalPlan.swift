@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieServer
 import CoterieTypes
@@ -41,7 +42,7 @@ package struct LocalPlanOptions: ParsableArguments {
             "What concurrent writes in the bucket type \"default\" become: siblings, lww, or another type such as "
                 + "counter (default: siblings).",
             valueName: "type"),
-        completion: .list(TypeRegistry.builtIn.names))
+        completion: .list(TypeRegistry.standard.names))
     var defaultType: String?
 
     package init() {}
@@ -60,7 +61,7 @@ package struct LocalPlan: Sendable {
     package init(_ options: LocalPlanOptions, settings: [SettingAssignment] = []) throws {
         wanted = options
         self.settings = settings
-        let known = TypeRegistry.builtIn.names
+        let known = TypeRegistry.standard.names
         if let kind = options.defaultType, !known.contains(kind) {
             throw CommandFailure(.usage, "--default-type \(kind): allowed are \(known.joined(separator: ", "))")
         }

@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import CoterieWire
 import NIOCore

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 import CoterieWire
@@ -103,7 +104,7 @@ extension RESPClient {
             let group = layout.group(for: key, n: n)
             let owners = layout.preferenceList(for: group).primaries.map { layout.member($0)?.name ?? "\($0)" }
             let events = object.siblings.map { sibling in
-                let text = PayloadSummary(of: sibling, type: RedisUnion.name).text ?? "cannot be read"
+                let text = RedisUnion.summary(of: sibling).text ?? "cannot be read"
                 let minter = layout.member(sibling.dot.replica.member)?.name ?? "\(sibling.dot.replica.member)"
                 return RESPValue.string("\(minter) #\(sibling.dot.counter): \(text)")
             }

@@ -1,6 +1,7 @@
 // What ZADD and the ranges of sorted sets are told.
 
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
 

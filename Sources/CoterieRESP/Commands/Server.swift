@@ -2,6 +2,7 @@
 
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import CoterieWire
 import NIOCore

@@ -1,5 +1,6 @@
 // An answer that is most of a hash or a set is written straight from its table: a `RESPValue` for each part would take longer than all else.
 
+import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
 

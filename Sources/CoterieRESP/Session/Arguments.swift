@@ -2,6 +2,7 @@
 
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
 

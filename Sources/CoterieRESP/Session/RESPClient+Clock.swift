@@ -1,6 +1,7 @@
 // Commands that set a TTL need a clock that a majority of the members confirms. All other commands begin without one.
 
 import CoterieGateway
+import CoterieRedisTypes
 import CoterieTypes
 import CoterieWire
 import NIOCore

@@ -3,6 +3,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
 

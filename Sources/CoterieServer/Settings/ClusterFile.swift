@@ -2,6 +2,7 @@
 // `coterie local up` writes one, every other command finds the nodes by it.
 
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 import Foundation
@@ -72,7 +73,7 @@ public struct ClusterFile: Sendable {
         var settings: [SettingAssignment] = []
         var ignored: [String] = []
         let root = source.root ?? Node("")
-        let section = ClusterSection(source: source, types: types)
+        let section = ClusterSection(source: source, types: types.includingRedis)
         for (key, keyNode, value) in try source.mapping(root, "the file") {
             if key == "cluster" {
                 cluster = try section.definition(in: value)

@@ -4,6 +4,7 @@
 import CoterieHTTP
 import CoteriePrimitives
 import CoterieRESP
+import CoterieRedisTypes
 import CoterieReplication
 import CoterieRiak
 import CoterieRing
@@ -26,8 +27,11 @@ public struct NodeSettings: Sendable {
     /// Set for a node that is none of the cluster's creation.
     public var joining: Joining?
     public var limits = Limits()
-    /// The types that keys may have. A program that embeds a node adds its own; all nodes of a cluster need them.
-    public var types = TypeRegistry.builtIn
+    /// The types that keys may have. A program that embeds a node adds its own; all nodes of a cluster need them. `redis` is
+    /// always among them.
+    public var types = TypeRegistry.standard {
+        didSet { types = types.includingRedis }
+    }
     public var replication = ReplicationSettings()
     public var storage = LogEngine.Settings()
     /// Threads that read records which are not in memory, 1 ... 256: so many reads are at the disk at once. With two cores

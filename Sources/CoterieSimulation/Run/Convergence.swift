@@ -9,6 +9,7 @@ import CoterieClientMachine
 import CoterieHistory
 import CoterieMembership
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieReplication
 import CoterieRing
 import CoterieStorage
@@ -221,7 +222,7 @@ extension World {
             let latest = LastWriterWins.latest(in: held)
             held.retain { $0.dot == latest?.dot }
         }
-        if let folding = try? TypeRegistry.builtIn[kind(of: key).rawValue].outageFolding { held = folding.shown(held) }
+        if let folding = try? TypeRegistry.standard[kind(of: key).rawValue].outageFolding { held = folding.shown(held) }
         return held == found
     }
 

@@ -7,6 +7,7 @@
 import CoterieCausality
 import CoterieHistory
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieTypes
 import CoterieWire
 import NIOCore

@@ -4,6 +4,7 @@
 import CoterieCausality
 import CoterieHistory
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 import CoterieWire

@@ -5,6 +5,7 @@
 import CoterieCausality
 import CoterieHistory
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieReplication
 import CoterieRing
 import CoterieTypes
@@ -220,7 +221,7 @@ extension World {
 
     /// Whether a client finds anything; nil where that is a matter of time.
     private func isThere(_ object: CausalObject, _ kind: TypeKind) -> Bool? {
-        guard kind != .siblings, kind != .lww, let type = try? TypeRegistry.builtIn[kind.rawValue] else {
+        guard kind != .siblings, kind != .lww, let type = try? TypeRegistry.standard[kind.rawValue] else {
             return !object.siblings.isEmpty
         }
         return type.end(of: object) == nil ? type.isThere(object) : nil

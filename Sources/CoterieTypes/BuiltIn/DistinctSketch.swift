@@ -65,14 +65,14 @@ public struct DistinctSketch: Canonical, Hashable, Sendable, Summary {
     }
 
     /// The names of the sketches that can include a part of this one (`name(in:)`); nil if it is dense.
-    var relatedNames: [ByteBuffer]? {
+    package var relatedNames: [ByteBuffer]? {
         if isDense { return nil }
         return [ByteBuffer()] + (0 ..< taken).map { ByteBuffer(bytes: bytes[3 * $0 ..< 3 * $0 + 2]) }
     }
 
     /// Of an encoded sketch with one register, that register's number; empty of any other. Most additions have one element.
-    @inline(__always)
-    static func name(in encoded: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
+    @inlinable @inline(__always)
+    package static func name(in encoded: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
         .init(rebasing: encoded.count == 5 ? encoded[2 ..< 4] : encoded[..<0])
     }
 

@@ -22,7 +22,7 @@ package protocol Summary: Canonical, Hashable, Sendable {
 }
 
 /// The payload behind one live dot. A vector covers what is folded; its entry for the minter is the anchor.
-enum SummaryEntry<Part: Summary>: Hashable {
+package enum SummaryEntry<Part: Summary>: Hashable {
     case offer(Part)
     case closing(VersionVector)
     case fold(VersionVector, Part)
@@ -31,7 +31,7 @@ enum SummaryEntry<Part: Summary>: Hashable {
     static var bookkeepingVersion: UInt8 { 2 }
 
     /// What it adds to the value of a settled object.
-    var part: Part? {
+    package var part: Part? {
         switch self {
         case .offer(let part), .fold(_, let part): part
         case .closing, .exclusion: nil
@@ -46,9 +46,9 @@ enum SummaryEntry<Part: Summary>: Hashable {
     }
 
     /// The offer without which a closing or a fold under this dot is void.
-    func anchor(under dot: Dot) -> Dot? { folded.map { Dot(dot.replica, $0[dot.replica]) } }
+    package func anchor(under dot: Dot) -> Dot? { folded.map { Dot(dot.replica, $0[dot.replica]) } }
 
-    func encoded() -> ByteBuffer {
+    package func encoded() -> ByteBuffer {
         var out = ByteBuffer()
         switch self {
         case .offer(let part): part.append(to: &out)
@@ -68,7 +68,7 @@ enum SummaryEntry<Part: Summary>: Hashable {
 }
 
 extension SummaryEntry {
-    init(_ sibling: Sibling) throws(TypeFault) {
+    package init(_ sibling: Sibling) throws(TypeFault) {
         let what = "a payload of a maximum, a minimum or a sketch"
         guard sibling.payload.readableBytesView.first == Self.bookkeepingVersion else {
             self = .offer(try Part(decoding: sibling.payload, as: what))

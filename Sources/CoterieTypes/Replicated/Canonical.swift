@@ -29,31 +29,31 @@ extension Canonical {
 
 /// A strict reader.
 public struct TypeReader {
-    private var bytes: ByteBuffer
-    private let start: Int
+    @usableFromInline var bytes: ByteBuffer
+    @usableFromInline let start: Int
     /// What is being read, for errors: "a payload of the type set".
     public let what: String
 
-    public init(_ bytes: ByteBuffer, of what: String) {
+    @inlinable public init(_ bytes: ByteBuffer, of what: String) {
         start = bytes.readerIndex
         self.bytes = bytes
         self.what = what
     }
 
-    public var remaining: Int { bytes.readableBytes }
+    @inlinable public var remaining: Int { bytes.readableBytes }
 
     /// An error at this place.
     public func fault(_ problem: String) -> TypeFault {
         .malformed("\(what): \(problem), at byte \(bytes.readerIndex - start)")
     }
 
-    public mutating func byte(_ field: String) throws(TypeFault) -> UInt8 {
+    @inlinable public mutating func byte(_ field: String) throws(TypeFault) -> UInt8 {
         guard let byte = bytes.readInteger(as: UInt8.self) else { throw fault("cut off in the \(field)") }
         return byte
     }
 
     /// The format version: 1 to `newest`.
-    public mutating func version(newest: UInt8) throws(TypeFault) {
+    @inlinable public mutating func version(newest: UInt8) throws(TypeFault) {
         let version = try byte("format version")
         guard version >= 1, version <= newest else {
             throw fault("format version \(version), this build reads 1 to \(newest)")
@@ -61,7 +61,7 @@ public struct TypeReader {
     }
 
     /// A varint in its shortest form.
-    public mutating func varint(_ field: @autoclosure () -> String) throws(TypeFault) -> UInt64 {
+    @inlinable public mutating func varint(_ field: @autoclosure () -> String) throws(TypeFault) -> UInt64 {
         let before = bytes.readableBytes
         guard let value = bytes.readVarint() else { throw fault("cut off in the \(field())") }
         guard before - bytes.readableBytes == varintSize(value) else {
@@ -71,17 +71,17 @@ public struct TypeReader {
     }
 
     /// A number as `writeSigned` writes it.
-    public mutating func signed(_ field: String) throws(TypeFault) -> Int64 {
+    @inlinable public mutating func signed(_ field: String) throws(TypeFault) -> Int64 {
         Int64(zigzag: try varint(field))
     }
 
-    public mutating func fixed64(_ field: String) throws(TypeFault) -> UInt64 {
+    @inlinable public mutating func fixed64(_ field: String) throws(TypeFault) -> UInt64 {
         guard let value = bytes.readInteger(as: UInt64.self) else { throw fault("cut off in the \(field)") }
         return value
     }
 
     /// A length and that many bytes, as a slice that shares memory.
-    public mutating func lengthPrefixed(_ field: String) throws(TypeFault) -> ByteBuffer {
+    @inlinable public mutating func lengthPrefixed(_ field: String) throws(TypeFault) -> ByteBuffer {
         let length = try varint("length of the \(field)")
         guard length <= UInt64(bytes.readableBytes), let slice = bytes.readSlice(length: Int(length)) else {
             throw fault("cut off in the \(field)")
@@ -90,7 +90,7 @@ public struct TypeReader {
     }
 
     /// A count of things of at least one byte each: never more than the bytes behind it.
-    public mutating func count(_ field: String) throws(TypeFault) -> Int {
+    @inlinable public mutating func count(_ field: String) throws(TypeFault) -> Int {
         let count = try varint("count of \(field)")
         guard count <= UInt64(bytes.readableBytes) else {
             throw fault("\(count) \(field) in \(bytes.readableBytes) bytes")
@@ -99,7 +99,7 @@ public struct TypeReader {
     }
 
     /// That things which have one order were read in it; `what` they are.
-    func expectAscending<Thing>(
+    @inlinable package func expectAscending<Thing>(
         _ things: [Thing], _ what: String, by precedes: (Thing, Thing) -> Bool
     ) throws(TypeFault) {
         for place in things.indices.dropFirst() where !precedes(things[place - 1], things[place]) {
@@ -108,7 +108,7 @@ public struct TypeReader {
     }
 
     /// What a reader of another module takes off the front; nil, and nothing taken, where it finds none.
-    public mutating func take<T>(_ read: (inout ByteBuffer) -> T?) -> T? {
+    @inlinable public mutating func take<T>(_ read: (inout ByteBuffer) -> T?) -> T? {
         var ahead = bytes
         guard let value = read(&ahead) else { return nil }
         bytes = ahead
@@ -116,27 +116,27 @@ public struct TypeReader {
     }
 
     /// All that is left.
-    public mutating func rest() -> ByteBuffer {
+    @inlinable public mutating func rest() -> ByteBuffer {
         defer { bytes.moveReaderIndex(to: bytes.writerIndex) }
         return bytes.slice()
     }
 
-    public func expectEnd() throws(TypeFault) {
+    @inlinable public func expectEnd() throws(TypeFault) {
         if bytes.readableBytes > 0 { throw fault("\(bytes.readableBytes) bytes too many") }
     }
 }
 
 // To read bytes where they lie. Each is nil exactly where `TypeReader` throws, and otherwise moves `place` behind what it has read.
 extension UnsafeRawBufferPointer {
-    @inline(__always)
-    func shortestVarint(at place: inout Int) -> UInt64? {
+    @inlinable @inline(__always)
+    package func shortestVarint(at place: inout Int) -> UInt64? {
         let start = place
         guard let value = varint(at: &place), place == start + 1 || self[place - 1] != 0 else { return nil }
         return value
     }
 
-    @inline(__always)
-    func lengthPrefixed(at place: inout Int) -> Self? {
+    @inlinable @inline(__always)
+    package func lengthPrefixed(at place: inout Int) -> Self? {
         guard let length = shortestVarint(at: &place), length <= count - place else { return nil }
         defer { place += Int(length) }
         return Self(rebasing: self[place ..< place + Int(length)])
@@ -145,22 +145,22 @@ extension UnsafeRawBufferPointer {
 
 extension ByteBuffer {
     /// Appends a number of either sign in 1 to 10 bytes, small ones in few (zigzag).
-    public mutating func writeSigned(_ value: Int64) { writeVarint(value.zigzag) }
+    @inlinable public mutating func writeSigned(_ value: Int64) { writeVarint(value.zigzag) }
 }
 
 extension Int64: Canonical {
-    public func append(to out: inout ByteBuffer) { out.writeSigned(self) }
-    public init(from reader: inout TypeReader) throws(TypeFault) { self = try reader.signed("number") }
+    @inlinable public func append(to out: inout ByteBuffer) { out.writeSigned(self) }
+    @inlinable public init(from reader: inout TypeReader) throws(TypeFault) { self = try reader.signed("number") }
 }
 
 extension UInt64: Canonical {
-    public func append(to out: inout ByteBuffer) { out.writeVarint(self) }
-    public init(from reader: inout TypeReader) throws(TypeFault) { self = try reader.varint("number") }
+    @inlinable public func append(to out: inout ByteBuffer) { out.writeVarint(self) }
+    @inlinable public init(from reader: inout TypeReader) throws(TypeFault) { self = try reader.varint("number") }
 }
 
 extension Bool: Canonical {
-    public func append(to out: inout ByteBuffer) { out.writeInteger(self ? 1 as UInt8 : 0) }
-    public init(from reader: inout TypeReader) throws(TypeFault) {
+    @inlinable public func append(to out: inout ByteBuffer) { out.writeInteger(self ? 1 as UInt8 : 0) }
+    @inlinable public init(from reader: inout TypeReader) throws(TypeFault) {
         switch try reader.byte("flag") {
         case 0: self = false
         case 1: self = true
@@ -170,12 +170,14 @@ extension Bool: Canonical {
 }
 
 extension ByteBuffer: Canonical {
-    public func append(to out: inout ByteBuffer) { out.writeLengthPrefixed(self) }
-    public init(from reader: inout TypeReader) throws(TypeFault) { self = try reader.lengthPrefixed("bytes") }
+    @inlinable public func append(to out: inout ByteBuffer) { out.writeLengthPrefixed(self) }
+    @inlinable public init(from reader: inout TypeReader) throws(TypeFault) {
+        self = try reader.lengthPrefixed("bytes")
+    }
 }
 
 extension Optional: Canonical where Wrapped: Canonical {
-    public func append(to out: inout ByteBuffer) {
+    @inlinable public func append(to out: inout ByteBuffer) {
         (self != nil).append(to: &out)
         self?.append(to: &out)
     }
@@ -186,7 +188,7 @@ extension Optional: Canonical where Wrapped: Canonical {
 }
 
 extension Array: Canonical where Element: Canonical {
-    public func append(to out: inout ByteBuffer) {
+    @inlinable public func append(to out: inout ByteBuffer) {
         out.writeVarint(UInt64(count))
         for element in self { element.append(to: &out) }
     }

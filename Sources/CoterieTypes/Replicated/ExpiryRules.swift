@@ -3,6 +3,7 @@
 import CoteriePrimitives
 
 /// The rules of RedisTTL.swift that the simulator's mutants leave out.
+@usableFromInline
 package struct ExpiryRules: Hashable, Sendable {
     /// Without it a new key inherits a TTL that was left without content.
     package var dropsOrphanedTTL = true

@@ -70,7 +70,7 @@ extension ReplicatedType {
 
 extension FoldOccasion {
     /// One event has no room for the entries of all fields of a large map, or all notes: the next fold goes on behind so many.
-    static let entriesAtOnce = 500
+    package static let entriesAtOnce = 500
     /// A fold costs two writes and leaves two entries, so fewer than these are not folded.
     static let leastEntries = 4
 

@@ -6,11 +6,12 @@ import CoteriePrimitives
 import NIOCore
 
 /// Different byte strings, numbered in the order in which they came. It keeps copies. Each operation is O(bytes of a name), expected.
-struct NameTable: Names, RandomAccessCollection, Sendable {
-    private var bytes: [UInt8] = []
-    private var ends: [Int] = []
+@usableFromInline
+package struct NameTable: Names, RandomAccessCollection, Sendable {
+    @usableFromInline var bytes: [UInt8] = []
+    @usableFromInline var ends: [Int] = []
     /// Numbers by hash, probed linearly; at most half are taken. Empty while there are few.
-    private var slots: [Int32] = []
+    @usableFromInline var slots: [Int32] = []
     /// Those that found no free slot near their own. Clients choose the names, and may make their checksums equal.
     private var crowded: [[UInt8]: Int] = [:]
     private let expected: Int
@@ -22,26 +23,26 @@ struct NameTable: Names, RandomAccessCollection, Sendable {
     private static let free: Int32 = -1
 
     /// - Parameter expected: room is made for so many as soon as it is needed.
-    init(expecting expected: Int = 0) { self.expected = expected }
+    package init(expecting expected: Int = 0) { self.expected = expected }
 
-    init(_ names: some Sequence<ByteBuffer>) {
+    package init(_ names: some Sequence<ByteBuffer>) {
         self.init(expecting: names.underestimatedCount)
         for name in names { insert(name) }
     }
 
-    var startIndex: Int { 0 }
-    var endIndex: Int { ends.count }
-    subscript(number: Int) -> ByteBuffer { withName(number) { ByteBuffer(bytes: $0) } }
+    @inlinable package var startIndex: Int { 0 }
+    @inlinable package var endIndex: Int { ends.count }
+    @inlinable package subscript(number: Int) -> ByteBuffer { withName(number) { ByteBuffer(bytes: $0) } }
 
     /// In bytes, about.
-    var memory: Int { bytes.capacity + 8 * ends.capacity + 4 * slots.count }
+    package var memory: Int { bytes.capacity + 8 * ends.capacity + 4 * slots.count }
 
-    func number(of name: ByteBuffer) -> Int? { name.withUnsafeReadableBytes { number(of: $0) } }
-    var labelNames: [Label.Name] { ends.indices.map { withName($0) { Label.Name($0) } } }
-    func has(_ name: ByteBuffer) -> Bool { number(of: name) != nil }
+    package func number(of name: ByteBuffer) -> Int? { name.withUnsafeReadableBytes { number(of: $0) } }
+    package var labelNames: [Label.Name] { ends.indices.map { withName($0) { Label.Name($0) } } }
+    package func has(_ name: ByteBuffer) -> Bool { number(of: name) != nil }
 
-    @inline(__always)
-    func number(of name: UnsafeRawBufferPointer) -> Int? {
+    @inlinable @inline(__always)
+    package func number(of name: UnsafeRawBufferPointer) -> Int? {
         guard slots.isEmpty else {
             return number(of: name, in: slot(of: name))
         }
@@ -49,10 +50,10 @@ struct NameTable: Names, RandomAccessCollection, Sendable {
         return nil
     }
 
-    mutating func insert(_ name: ByteBuffer) { name.withUnsafeReadableBytes { _ = insert($0) } }
+    package mutating func insert(_ name: ByteBuffer) { name.withUnsafeReadableBytes { _ = insert($0) } }
 
     /// The name's number; that of a new one is how many there were.
-    mutating func insert(_ name: UnsafeRawBufferPointer) -> Int {
+    package mutating func insert(_ name: UnsafeRawBufferPointer) -> Int {
         if slots.isEmpty {
             if let known = number(of: name) { return known }
         } else {
@@ -85,7 +86,7 @@ struct NameTable: Names, RandomAccessCollection, Sendable {
     }
 
     /// Where it is, or would be; nil: among the crowded.
-    private func slot(of name: UnsafeRawBufferPointer) -> Int? {
+    @usableFromInline func slot(of name: UnsafeRawBufferPointer) -> Int? {
         // Checksums of similar names are not spread evenly (Knuth's multiplicative hashing).
         let first = Int((UInt64(crc32(name)) &* 0x9e37_79b9_7f4a_7c15) >> 32)
         for probe in first ..< first + Self.probes {
@@ -95,18 +96,18 @@ struct NameTable: Names, RandomAccessCollection, Sendable {
         return nil
     }
 
-    private func number(of name: UnsafeRawBufferPointer, in slot: Int?) -> Int? {
+    @usableFromInline func number(of name: UnsafeRawBufferPointer, in slot: Int?) -> Int? {
         guard let slot else { return crowded[Array(name)] }
         return slots[slot] == Self.free ? nil : Int(slots[slot])
     }
 
-    @inline(__always)
-    private func isNamed(_ number: Int, _ name: UnsafeRawBufferPointer) -> Bool {
+    @inlinable @inline(__always)
+    func isNamed(_ number: Int, _ name: UnsafeRawBufferPointer) -> Bool {
         withName(number) { $0.count == name.count && commonPrefix($0, name) == name.count }
     }
 
-    @inline(__always)
-    func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T {
+    @inlinable @inline(__always)
+    package func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T {
         let range = (number == 0 ? 0 : ends[number - 1]) ..< ends[number]
         return bytes.withUnsafeBytes { body(.init(rebasing: $0[range])) }
     }

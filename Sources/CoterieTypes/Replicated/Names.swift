@@ -4,19 +4,19 @@ import CoteriePrimitives
 import NIOCore
 
 /// Numbered byte strings, to be looked at where they lie.
-protocol Names {
+package protocol Names {
     func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T
 }
 
 extension Names {
     /// By their bytes; equal ones by their numbers.
-    func isOrdered(_ a: Int, before b: Int) -> Bool {
+    package func isOrdered(_ a: Int, before b: Int) -> Bool {
         let order = withName(a) { a in withName(b) { compareBytes(a, $0) } }
         return order == 0 ? a < b : order < 0
     }
 
     /// These numbers in that order. O(n log n).
-    func order(of numbers: some Collection<Int>) -> [Int] { heads(of: numbers).map(\.place) }
+    package func order(of numbers: some Collection<Int>) -> [Int] { heads(of: numbers).map(\.place) }
 
     fileprivate func heads(of numbers: some Collection<Int>) -> [ElementHead] {
         guard let first = numbers.first else { return [] }
@@ -44,12 +44,12 @@ extension Names {
 
 extension [ByteBuffer]: Names {
     @inline(__always)
-    func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T {
+    package func withName<T>(_ number: Int, _ body: (UnsafeRawBufferPointer) -> T) -> T {
         self[number].withUnsafeReadableBytes(body)
     }
 
     /// Sorted by bytes, each once.
-    func ascending() -> [ByteBuffer] {
+    package func ascending() -> [ByteBuffer] {
         if count < 2 { return self }
         var result: [ByteBuffer] = []
         result.reserveCapacity(count)
@@ -63,7 +63,7 @@ extension [ByteBuffer]: Names {
     }
 
     /// The places of all, sorted by their bytes; equal ones stay in their order.
-    func order() -> [Int] { order(of: indices) }
+    package func order() -> [Int] { order(of: indices) }
 }
 
 /// How an element begins, as a number. That nearly always tells which of two comes first, and unlike the elements such heads

@@ -11,8 +11,10 @@ public struct OperationTraits: Hashable, Sendable {
     /// Whether it replaces a value, so that it must win over every write that was acknowledged before it began. Its minter
     /// then first takes in what a majority of the owners holds, at the price of a round trip.
     public var overwrites: Bool
+    /// Whether it does the same to a key that has expired as to one that has not.
+    @usableFromInline package var ignoresExpiry = false
 
-    public init(mayRepeat: Bool, needsOwner: Bool, overwrites: Bool = false) {
+    @inlinable public init(mayRepeat: Bool, needsOwner: Bool, overwrites: Bool = false) {
         self.overwrites = overwrites
         self.mayRepeat = mayRepeat
         self.needsOwner = needsOwner
@@ -49,20 +51,6 @@ extension ReplicatedFlag {
 extension ReplicatedRegister {
     public static func traits(of value: ByteBuffer) -> OperationTraits {
         OperationTraits(mayRepeat: false, needsOwner: false, overwrites: true)
-    }
-}
-
-extension RedisUnion {
-    public static func traits(of operation: RedisOperation) -> OperationTraits {
-        OperationTraits(mayRepeat: false, needsOwner: needsOwner(operation), overwrites: overwrites(operation))
-    }
-
-    private static func overwrites(_ operation: RedisOperation) -> Bool {
-        switch operation {
-        case .assign, .append, .overwrite, .setFields, .setScores, .guarded: true
-        case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
-        default: false
-        }
     }
 }
 

@@ -92,7 +92,7 @@ extension OutageFolding {
     }
 
     /// Passes a removal on to another owner if this one is excluded.
-    static func checkExclusions(of member: MemberNumber, in object: CausalObject) throws(TypeFault) {
+    package static func checkExclusions(of member: MemberNumber, in object: CausalObject) throws(TypeFault) {
         if hasExclusion(object, where: { $0.members.contains(member) }) { throw .elsewhere(Exclusion.refusal) }
     }
 

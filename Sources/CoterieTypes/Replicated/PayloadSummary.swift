@@ -4,6 +4,11 @@ import CoterieCausality
 import CoteriePrimitives
 import NIOCore
 
+/// A type of another module that describes its own payloads.
+package protocol Summarizing: Sendable {
+    static func summary(of sibling: Sibling) -> PayloadSummary
+}
+
 /// What can be told of the payload behind one live dot.
 public struct PayloadSummary: Hashable, Sendable {
     /// In short, where the value that this dot alone would make says less than the payload: additions of counters.
@@ -11,9 +16,11 @@ public struct PayloadSummary: Hashable, Sendable {
     /// When it was written, by its minter's hybrid clock; nil of types whose payloads have no time.
     public let written: HybridTime?
 
-    /// Of a live dot of the type with this name. Bytes that the type does not understand say nothing.
-    public init(of sibling: Sibling, type name: String) {
-        switch name {
+    package init(text: String?, written: HybridTime?) { (self.text, self.written) = (text, written) }
+
+    /// Of a live dot of this type. Bytes that the type does not understand say nothing.
+    public init(of sibling: Sibling, type: AnyReplicatedType) {
+        switch type.name {
         case ReplicatedSiblings.name, LastWriterWins.name:
             text = nil
             written = Content.written(in: sibling.payload)
@@ -26,31 +33,9 @@ public struct PayloadSummary: Hashable, Sendable {
         case ReplicatedMaximum.name, ReplicatedMinimum.name:
             (text, written) = ((try? SummaryEntry<ReplicatedMaximum.Part>(sibling))?.text { "\($0.number)" }, nil)
         case DistinctCount.name: (text, written) = ((try? SummaryEntry(sibling))?.text(of: Self.text(ofSketch:)), nil)
-        case RedisUnion.name: (text, written) = (try? RedisEntry(sibling)).map(Self.tell) ?? (nil, nil)
         default:
-            text = nil
-            written = nil
-        }
-    }
-
-    private static func tell(_ entry: RedisEntry) -> (String?, HybridTime?) {
-        func place(_ cell: RedisCell) -> String { cell == .string ? "" : "\"\(String(buffer: cell.name))\": " }
-        switch entry {
-        case .assigned(let cell, let value, let time, let until, _):
-            let end = until.map { " until \($0.milliseconds)" } ?? ""
-            if cell.family == .sortedSet {
-                let bits: UInt64 = value.getInteger(at: value.readerIndex) ?? 0
-                return ("\(place(cell))\(Double(bitPattern: bits))", time)
-            }
-            return ("\(place(cell))\(value.readableBytes) bytes assigned\(end)", time)
-        case .tally(let cell, let number, _): return ("\(place(cell))\(number) added in all", nil)
-        case .member(let member, _): return ("\"\(String(buffer: member))\"", nil)
-        case .sketch(let sketch, _): return (text(ofSketch: sketch), nil)
-        case .sketchFolding(let entry): return (entry.text(of: text(ofSketch:)), nil)
-        case .taken(let parts): return ("\(parts.count) sums of one owner were removed", nil)
-        case .lifetime(let until, _, _): return (until.map { "until \($0.milliseconds)" } ?? "for ever", nil)
-        case .mark(let until, _): return ("this owner's additions expire at \(until.milliseconds)", nil)
-        case .continuation(let origin, _, _): return ("keeps the TTL of \(origin)", nil)
+            let summary = type.summarizing?.summary(of: sibling)
+            (text, written) = (summary?.text, summary?.written)
         }
     }
 
@@ -66,14 +51,14 @@ public struct PayloadSummary: Hashable, Sendable {
         }
     }
 
-    private static func text(ofSketch sketch: DistinctSketch) -> String { "about \(sketch.estimate) elements" }
+    package static func text(ofSketch sketch: DistinctSketch) -> String { "about \(sketch.estimate) elements" }
 
     private static func signed(_ amount: Int64) -> String { amount < 0 ? "\(amount)" : "+\(amount)" }
 }
 
 extension SummaryEntry {
     /// Nil of an offer, whose value says it all.
-    fileprivate func text(of describe: (Part) -> String) -> String? {
+    package func text(of describe: (Part) -> String) -> String? {
         switch self {
         case .offer: nil
         case .closing: "earlier offers about to be folded"

@@ -44,7 +44,7 @@ public struct Occasion: Hashable, Sendable {
     public var hasReadMajority: Bool
     /// The bytes that the object may have. The node sees to that afterwards: only a type that can make much of a short operation looks here.
     public var maxObjectBytes: Int
-    package var expiry = ExpiryRules()
+    @usableFromInline package var expiry = ExpiryRules()
     /// See `ReplicatedCounter.hasRoomForID`.
     package var hasRoomForID = true
 
@@ -75,7 +75,7 @@ public struct TypeChange: Hashable, Sendable {
     /// The operation was applied before, by its id: nothing is minted, what is here must be made as safe as a new write.
     public var isRepeat: Bool
 
-    public init(drops: [Dot] = [], payloads: [ByteBuffer] = [], joined: VersionVector = VersionVector()) {
+    @inlinable public init(drops: [Dot] = [], payloads: [ByteBuffer] = [], joined: VersionVector = VersionVector()) {
         self.drops = drops
         self.payloads = payloads
         self.joined = joined

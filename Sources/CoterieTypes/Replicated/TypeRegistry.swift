@@ -18,6 +18,8 @@ public final class AnyReplicatedType: Sendable {
     package let labelling: any Labelling.Type
     package let projecting: (any Projecting.Type)?
     package let outageFolding: (any OutageFolding.Type)?
+    package let removalRecording: (any RemovalRecording.Type)?
+    let summarizing: (any Summarizing.Type)?
     private let inParts: (any SettlingInParts.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
     private let applying: @Sendable (ByteBuffer, CausalObject, Occasion) throws(TypeFault) -> TypeChange
@@ -36,7 +38,25 @@ public final class AnyReplicatedType: Sendable {
 
     public convenience init<T: ReplicatedType>(_ type: T.Type) { self.init(type, keeping: ExpiryRules()) }
 
-    package init<T: ReplicatedType>(_ type: T.Type, keeping rules: ExpiryRules) {
+    /// Inlinable, so that what every update runs is specialised for a type of another module too.
+    @inlinable package convenience init<T: ReplicatedType>(_ type: T.Type, keeping rules: ExpiryRules) {
+        let what = "an operation of the type \(type.name)"
+        self.init(
+            type, what: what,
+            inspecting: { (bytes) throws(TypeFault) in T.traits(of: try T.Operation(decoding: bytes, as: what)) },
+            applying: { (bytes, object, occasion) throws(TypeFault) in
+                var occasion = occasion
+                occasion.expiry = rules
+                return try T.apply(T.Operation(decoding: bytes, as: what), to: object, occasion)
+            })
+    }
+
+    @usableFromInline
+    init<T: ReplicatedType>(
+        _ type: T.Type, what: String,
+        inspecting: @escaping @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits,
+        applying: @escaping @Sendable (ByteBuffer, CausalObject, Occasion) throws(TypeFault) -> TypeChange
+    ) {
         name = type.name
         allowsDelete = type.allowsDelete
         settles = type.settles
@@ -44,14 +64,10 @@ public final class AnyReplicatedType: Sendable {
         labelling = type
         projecting = type as? any Projecting.Type
         outageFolding = type as? any OutageFolding.Type
+        removalRecording = type as? any RemovalRecording.Type
+        summarizing = type as? any Summarizing.Type
         inParts = type as? any SettlingInParts.Type
-        let what = "an operation of the type \(type.name)"
-        inspecting = { (bytes) throws(TypeFault) in T.traits(of: try T.Operation(decoding: bytes, as: what)) }
-        applying = { (bytes, object, occasion) throws(TypeFault) in
-            var occasion = occasion
-            occasion.expiry = rules
-            return try T.apply(T.Operation(decoding: bytes, as: what), to: object, occasion)
-        }
+        (self.inspecting, self.applying) = (inspecting, applying)
         combining = { (all) throws(TypeFault) in
             let operations = try all.map { (bytes) throws(TypeFault) in try T.Operation(decoding: bytes, as: what) }
             return T.combined(operations)?.canonicalBytes()
@@ -163,13 +179,12 @@ public struct TypeRegistry: Sendable {
         }
     }
 
-    /// All types that come with Coterie.
+    /// The types that come with Coterie, except `redis`: a node adds that one to the registry that it is given.
     public static let builtIn = TypeRegistry(
         ReplicatedFields.types
             + [
                 AnyReplicatedType(ReplicatedSiblings.self), AnyReplicatedType(LastWriterWins.self),
                 AnyReplicatedType(ReplicatedMap.self), AnyReplicatedType(BoundedCounter.self),
-                AnyReplicatedType(RedisUnion.self),
             ])
 
     /// The names, ascending.
@@ -190,6 +205,7 @@ public struct TypeRegistry: Sendable {
                 "\"\(type.name)\" is no name of a type: 1 to 32 lower case letters, digits, \"-\" and \"_\" are")
         }
         guard types[type.name] == nil else { throw .refused("there is a type \"\(type.name)\" already") }
+        guard type.name != "redis" else { throw .refused("the name \"redis\" is reserved: every node has that type") }
         types[type.name] = AnyReplicatedType(type)
     }
 

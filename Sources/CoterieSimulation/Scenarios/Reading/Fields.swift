@@ -1,6 +1,7 @@
 // Reads one mapping whose names are known: each value by its kind, each error at its place.
 
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 
@@ -114,7 +115,7 @@ struct Fields {
     /// A type that comes with Coterie.
     func kind(_ name: String) throws(ScenarioError) -> TypeKind? {
         try value(name) { text throws(RejectedText) in
-            let known = TypeRegistry.builtIn.names
+            let known = TypeRegistry.standard.names
             guard known.contains(text) else {
                 throw RejectedText(
                     "is not allowed\(NearestName.suggestion(for: text, among: known)) "

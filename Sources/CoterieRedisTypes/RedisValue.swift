@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// A name and what is there under it: a field of a hash.

@@ -1,6 +1,7 @@
 // Most commands are about few of a key's fields or members. The others need neither be sent nor decoded.
 
 import CoterieCausality
+import CoterieTypes
 import NIOCore
 
 /// The names of fields or members that are wanted.

@@ -18,6 +18,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// What a key can be for Redis' clients. Of several that concurrent first writes made the first one here is shown.

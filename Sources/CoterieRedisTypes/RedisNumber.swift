@@ -2,6 +2,7 @@
 // numbers are kept in units of 10^-17, as many places as INCRBYFLOAT shows.
 
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// A decimal number whose whole part fits 64 bits, exact to 17 places behind the point.

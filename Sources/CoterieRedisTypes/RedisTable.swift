@@ -4,6 +4,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// The different fields or members of one family, numbered in no order, with what they hold.

@@ -12,6 +12,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// The type of the keys that the RESP door serves.
@@ -110,6 +111,21 @@ public enum RedisUnion: ReplicatedType {
         }
     }
 
+    public static func traits(of operation: RedisOperation) -> OperationTraits {
+        var traits = OperationTraits(
+            mayRepeat: false, needsOwner: needsOwner(operation), overwrites: overwrites(operation))
+        if case .assign(_, let lifetime, .none) = operation { traits.ignoresExpiry = lifetime != .kept }
+        return traits
+    }
+
+    private static func overwrites(_ operation: RedisOperation) -> Bool {
+        switch operation {
+        case .assign, .append, .overwrite, .setFields, .setScores, .guarded: true
+        case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
+        default: false
+        }
+    }
+
     /// Drops lifetimes of strings that are gone, and folds of sketches that are gone: they cannot come back.
     @discardableResult
     public static func settle(_ object: inout CausalObject) -> Int {
@@ -131,5 +147,21 @@ public enum RedisUnion: ReplicatedType {
             if object.context.covers(dot), !object.holds(dot) { orphans.append(sibling.dot) }
         }
         object.drop(orphans)
+    }
+}
+
+extension RedisUnion: RemovalRecording {
+    package static func isRemovalEntry(_ sibling: Sibling) -> Bool { sibling.isNote }
+}
+
+extension TypeRegistry {
+    /// The types of a node that is given no others.
+    public static let standard = builtIn.includingRedis
+
+    /// The same types and `redis`. Every node has that type, whichever registry it is given.
+    public var includingRedis: TypeRegistry { includingRedis(keeping: ExpiryRules()) }
+
+    package func includingRedis(keeping rules: ExpiryRules) -> TypeRegistry {
+        replacing(AnyReplicatedType(RedisUnion.self, keeping: rules))
     }
 }

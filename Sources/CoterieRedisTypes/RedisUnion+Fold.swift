@@ -7,6 +7,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 
 extension RedisUnion {
     public static var folds: Bool { true }

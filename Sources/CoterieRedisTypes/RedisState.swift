@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// A key, decoded: what a command asks for is looked up, and the whole is only put together where it is wanted.

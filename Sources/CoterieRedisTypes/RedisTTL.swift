@@ -15,6 +15,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 
 /// What the entries of a key say about its expiry.
 struct RedisTTL {

@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// What the only entry of a key says, where it assigns a string.

@@ -2,6 +2,7 @@
 // a read and one of these.
 
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// An operation of the type redis. Each acts on all that its owner holds.
@@ -169,14 +170,6 @@ extension RedisOperation: Canonical {
             out.writeInteger(rule.rawValue)
             operation.append(to: &out)
         }
-    }
-
-    /// Whether the encoded operation is an `assign` that has no condition and keeps no TTL, and so does the same to an expired key.
-    package static func ignoresExpiry(_ encoded: ByteBuffer) -> Bool {
-        guard case .assign(_, let lifetime, .none)? = try? RedisOperation(decoding: encoded, as: "an operation") else {
-            return false
-        }
-        return lifetime != .kept
     }
 
     public init(from reader: inout TypeReader) throws(TypeFault) {

@@ -1,6 +1,7 @@
 // A field may have several entries: concurrent assignments, a tally of each owner. To count fields is to tell which have one name.
 
 import CoterieCausality
+import CoterieTypes
 import NIOCore
 
 /// The different fields or members of one family, in no order.

@@ -5,6 +5,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// The members of a sorted set with their scores, in the order of `RedisScore.isOrdered`.

@@ -5,6 +5,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// Finds the notes among a key's entries (`RedisEntry.taken`) without decoding them.
