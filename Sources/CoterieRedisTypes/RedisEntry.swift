@@ -179,7 +179,10 @@ extension RedisEntry {
     /// The payload of a string that is assigned.
     static func string(_ value: ByteBuffer, at time: HybridTime, until: WallTime?) -> ByteBuffer {
         ByteBuffer(atMost: (until == nil ? 10 : 20) + value.readableBytes) {
-            beginString(at: time, until: until, in: &$0)
+            $0.byte(1)
+            $0.byte(until == nil ? plainKind : endingKind)
+            $0.integer(time.rawValue)
+            if let until { $0.varint(until.asEnd) }
             $0.raw(value)
         }
     }
@@ -191,15 +194,6 @@ extension RedisEntry {
             $0.byte(sketchFoldingKind)
             $0.raw(own)
         }
-    }
-
-    /// What stands before the value.
-    @inline(__always)
-    static func beginString(at time: HybridTime, until: WallTime?, in writer: inout ByteWriter) {
-        writer.byte(1)
-        writer.byte(until == nil ? plainKind : endingKind)
-        writer.integer(time.rawValue)
-        if let until { writer.varint(until.asEnd) }
     }
 
     func encoded() -> ByteBuffer {

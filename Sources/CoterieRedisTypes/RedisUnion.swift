@@ -38,10 +38,9 @@ public enum RedisUnion: ReplicatedType {
     public static func apply(
         _ operation: RedisOperation, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
-        if case .assign(let value, let lifetime, .none) = operation,
-            let change = plainAssignment(value, lifetime, object, occasion)
-        {
-            return change
+        if case .assign(let value, let lifetime, .none) = operation, var writer = SoleStringWriter(object, lifetime) {
+            writer.assign(value, lifetime, at: occasion.now)
+            return writer.change
         }
         var writer = try RedisWriter(object, operation.selection, occasion)
         try writer.perform(operation)

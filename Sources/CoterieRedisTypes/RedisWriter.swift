@@ -6,7 +6,7 @@ import CoterieTypes
 import NIOCore
 
 /// Collects what the operation drops and writes.
-struct RedisWriter {
+struct RedisWriter: Assignable {
     /// Of the key, before the operation.
     private let context: VersionVector
     private let occasion: Occasion
@@ -161,7 +161,7 @@ struct RedisWriter {
         }
     }
 
-    private mutating func takeAll() { take { _ in true } }
+    mutating func takeAll() { take { _ in true } }
 
     private mutating func take(_ names: [ByteBuffer], from family: RedisFamily) throws(TypeFault) {
         try expect(family)
@@ -191,29 +191,28 @@ struct RedisWriter {
         case .present where state.family == nil: throw .unmet(.absent, RedisUnion.Refusal.absent)
         default: break
         }
-        var until: WallTime?
-        switch lifetime {
-        case .forEver: break
-        case .until(let end): until = end
-        case .kept:
-            let ttl = RedisTTL(state)
-            until = ttl.until
-            if ttl.wasSet, let origin = ttl.string, let since = ttl.since {
-                entries.append(.continuation(origin: origin, until: until, since: since))
-            }
-        }
-        let time = nextTime(of: .string)
-        takeAll()
-        entries.append(.assigned(.string, value, at: time, until: until))
+        assign(value, lifetime, at: occasion.now)
     }
 
-    private func nextTime(of cell: RedisCell) -> HybridTime {
+    var latestAssignment: HybridTime? {
         var latest: HybridTime?
         for each in state.live {
-            guard case .assigned(cell, _, let time, _, _) = each.entry else { continue }
+            guard case .assigned(.string, _, let time, _, _) = each.entry else { continue }
             latest = max(latest ?? time, time)
         }
-        return .next(at: occasion.now, after: latest)
+        return latest
+    }
+
+    mutating func carryTTL() -> WallTime? {
+        let ttl = RedisTTL(state)
+        if ttl.wasSet, let origin = ttl.string, let since = ttl.since {
+            entries.append(.continuation(origin: origin, until: ttl.until, since: since))
+        }
+        return ttl.until
+    }
+
+    mutating func write(_ value: ByteBuffer, at time: HybridTime, until: WallTime?) {
+        entries.append(.assigned(.string, value, at: time, until: until))
     }
 
     private mutating func string() throws(TypeFault) -> ByteBuffer {

@@ -47,21 +47,29 @@ extension RedisUnion {
         value.moveReaderIndex(forwardBy: sole.start)
         return value
     }
+}
 
-    /// A string over nothing, or over such a one; nil where it takes more.
+/// Assigns to a key that is empty or one string. Such a key has no tallies to note and no marks.
+struct SoleStringWriter: Assignable {
+    let latestAssignment: HybridTime?
+    private let live: [Dot]
+    private(set) var change = TypeChange()
+
+    /// Nil of all other keys, and where a TTL is to be carried over.
     @inline(__always)
-    static func plainAssignment(
-        _ value: ByteBuffer, _ lifetime: RedisOperation.Lifetime, _ object: CausalObject, _ occasion: Occasion
-    ) -> TypeChange? {
+    init?(_ object: CausalObject, _ lifetime: RedisOperation.Lifetime) {
         let sole = SoleString(object)
-        guard sole != nil || object.siblings.isEmpty else { return nil }
-        let until: WallTime?
-        switch lifetime {
-        case .forEver: until = nil
-        case .until(let end): until = end
-        case .kept: return nil
-        }
-        let time = HybridTime.next(at: occasion.now, after: sole?.time)
-        return TypeChange(drops: object.liveDots, payloads: [RedisEntry.string(value, at: time, until: until)])
+        guard sole != nil || object.siblings.isEmpty, sole?.until == nil || lifetime != .kept else { return nil }
+        (latestAssignment, live) = (sole?.time, object.liveDots)
+    }
+
+    func carryTTL() -> WallTime? { nil }
+
+    @inline(__always)
+    mutating func takeAll() { change.drops = live }
+
+    @inline(__always)
+    mutating func write(_ value: ByteBuffer, at time: HybridTime, until: WallTime?) {
+        change.payloads = [RedisEntry.string(value, at: time, until: until)]
     }
 }

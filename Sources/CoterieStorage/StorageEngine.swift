@@ -195,11 +195,6 @@ public protocol StorageEngine: AnyObject {
     /// The same as `apply` of a batch with this one put, which is most writes: no batch has to be made.
     func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure)
 
-    /// The same of bytes where they lie.
-    func put(
-        _ value: UnsafeRawBufferPointer, note: UnsafeRawBufferPointer, _ group: Group, _ key: UnsafeRawBufferPointer)
-        throws(StorageFailure)
-
     /// Whether the disk has room for a write of about so many bytes. Only the caller knows what a put means, so it asks first;
     /// `apply` itself refuses only what `RoomNeed.freeing` does not allow. O(1) while there is room.
     func hasRoom(for bytes: Int, _ need: RoomNeed) -> Bool
@@ -245,12 +240,6 @@ public protocol StorageEngine: AnyObject {
 extension StorageEngine {
     public func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
         try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)]))
-    }
-
-    public func put(
-        _ value: UnsafeRawBufferPointer, note: UnsafeRawBufferPointer, _ group: Group, _ key: UnsafeRawBufferPointer
-    ) throws(StorageFailure) {
-        try put(ByteBuffer(copying: value), note: ByteBuffer(copying: note), group, ByteBuffer(copying: key))
     }
 
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { get(group, key) }

@@ -37,42 +37,13 @@ import Testing
                 var writer = try RedisWriter(object, .all, occasion)
                 let change = (try? writer.perform(operation)).map { writer.change }
                 #expect((try? RedisUnion.apply(operation, to: object, occasion)) == change)
-                #expect(assignedInPlace(operation, object, now).map { [$0] } ?? change?.payloads == change?.payloads)
             }
         }
-    }
-
-    private func assignedInPlace(_ operation: RedisOperation, _ object: CausalObject, _ now: WallTime) -> ByteBuffer? {
-        let bytes = operation.canonicalBytes()
-        var isPlain = false
-        let payload = ByteBuffer(atMost: bytes.readableBytes + PlainEntry.growth) { writer in
-            object.encoded().withUnsafeReadableBytes { encoded in
-                guard let own = SoleObject(encoded) else { return }
-                isPlain = bytes.withUnsafeReadableBytes {
-                    RedisUnion.assign($0, over: own.dot.map { _ in own.payload }, at: now, into: &writer)
-                }
-            }
-        }
-        return isPlain ? payload : nil
     }
 
     @Test(arguments: assignments + others + [.assign("4", .forEver, .absent)])
-    func anAssignmentIsReadInPlaceAsStrictlyAsItIsDecoded(operation: RedisOperation) {
-        let whole = Array(buffer: operation.canonicalBytes())
-        var variants = [whole, whole + [0]]
-        for place in whole.indices {
-            variants.append(Array(whole[..<place]))
-            for byte in [0, 1, 2, 0x80] as [UInt8] {
-                variants.append(whole)
-                variants[variants.count - 1][place] = byte
-            }
-        }
-        for bytes in variants {
-            var isAssignment = false
-            if case .assign(_, let lifetime, .none)? = try? RedisOperation(decoding: ByteBuffer(bytes: bytes), as: "") {
-                isAssignment = lifetime != .kept
-            }
-            #expect(bytes.withUnsafeBytes(RedisUnion.isAssignment) == isAssignment, "\(bytes)")
-        }
+    func onlyAnAssignmentThatAsksNothingOfTheKeyIgnoresExpiry(operation: RedisOperation) {
+        let expected = Self.assignments.dropLast().contains(operation)
+        #expect(RedisUnion.traits(of: operation).ignoresExpiry == expected)
     }
 }

@@ -35,7 +35,7 @@ extension LogEngine {
         if let failure { throw failure }
     }
 
-    public func put(
+    private func put(
         _ value: UnsafeRawBufferPointer, note: UnsafeRawBufferPointer, _ group: Group, _ key: UnsafeRawBufferPointer
     ) throws(StorageFailure) {
         try checkWritable()
