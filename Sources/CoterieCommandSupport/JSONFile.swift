@@ -1,6 +1,7 @@
 // JSON files that users write or edit, with errors that say where the file is wrong.
 
 import CoterieHTTP
+import CoteriePrimitives
 import CoterieServer
 import Foundation
 import NIOCore

@@ -37,7 +37,7 @@ import Testing
         (String(repeating: "[", count: 65), "has more than 64 levels"),
     ])
     func itSaysWhatIsWrong(json: String, fault: String) {
-        let thrown = #expect(throws: JSONValue.Fault.self) { try JSONValue(parsing: ByteBuffer(string: json)) }
+        let thrown = #expect(throws: JSONFault.self) { try JSONValue(parsing: ByteBuffer(string: json)) }
         #expect(thrown?.description == fault)
     }
 }

@@ -13,6 +13,7 @@
 // Every object may have a "context" beside it. A text is UTF-8; other bytes stand as {"base64": "…"}, in both directions.
 // A type that a program has added itself is the bytes that it defines: {"base64": "…"}.
 
+import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieTypes
 import NIOCore

@@ -17,10 +17,10 @@ extension History {
             number += 1
             guard line.contains(where: { $0 > 0x20 }) else { continue }
             let value: TextValue
-            do throws(TextFault) {
-                value = try JSONText.parse(Array(line))
+            do throws(JSONFault) {
+                value = try JSONParser.parse(Array(line), with: TextValueBuilder())
             } catch {
-                throw HistoryFormatError(line: number, "byte \(error.offset): \(error.text)")
+                throw HistoryFormatError(line: number, "byte \(error.offset): \(error.detail ?? error.reason)")
             }
             let fields = Fields(value: value, line: number)
             if value["format"] != nil {

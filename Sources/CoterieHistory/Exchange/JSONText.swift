@@ -1,78 +1,39 @@
-// JSON (RFC 8259), as much of it as lines of a history need: a parser of any document into `TextValue`, and a writer of
-// objects whose fields come in a fixed order.
+// JSON (RFC 8259), as much of it as lines of a history need: any document as a `TextValue`, and a writer of objects whose
+// fields come in a fixed order.
 
+import CoteriePrimitives
 import NIOCore
 
-enum JSONText {
-    /// How deep a document may nest.
-    static let maximumDepth = 32
-
-    /// Parses one document; nothing but white space may follow.
-    static func parse(_ bytes: [UInt8]) throws(TextFault) -> TextValue {
-        var cursor = TextCursor(bytes)
-        let value = try value(&cursor, depth: 0)
-        cursor.skip(while: isSpace)
-        if cursor.byte != nil { throw cursor.fault("something follows the end of the document") }
-        return value
+/// Makes a `TextValue` of JSON.
+struct TextValueBuilder: JSONBuilder {
+    func unescape(_ token: ArraySlice<UInt8>) throws(JSONFault) -> String {
+        var cursor = TextCursor(Array(token))
+        cursor.position = 1
+        do { return try cursor.string() } catch { throw JSONFault(error.text, at: token.startIndex + error.offset) }
     }
 
-    private static func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x0a || byte == 0x0d || byte == 0x09 }
-
-    private static func value(_ cursor: inout TextCursor, depth: Int) throws(TextFault) -> TextValue {
-        guard depth < maximumDepth else { throw cursor.fault("nested deeper than \(maximumDepth)") }
-        cursor.skip(while: isSpace)
-        switch cursor.byte {
-        case UInt8(ascii: "{"): return try object(&cursor, depth: depth)
-        case UInt8(ascii: "["): return try array(&cursor, depth: depth)
-        case UInt8(ascii: "\""):
-            cursor.position += 1
-            return .string(try cursor.string())
-        case nil: throw cursor.fault("the document ends where a value should be")
-        default: break
-        }
-        let start = cursor
-        let word = cursor.word { !isSpace($0) && !",]}:\"[{".utf8.contains($0) }
+    func word(_ token: ArraySlice<UInt8>) throws(JSONFault) -> TextValue {
+        let word = String(decoding: token, as: UTF8.self)
         switch word {
         case "null": return .null
         case "true": return .bool(true)
         case "false": return .bool(false)
+        case "": throw JSONFault("a value is missing", at: token.startIndex)
         default:
-            guard let first = word.utf8.first, first == UInt8(ascii: "-") || (0x30 ... 0x39).contains(first),
+            guard let first = token.first, first == UInt8(ascii: "-") || (0x30 ... 0x39).contains(first),
                 Double(word) != nil
-            else { throw start.fault("'\(word)' is no value of JSON") }
+            else { throw JSONFault("'\(word)' is no value of JSON", at: token.startIndex) }
             return TextCursor.number(word)
         }
     }
 
-    private static func array(_ cursor: inout TextCursor, depth: Int) throws(TextFault) -> TextValue {
-        cursor.position += 1
-        var elements: [TextValue] = []
-        cursor.skip(while: isSpace)
-        if cursor.take(UInt8(ascii: "]")) { return .list([]) }
-        while true {
-            elements.append(try value(&cursor, depth: depth + 1))
-            cursor.skip(while: isSpace)
-            if cursor.take(UInt8(ascii: "]")) { return .list(elements) }
-            guard cursor.take(UInt8(ascii: ",")) else { throw cursor.fault("an array goes on with , or ]") }
-        }
-    }
+    func string(_ text: String) -> TextValue { .string(text) }
+    func array(_ values: [TextValue]) -> TextValue { .list(values) }
+    var noMembers: [TextValue.Pair] { [] }
+    func object(_ members: [TextValue.Pair]) -> TextValue { .map(members) }
 
-    private static func object(_ cursor: inout TextCursor, depth: Int) throws(TextFault) -> TextValue {
-        cursor.position += 1
-        var pairs: [TextValue.Pair] = []
-        cursor.skip(while: isSpace)
-        if cursor.take(UInt8(ascii: "}")) { return .map([]) }
-        while true {
-            cursor.skip(while: isSpace)
-            guard cursor.take(UInt8(ascii: "\"")) else { throw cursor.fault("a name in quotes is missing") }
-            let name = try cursor.string()
-            cursor.skip(while: isSpace)
-            guard cursor.take(UInt8(ascii: ":")) else { throw cursor.fault("a : is missing behind \"\(name)\"") }
-            pairs.append(TextValue.Pair(key: .string(name), value: try value(&cursor, depth: depth + 1)))
-            cursor.skip(while: isSpace)
-            if cursor.take(UInt8(ascii: "}")) { return .map(pairs) }
-            guard cursor.take(UInt8(ascii: ",")) else { throw cursor.fault("an object goes on with , or }") }
-        }
+    func add(_ name: String, _ value: TextValue, to members: inout [TextValue.Pair], at offset: Int) {
+        members.append(TextValue.Pair(key: .string(name), value: value))
     }
 }
 
