@@ -156,12 +156,15 @@ let package = Package(
 
         // Shells: sockets, files, clocks.
         module("FileDisk", uses: ["Primitives", "Storage", "C_CCoterieSystem"], [nioCore]),
-        module("Transport", uses: ["Primitives", "Ring", "Wire"], [nioCore, nioPosix, logging]),
+        module("Transport", uses: ["Primitives", "Ring", "Wire", "Latency"], [nioCore, nioPosix, logging]),
         module("Gateway", uses: ["Primitives", "Types", "Ring", "Wire", "Transport"], [nioCore, logging, deque]),
         module("RiakConventions", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
         module(
             "HTTP",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "RiakConventions"],
+            uses: [
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Gateway",
+                "RiakConventions",
+            ],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"), deque,
@@ -210,7 +213,8 @@ let package = Package(
         module(
             "OperatingCommands",
             uses: [
-                "Primitives", "Types", "RedisTypes", "Ring", "FileDisk", "Transport", "HTTP", "Server", "Client",
+                "Primitives", "Types", "RedisTypes", "Ring", "Latency", "FileDisk", "Transport", "HTTP", "Server",
+                "Client",
                 "CommandSupport",
                 "DataCommands", "C_CCoterieSystem",
             ], [nioCore, http1, logging, argumentParser]),
@@ -300,7 +304,7 @@ let package = Package(
             "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Seeds"],
             [nioCore]),
         tests(
-            "Transport", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
+            "Transport", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport"],
             [nioCore, nioPosix, logging, embedded]),
         tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
         // A node in memory, for the tests of the protocols.
@@ -327,7 +331,8 @@ let package = Package(
         tests(
             "HTTP",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "RiakConventions",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Latency", "Transport",
+                "RiakConventions",
                 "HTTP", "FakeNode",
             ],
             [nioCore, nioPosix, logging, .product(name: "HTTPTypes", package: "swift-http-types")],

@@ -1,45 +1,118 @@
-// Latencies as JSON, in milliseconds, in the words that the faults of links are written in:
+// Latencies as JSON, in milliseconds, for the lab's profiles and for the faults of links: one object with one form.
 //
-//     {"constant": 20}   {"uniform": [1, 4]}   {"exponential": {"mean": 0.6}}   {"pareto": {"scale": 0.235, "shape": 10}}
-//     {"mixture": [{"weight": 9, "delay": …}, …]}   {"sum": [ …, … ]}   {"samples": [0.4, 0.7, …]}
+//     {"constant": 20}   {"constant": 20, "jitter": 5}   {"uniform": [1, 4]}   {"exponential": {"mean": 0.6}}
+//     {"pareto": {"scale": 0.235, "shape": 10}}   {"mixture": [{"weight": 9, "delay": …}, …]}   {"sum": [ …, … ]}
+//     {"samples": [0.4, 0.7, …]}
 
-extension LatencyDistribution: Codable {
-    private enum Form: String, CodingKey, CaseIterable {
-        case constant, uniform, exponential, pareto, mixture, sum, samples
+/// A JSON object, with errors that say what is allowed.
+private struct Members {
+    private struct Name: CodingKey {
+        let stringValue: String
+        var intValue: Int? { nil }
+
+        init(stringValue: String) { self.stringValue = stringValue }
+        init?(intValue: Int) { nil }
     }
-    private enum Parameter: String, CodingKey { case mean, scale, shape, weight, delay }
+
+    private let container: KeyedDecodingContainer<Name>
+
+    /// Nil if the value is no object.
+    init?(_ decoder: any Decoder) {
+        guard let container = try? decoder.container(keyedBy: Name.self) else { return nil }
+        self.container = container
+    }
+
+    /// An object that has no members but these.
+    init(_ decoder: any Decoder, of allowed: [String]) throws {
+        guard let members = Self(decoder), members.names.allSatisfy(allowed.contains) else {
+            throw decoder.refusal("is an object of \(allowed.joined(separator: " and "))")
+        }
+        self = members
+    }
+
+    var names: [String] { container.allKeys.map(\.stringValue).sorted() }
+
+    /// A missing member is read as null.
+    subscript(name: String) -> any Decoder {
+        get throws { try container.superDecoder(forKey: Name(stringValue: name)) }
+    }
+
+    func number(_ name: String) throws -> Double {
+        let key = Name(stringValue: name)
+        if let number = try? container.decode(Double.self, forKey: key) { return number }
+        throw try self[name].refusal(container.contains(key) ? "is a number" : "is missing: a number")
+    }
+
+    func list<Element: Decodable>(_ name: String) throws -> [Element] {
+        try container.decode([Element].self, forKey: Name(stringValue: name))
+    }
+
+    func pair<Element: Decodable>(_ name: String) throws -> (Element, Element) {
+        let both: [Element] = try list(name)
+        guard both.count == 2 else { throw try self[name].refusal("takes two values, not \(both.count)") }
+        return (both[0], both[1])
+    }
+}
+
+extension Decoder {
+    fileprivate func refusal(_ text: String) -> DecodingError {
+        .dataCorrupted(.init(codingPath: codingPath, debugDescription: text))
+    }
+}
+
+extension LatencyDistribution.Part: Codable {
+    private enum CodingKeys: String, CodingKey { case weight, delay }
 
     public init(from decoder: any Decoder) throws {
-        let form = try decoder.container(keyedBy: Form.self)
-        func parameters(_ key: Form) throws -> KeyedDecodingContainer<Parameter> {
-            try form.nestedContainer(keyedBy: Parameter.self, forKey: key)
+        let members = try Members(decoder, of: ["weight", "delay"])
+        self.init(try members.number("weight"), try LatencyDistribution(from: members["delay"]))
+    }
+
+    public func encode(to encoder: any Encoder) throws {
+        var members = encoder.container(keyedBy: CodingKeys.self)
+        try members.encode(weight, forKey: .weight)
+        try members.encode(latency, forKey: .delay)
+    }
+}
+
+extension LatencyDistribution: Codable {
+    private enum Form: String, CodingKey { case constant, uniform, exponential, pareto, mixture, sum, samples }
+    private enum Parameter: String, CodingKey { case mean, scale, shape }
+
+    private static let forms =
+        "constant (with jitter), uniform [from, to], exponential {mean}, pareto {scale, shape}, "
+        + "mixture [{weight, delay}, …], sum [delay, delay], and in a profile samples […]"
+
+    public init(from decoder: any Decoder) throws {
+        guard let members = Members(decoder) else {
+            let number = (try? Int(from: decoder)).map { "\($0)" } ?? (try? Double(from: decoder)).map { "\($0)" }
+            throw decoder.refusal(
+                "is an object of one form\(number.map { ", not \($0)" } ?? ""); forms are \(Self.forms)")
         }
-        func pair(_ key: Form) throws -> any UnkeyedDecodingContainer {
-            let list = try form.nestedUnkeyedContainer(forKey: key)
-            guard let count = list.count, count != 2 else { return list }
-            throw DecodingError.dataCorruptedError(in: list, debugDescription: "takes two values, not \(count)")
-        }
-        guard let key = form.allKeys.first, form.allKeys.count == 1 else {
-            let forms = Form.allCases.map(\.rawValue).joined(separator: ", ")
-            throw DecodingError.dataCorrupted(
-                .init(codingPath: decoder.codingPath, debugDescription: "a latency is an object with one of \(forms)"))
-        }
-        switch key {
-        case .constant: self = .constant(try form.decode(Double.self, forKey: key))
-        case .uniform:
-            var ends = try pair(key)
-            self = .uniform(from: try ends.decode(Double.self), to: try ends.decode(Double.self))
-        case .exponential: self = .exponential(mean: try parameters(key).decode(Double.self, forKey: .mean))
-        case .pareto:
-            let pareto = try parameters(key)
-            self = .pareto(
-                scale: try pareto.decode(Double.self, forKey: .scale),
-                shape: try pareto.decode(Double.self, forKey: .shape))
-        case .mixture: self = .mixture(try form.decode([Part].self, forKey: key))
-        case .sum:
-            var both = try pair(key)
-            self = .sum(try both.decode(Self.self), try both.decode(Self.self))
-        case .samples: self = .samples(try form.decode([Double].self, forKey: key))
+        switch members.names {
+        case ["constant"]: self = .constant(try members.number("constant"))
+        case ["constant", "jitter"]:
+            let (length, jitter) = (try members.number("constant"), try members.number("jitter"))
+            guard jitter >= 0, jitter <= length else {
+                throw try members["jitter"].refusal("is 0 to the constant, \(length), not \(jitter)")
+            }
+            self = .uniform(from: length - jitter, to: length + jitter)
+        case ["uniform"]:
+            let (from, to): (Double, Double) = try members.pair("uniform")
+            self = .uniform(from: from, to: to)
+        case ["exponential"]:
+            self = .exponential(mean: try Members(members["exponential"], of: ["mean"]).number("mean"))
+        case ["pareto"]:
+            let pareto = try Members(members["pareto"], of: ["scale", "shape"])
+            self = .pareto(scale: try pareto.number("scale"), shape: try pareto.number("shape"))
+        case ["mixture"]: self = .mixture(try members.list("mixture"))
+        case ["sum"]:
+            let (one, other): (Self, Self) = try members.pair("sum")
+            self = .sum(one, other)
+        case ["samples"]: self = .samples(try members.list("samples"))
+        case let names:
+            let found = names.isEmpty ? "nothing" : names.joined(separator: ", ")
+            throw decoder.refusal("has \(found); it has one of \(Self.forms)")
         }
     }
 

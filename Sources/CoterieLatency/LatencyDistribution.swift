@@ -17,7 +17,7 @@ public indirect enum LatencyDistribution: Hashable, Sendable {
     /// Measured latencies, each as likely.
     case samples([Double])
 
-    public struct Part: Hashable, Sendable, Codable {
+    public struct Part: Hashable, Sendable {
         /// Relative to the other parts' weights; more than 0.
         public var weight: Double
         public var latency: LatencyDistribution
@@ -25,11 +25,6 @@ public indirect enum LatencyDistribution: Hashable, Sendable {
         public init(_ weight: Double, _ latency: LatencyDistribution) {
             self.weight = weight
             self.latency = latency
-        }
-
-        private enum CodingKeys: String, CodingKey {
-            case weight
-            case latency = "delay"
         }
     }
 
@@ -39,16 +34,29 @@ public indirect enum LatencyDistribution: Hashable, Sendable {
     public static let mostAlternatives = 4_096
 
     /// The first thing that is wrong with it, and what is allowed; nil where nothing is.
-    public var problem: String? {
-        problemOfParts
+    public var problem: String? { problem(longest: Self.longest) }
+
+    /// The same under another limit for each length, in milliseconds.
+    package func problem(longest: Double) -> String? {
+        problemOfParts(longest)
             ?? (alternativeCount <= Self.mostAlternatives
                 ? nil : "sums of mixtures have up to \(Self.mostAlternatives) combinations, not \(alternativeCount)")
     }
 
-    private var problemOfParts: String? {
+    /// Whether some part of it is measured samples.
+    package var hasSamples: Bool {
+        switch self {
+        case .constant, .uniform, .exponential, .pareto: false
+        case .mixture(let parts): parts.contains { $0.latency.hasSamples }
+        case .sum(let one, let other): one.hasSamples || other.hasSamples
+        case .samples: true
+        }
+    }
+
+    private func problemOfParts(_ longest: Double) -> String? {
         func length(_ value: Double, _ name: String) -> String? {
-            value >= 0 && value <= Self.longest
-                ? nil : "\(name) is 0 to \(Int(Self.longest)) milliseconds, not \(value)"
+            value >= 0 && value <= longest
+                ? nil : "\(name) is 0 to \(Int(longest)) milliseconds, not \(value)"
         }
         switch self {
         case .constant(let value): return length(value, "constant")
@@ -63,10 +71,10 @@ public indirect enum LatencyDistribution: Hashable, Sendable {
             if parts.isEmpty { return "a mixture has at least one part" }
             for part in parts {
                 if !(part.weight > 0 && part.weight.isFinite) { return "a weight is more than 0, not \(part.weight)" }
-                if let problem = part.latency.problemOfParts { return problem }
+                if let problem = part.latency.problemOfParts(longest) { return problem }
             }
             return nil
-        case .sum(let one, let other): return one.problemOfParts ?? other.problemOfParts
+        case .sum(let one, let other): return one.problemOfParts(longest) ?? other.problemOfParts(longest)
         case .samples(let values):
             if values.isEmpty { return "samples are at least one" }
             return values.lazy.compactMap { length($0, "a sample") }.first

@@ -1,6 +1,7 @@
 // The admin door for faults of links: there where they are allowed, nowhere else, and clear about what is wrong.
 
 import CoterieFakeNode
+import CoterieLatency
 import CoteriePrimitives
 import CoterieTransport
 import HTTPTypes
@@ -45,8 +46,8 @@ import Testing
             loss: LinkLoss(perMillion: 25_000, retransmit: .milliseconds(300)))
         expected[FaultyLinkName(.to, .member("n3"))] = LinkFault(
             delay: .mixture([
-                .init(weight: 91.22, delay: .pareto(scale: 0.235, shape: 10)),
-                .init(weight: 8.78, delay: .sum(.exponential(mean: 0.602), .uniform(from: 1, to: 2))),
+                .init(91.22, .pareto(scale: 0.235, shape: 10)),
+                .init(8.78, .sum(.exponential(mean: 0.602), .uniform(from: 1, to: 2))),
             ]))
         #expect(node.state.withLock { $0.faults } == expected)
         let shown = try await node.answer(.get, "/admin/faults")
@@ -69,11 +70,12 @@ import Testing
         (#"{"rules":[{"to":"n9","cut":"stall"}]}"#, "no member \"n9\"; the ends of its links are n2, n3, n4, n5 and"),
         (#"{"rules":[{"to":"n1","cut":"stall"}]}"#, "n1 is this node itself"),
         (#"{"rules":[{"to":"n2","delay":20}]}"#, "rules[0].delay: is an object of one form, not 20"),
-        (#"{"rules":[{"to":"n2","delay":{"constant":-1}}]}"#, "constant is 0.0 to 600000.0 milliseconds, not -1.0"),
+        (#"{"rules":[{"to":"n2","delay":{"constant":-1}}]}"#, "constant is 0 to 600000 milliseconds, not -1.0"),
         (#"{"rules":[{"to":"n2","delay":{"constant":1,"jitter":2}}]}"#, "jitter: is 0 to the constant"),
         (#"{"rules":[{"to":"n2","delay":{"gauss":1}}]}"#, "has gauss; it has one of constant"),
         (#"{"rules":[{"to":"n2","delay":{"pareto":{"scale":1,"shape":0}}}]}"#, "pareto's shape is more than 0"),
         (#"{"rules":[{"to":"n2","delay":{"mixture":[{"delay":{"constant":1}}]}}]}"#, "[0].weight: is missing"),
+        (#"{"rules":[{"to":"n2","delay":{"samples":[1]}}]}"#, "links cannot be delayed by measured samples"),
         (#"{"rules":[{"to":"n2","loss":{"percent":101}}]}"#, "percent: is a number from 0 to 100, not 101"),
         (#"{"rules":[{"to":"n2","bandwidth":0}]}"#, "bandwidth: is a number from 1"),
     ])

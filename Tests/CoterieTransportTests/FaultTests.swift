@@ -1,5 +1,6 @@
 // Links that are cut and slowed on purpose, over real sockets of loopback.
 
+import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
@@ -208,39 +209,34 @@ extension TestNode {
 }
 
 @Suite struct LinkDelayTests {
-    /// The mean of many draws.
-    private func mean(_ delay: LinkDelay, seed: UInt64 = 3, draws count: Int = 200_000) -> Double {
-        var draws = SeededGenerator(seed: seed)
-        var sum = 0.0
-        for _ in 0 ..< count { sum += Double(delay.draw(&draws).nanoseconds) / 1e6 }
-        return sum / Double(count)
+    /// How long each of so many pieces takes, in milliseconds.
+    private func lengths(_ delay: LatencyDistribution, seed: UInt64, count: Int) -> [Double] {
+        let link = FaultyLink(LinkFault(delay: delay), draws: SeededGenerator(seed: seed))
+        return (0 ..< count).map { _ in
+            Double(link.arrival(of: 1, leaving: .uptimeNanoseconds(0)).uptimeNanoseconds) / 1e6
+        }
     }
 
     @Test(arguments: [
-        (LinkDelay.constant(7), 7.0), (.uniform(from: 2, to: 6), 4), (.exponential(mean: 3), 3),
+        (LatencyDistribution.constant(7), 7.0), (.uniform(from: 2, to: 6), 4), (.exponential(mean: 3), 3),
         // scale · shape / (shape − 1)
         (.pareto(scale: 2, shape: 5), 2.5),
-        (.mixture([.init(weight: 3, delay: .constant(1)), .init(weight: 1, delay: .constant(9))]), 3),
+        (.mixture([.init(3, .constant(1)), .init(1, .constant(9))]), 3),
         (.sum(.constant(75), .exponential(mean: 5)), 80),
     ])
-    func theMeanIsThatOfTheDistribution(_ delay: LinkDelay, _ expected: Double) {
-        #expect(abs(mean(delay) - expected) < expected * 0.02)
+    func theMeanIsThatOfTheDistribution(_ delay: LatencyDistribution, _ expected: Double) {
+        let mean = lengths(delay, seed: 3, count: 200_000).reduce(0, +) / 200_000
+        #expect(abs(mean - expected) < expected * 0.02)
     }
 
     @Test func equalSeedsDrawEqualLengthsAndOthersDoNot() {
-        func draws(_ seed: UInt64) -> [TimeSpan] {
-            var generator = SeededGenerator(seed: seed)
-            return (0 ..< 50).map { _ in LinkDelay.pareto(scale: 1, shape: 1.51).draw(&generator) }
-        }
+        func draws(_ seed: UInt64) -> [Double] { lengths(.pareto(scale: 1, shape: 1.51), seed: seed, count: 50) }
         #expect(draws(1) == draws(1))
         #expect(draws(1) != draws(2))
     }
 
     @Test func noDrawIsLongerThanTheLongest() {
-        var draws = SeededGenerator(seed: 1)
-        for _ in 0 ..< 10_000 {
-            let length = LinkDelay.pareto(scale: 100, shape: 0.1).draw(&draws)
-            #expect(length >= .milliseconds(99) && length <= LinkDelay.longest)
-        }
+        let drawn = lengths(.pareto(scale: 100, shape: 0.1), seed: 1, count: 10_000)
+        #expect(drawn.allSatisfy { $0 >= 99 && $0 <= LinkFault.longestDelay })
     }
 }

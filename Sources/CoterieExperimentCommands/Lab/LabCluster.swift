@@ -17,7 +17,7 @@ struct LabCluster: Sendable {
     let stage: DemoStage
     let group: MultiThreadedEventLoopGroup
     /// Of every message between nodes.
-    var delay: LinkDelay?
+    var delay: LatencyDistribution?
     var faults: LabFaults?
 
     private static let warming = TimeSpan.seconds(1)
@@ -114,27 +114,5 @@ struct LabCluster: Sendable {
     func clear() async {
         await stage.clear(keep: false)
         try? await group.shutdownGracefully()
-    }
-}
-
-extension LinkDelay {
-    /// The same latency for the faults of links; nil for measured samples, which they do not know.
-    init?(_ latency: LatencyDistribution) {
-        switch latency {
-        case .constant(let value): self = .constant(value)
-        case .uniform(let from, let to): self = .uniform(from: from, to: to)
-        case .exponential(let mean): self = .exponential(mean: mean)
-        case .pareto(let scale, let shape): self = .pareto(scale: scale, shape: shape)
-        case .samples: return nil
-        case .sum(let one, let other):
-            guard let one = LinkDelay(one), let other = LinkDelay(other) else { return nil }
-            self = .sum(one, other)
-        case .mixture(let parts):
-            let delays = parts.compactMap { part in
-                LinkDelay(part.latency).map { LinkDelay.Part(weight: part.weight, delay: $0) }
-            }
-            guard delays.count == parts.count else { return nil }
-            self = .mixture(delays)
-        }
     }
 }

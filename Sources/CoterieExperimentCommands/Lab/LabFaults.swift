@@ -4,6 +4,7 @@ import CoterieClient
 import CoterieCommandSupport
 import CoterieHistory
 import CoterieLab
+import CoterieLatency
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
@@ -64,7 +65,7 @@ struct LabFaultPlay: Sendable {
     private let clients: BlackBoxClients
 
     /// - Parameter delay: of every message between nodes, whatever else is done.
-    init(_ faults: LabFaults, on cluster: LocalCluster, delay: LinkDelay?, seed: UInt64) throws {
+    init(_ faults: LabFaults, on cluster: LocalCluster, delay: LatencyDistribution?, seed: UInt64) throws {
         let layout = try Layout(first: cluster.file.cluster)
         clients = try BlackBoxClients(
             count: 1, seeds: layout.members.map(\.peer), doors: [], clusterName: layout.clusterName)

@@ -106,7 +106,7 @@ struct LabRunCommand: AsyncParsableCommand {
         }
         let cluster = LabCluster(
             stage: stage, group: MultiThreadedEventLoopGroup(numberOfThreads: 1),
-            delay: choice.latency.flatMap { LinkDelay($0.w) }, faults: choice.faults)
+            delay: choice.latency?.w, faults: choice.faults)
         let problem = await Self.outcome(of: run, on: cluster)
         await cluster.clear()
         for line in LabRunText(results: run.results, folder: folder).lines(on: .standard) { Output.standard.line(line) }
@@ -167,8 +167,8 @@ extension LabRunCommand {
     private func profile() throws -> LatencyProfile? {
         guard latency != "none" else { return nil }
         let profile = try LatencyOptions.profile(latency)
-        guard LinkDelay(profile.w) != nil else {
-            throw CommandFailure(.usage, "--latency \(latency): links cannot be delayed by measured samples")
+        if let problem = LinkFault.problem(of: profile.w) {
+            throw CommandFailure(.usage, "--latency \(latency): \(problem)")
         }
         return profile
     }

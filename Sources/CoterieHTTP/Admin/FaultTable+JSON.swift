@@ -9,11 +9,18 @@
 //       {"to": "n3", "delay": {"constant": 20, "jitter": 5}, "loss": {"percent": 2, "retransmit": 200},
 //        "bandwidth": 125000}]}
 
+import CoterieLatency
 import CoteriePrimitives
 import CoterieRiakConventions
 import CoterieTransport
 import HTTPTypes
 import NIOCore
+
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
 
 /// What is wrong with a table of faults, where, and what is allowed.
 public struct FaultTableError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -85,7 +92,7 @@ extension FaultTable.Rule {
             }
             fault.cut = cut
         }
-        if let value = fields.members["delay"] { fault.delay = try LinkDelay(value, at: "\(place).delay") }
+        if let value = fields.members["delay"] { fault.delay = try LatencyDistribution(value, at: "\(place).delay") }
         if let value = fields.members["loss"] { fault.loss = try LinkLoss(value, at: "\(place).loss") }
         if let rate = try fields.number("bandwidth", 1 ... 1e12) { fault.bytesPerSecond = Int(rate) }
         guard !fault.isNothing else {
@@ -104,7 +111,9 @@ extension FaultTable.Rule {
             members["named"] = .string(name)
         }
         members["cut"] = fault.cut.map { .string($0.rawValue) }
-        members["delay"] = fault.delay?.json
+        members["delay"] = fault.delay.flatMap {
+            try? JSONDecoder().decode(JSONValue.self, from: JSONEncoder().encode($0))
+        }
         members["loss"] = fault.loss.map { loss in
             .object([
                 "percent": .number(Double(loss.perMillion) / 10_000),
@@ -170,5 +179,21 @@ extension JSONValue {
         case .number(let value): value
         default: nil
         }
+    }
+}
+
+extension LatencyDistribution {
+    fileprivate init(_ value: JSONValue, at place: String) throws(FaultTableError) {
+        do {
+            self = try JSONDecoder().decode(Self.self, from: JSONEncoder().encode(value))
+        } catch DecodingError.dataCorrupted(let context), DecodingError.typeMismatch(_, let context),
+            DecodingError.valueNotFound(_, let context)
+        {
+            let path = context.codingPath.map { $0.intValue.map { "[\($0)]" } ?? ".\($0.stringValue)" }
+            throw FaultTableError(place + path.joined(), context.debugDescription)
+        } catch {
+            throw FaultTableError(place, "\(error)")
+        }
+        if let problem = LinkFault.problem(of: self) { throw FaultTableError(place, problem) }
     }
 }

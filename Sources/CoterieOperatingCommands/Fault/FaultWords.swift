@@ -1,5 +1,6 @@
 // Faults in words, for people.
 
+import CoterieLatency
 import CoteriePrimitives
 import CoterieTransport
 
@@ -31,17 +32,18 @@ enum FaultWords {
         return words.joined(separator: ", ")
     }
 
-    static func text(_ delay: LinkDelay) -> String { "takes \(form(delay))" }
+    static func text(_ delay: LatencyDistribution) -> String { "takes \(form(delay))" }
 
-    private static func form(_ delay: LinkDelay) -> String {
+    private static func form(_ delay: LatencyDistribution) -> String {
         switch delay {
         case .constant(let length): "\(number(length)) ms"
         case .uniform(let from, let to): "\(number(from)) to \(number(to)) ms"
         case .exponential(let mean): "exponential, \(number(mean)) ms on average"
         case .pareto(let scale, let shape): "Pareto(\(number(scale)) ms, \(number(shape)))"
         case .mixture(let parts):
-            "one of " + parts.map { "\(number($0.weight)): \(form($0.delay))" }.joined(separator: "; ")
+            "one of " + parts.map { "\(number($0.weight)): \(form($0.latency))" }.joined(separator: "; ")
         case .sum(let one, let other): "\(form(one)) and \(form(other))"
+        case .samples(let values): "one of \(values.count) samples"
         }
     }
 

@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoterieHTTP
+import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -157,8 +158,8 @@ struct FaultDelayCommand: AsyncParsableCommand {
             throw CommandFailure(.usage, "--jitter \(jitter) ms: allowed is 0 to the delay, \(length) ms")
         }
         let delay =
-            jitter == 0 ? LinkDelay.constant(length) : .uniform(from: length - jitter, to: length + jitter)
-        if let problem = delay.problem { throw CommandFailure(.usage, problem) }
+            jitter == 0 ? LatencyDistribution.constant(length) : .uniform(from: length - jitter, to: length + jitter)
+        if let problem = LinkFault.problem(of: delay) { throw CommandFailure(.usage, problem) }
         let (faults, links) = try link.find()
         for (from, to) in links { try await faults.change(from: from, to: to) { $0.delay = delay } }
         Output.standard.line("\(link.arrow) \(FaultWords.text(delay))")

@@ -3,6 +3,7 @@
 // A link is what passes between this node and one other end in one direction. Everything is done to the bytes of TCP
 // connections, so it keeps TCP's promise: what arrives is whole and in order, or the connection ends.
 
+import CoterieLatency
 import CoteriePrimitives
 
 /// One direction between this node and another member, or its native clients.
@@ -52,13 +53,14 @@ public struct LinkFault: Hashable, Sendable {
 
     /// New connections fail under either kind, in both directions: making one takes both.
     public var cut: Cut?
-    /// Drawn anew for every piece that is handed over; a piece never overtakes the one before it.
-    public var delay: LinkDelay?
+    /// Drawn anew for every piece that is handed over; a piece never overtakes the one before it. It must have no
+    /// `problem(of:)`.
+    public var delay: LatencyDistribution?
     public var loss: LinkLoss?
     /// At least 1; shared by all connections of the link.
     public var bytesPerSecond: Int?
 
-    public init(cut: Cut? = nil, delay: LinkDelay? = nil, loss: LinkLoss? = nil, bytesPerSecond: Int? = nil) {
+    public init(cut: Cut? = nil, delay: LatencyDistribution? = nil, loss: LinkLoss? = nil, bytesPerSecond: Int? = nil) {
         self.cut = cut
         self.delay = delay
         self.loss = loss
@@ -66,6 +68,14 @@ public struct LinkFault: Hashable, Sendable {
     }
 
     public var isNothing: Bool { self == LinkFault() }
+
+    /// What a delay is cut to, in milliseconds: a heavy tail draws anything.
+    static let longestDelay = 600_000.0
+
+    /// Why a link cannot have this delay, and what is allowed; nil where it can.
+    public static func problem(of delay: LatencyDistribution) -> String? {
+        delay.hasSamples ? "links cannot be delayed by measured samples" : delay.problem(longest: longestDelay)
+    }
 }
 
 /// Loss as it shows on an ordered stream: a lost piece is sent again after a while, and all behind it waits too. Each

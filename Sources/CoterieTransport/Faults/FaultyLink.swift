@@ -1,16 +1,19 @@
 // A link with a fault, and the bytes of one connection that wait because of it.
 
+import CoterieLatency
 import CoteriePrimitives
 import NIOCore
 
 /// What all connections of one link share: the fault, its draws, and the wire where bandwidth is scarce.
 final class FaultyLink {
     let fault: LinkFault
+    private let delays: LatencySampler?
     private var draws: SeededGenerator
     private var wireIsBusyUntil = NIODeadline.uptimeNanoseconds(0)
 
     init(_ fault: LinkFault, draws: SeededGenerator) {
         self.fault = fault
+        delays = fault.delay.map(LatencySampler.init)
         self.draws = draws
     }
 
@@ -24,7 +27,7 @@ final class FaultyLink {
             wireIsBusyUntil = max(now, wireIsBusyUntil) + .nanoseconds(transfer)
             time = wireIsBusyUntil
         }
-        if let delay = fault.delay { time = time + delay.draw(&draws).timeAmount }
+        if let delays { time = time + .nanoseconds(Int64(min(delays.draw(&draws), LinkFault.longestDelay) * 1e6)) }
         if let loss = fault.loss { time = time + loss.draw(&draws).timeAmount }
         return time
     }

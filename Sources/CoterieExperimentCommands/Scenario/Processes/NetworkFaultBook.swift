@@ -2,6 +2,7 @@
 // halted gets its table when it is there again.
 
 import CoterieCommandSupport
+import CoterieLatency
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
