@@ -100,7 +100,7 @@ package final class Replica: NodePart {
 
     private func receive(_ fetch: Fetch, from member: MemberNumber, lateness: TimeSpan, _ effects: inout Effects) {
         counters.fetches += 1
-        if let timeLeft = fetch.timeLeft, timeLeft <= lateness, !omits(.shedding) {
+        if fetch.timeLeft <= lateness, !omits(.shedding) {
             // Nothing is read for it, but it is answered: a silent node would be suspected.
             counters.expired += 1
             reader.answer(fetch, .refused(.overloaded), member, &effects)

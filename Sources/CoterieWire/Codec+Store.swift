@@ -158,8 +158,10 @@ extension Fetch {
             if let digest { $0.present(6, fixed64: digest) }
         }
         if !floor.isEmpty { out.writeOptional(7, floor) }
-        if hints { out.write(atMost: 20) { $0.field(8, varint: 1) } }
-        if let timeLeft { out.writePresent(9, zigzag: timeLeft.nanoseconds) }
+        out.write(atMost: 40) {
+            $0.field(8, varint: hints ? 1 : 0)
+            $0.field(9, zigzag: timeLeft.nanoseconds)
+        }
         if let abridgement {
             out.write(atMost: abridgement.mostBytes) {
                 abridgement.encode(into: &$0, fields: (projection: 10, seen: 11))
@@ -177,7 +179,7 @@ extension Fetch {
         var digest: UInt64?
         var floor = VersionVector()
         var hints = false
-        var timeLeft: TimeSpan?
+        var timeLeft = TimeSpan.zero
         var abridgement: Abridgement?
         var allowance: UInt32?
         while try reader.next() {

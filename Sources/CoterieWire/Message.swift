@@ -282,8 +282,8 @@ public struct Fetch: Hashable, Sendable {
     /// The receiver is a fallback: what it keeps for owners is asked for, all hints of the key merged.
     public var hints: Bool
 
-    /// How much patience is left with the request that it is for; nil where its sender does not say.
-    public var timeLeft: TimeSpan?
+    /// How long until the request that it is for times out.
+    public var timeLeft: TimeSpan
 
     /// Of a large object only this is needed.
     public var abridgement: Abridgement?
@@ -293,7 +293,7 @@ public struct Fetch: Hashable, Sendable {
 
     public init(
         exchange: UInt64, epoch: Epoch, group: Group, key: ObjectKey, digest: UInt64?,
-        floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan? = nil,
+        floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan,
         abridgement: Abridgement? = nil
     ) {
         self.exchange = exchange
@@ -406,9 +406,9 @@ public struct Gossip: Hashable, Sendable {
     public var epoch: Epoch
     public var content: ByteBuffer
     /// The sender's clock, uncorrected.
-    public var wall: WallTime?
+    public var wall: WallTime
 
-    public init(epoch: Epoch, content: ByteBuffer, wall: WallTime? = nil) {
+    public init(epoch: Epoch, content: ByteBuffer, wall: WallTime) {
         self.epoch = epoch
         self.content = content
         self.wall = wall

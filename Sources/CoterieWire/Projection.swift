@@ -6,8 +6,6 @@ import NIOCore
 /// The names of the entries that an answer is wanted for. It may bring more, or the whole.
 public struct Projection: Hashable, Sendable {
     package let names: [ByteBuffer]
-    /// Whether the asker does without notes of removals that are about nothing shown. One of an older version would merge such parts wrongly.
-    package let isSparse: Bool
     /// Whether the values of the entries are left out (`RequestOptions.head`).
     package var omitsValues = false
 
@@ -16,11 +14,11 @@ public struct Projection: Hashable, Sendable {
     private static let mostNameBytes = 4 << 10
 
     /// Nil where they are too many, or too long together.
-    package init?(onto names: [ByteBuffer], isSparse: Bool = true) {
+    package init?(onto names: [ByteBuffer]) {
         guard names.count <= Self.mostNames, names.reduce(0, { $0 + $1.readableBytes }) <= Self.mostNameBytes else {
             return nil
         }
-        (self.names, self.isSparse) = (names, isSparse)
+        self.names = names
     }
 }
 
@@ -30,23 +28,20 @@ extension Projection {
 
     func encode(into out: inout ByteWriter) {
         for name in names { out.present(1, bytes: name) }
-        out.field(2, varint: isSparse ? 1 : 0)
         out.field(3, varint: omitsValues ? 1 : 0)
     }
 
     init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         var names: [ByteBuffer] = []
-        var isSparse = false
         var omitsValues = false
         while names.count <= Self.mostNames, try reader.next() {
             switch reader.field {
             case 1: names.append(try reader.slice())
-            case 2: isSparse = try reader.bool()
             case 3: omitsValues = try reader.bool()
             default: try reader.skip()
             }
         }
-        guard let projection = Self(onto: names, isSparse: isSparse) else { throw .valueOutOfRange(field: 1) }
+        guard let projection = Self(onto: names) else { throw .valueOutOfRange(field: 1) }
         self = projection
         self.omitsValues = omitsValues
     }

@@ -67,7 +67,9 @@ import Testing
         let older = bench.view.layout
         let newer = try older.changing(bucketTypes: older.bucketTypes + [BucketType(name: "new", n: 3, kind: .lww)])
         let fetch = Message.fetch(
-            Fetch(exchange: 1, epoch: newer.epoch, group: bench.group("k"), key: key("k"), digest: nil))
+            Fetch(
+                exchange: 1, epoch: newer.epoch, group: bench.group("k"), key: key("k"), digest: nil,
+                timeLeft: .seconds(1)))
         var isAdmitted = true
         bench.run { isAdmitted = bench.control.admit(fetch, from: peer, $0, &$1) }
         #expect(!isAdmitted && bench.takeEffects().messages(to: peer).map(\.kind) == [.layoutRequest])

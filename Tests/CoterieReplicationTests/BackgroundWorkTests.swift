@@ -230,7 +230,7 @@ import Testing
             return true
         }
         let group = cluster.layout.group(for: key("k"), n: 3)
-        for (exchange, timeLeft) in [(UInt64(1), TimeSpan.milliseconds(1_500)), (2, .seconds(10)), (3, nil)] {
+        for (exchange, timeLeft) in [(UInt64(1), TimeSpan.milliseconds(1_500)), (2, .seconds(10))] {
             let fetch = Fetch(
                 exchange: exchange, epoch: cluster.layout.epoch, group: group, key: key("k"), digest: nil,
                 timeLeft: timeLeft)
@@ -238,11 +238,9 @@ import Testing
         }
         cluster.settle()
         #expect((statuses[1] == .refused(.overloaded)) == omitted.isEmpty)
-        for exchange in [UInt64(2), 3] {
-            guard case .object = statuses[exchange] else {
-                Issue.record("\(exchange): \(String(describing: statuses[exchange]))")
-                continue
-            }
+        guard case .object = statuses[2] else {
+            Issue.record("the fetch that had time was answered \(String(describing: statuses[2]))")
+            return
         }
         #expect(cluster[2].machine.counters.expired == (omitted.isEmpty ? 1 : 0))
     }

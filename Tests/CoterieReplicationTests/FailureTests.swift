@@ -350,7 +350,7 @@ import Testing
             return true
         }
         let group = cluster.layout.group(for: key("k"), n: 3)
-        let fetch = Fetch(exchange: 9, epoch: Epoch(0), group: group, key: key("k"), digest: nil)
+        let fetch = Fetch(exchange: 9, epoch: Epoch(0), group: group, key: key("k"), digest: nil, timeLeft: .seconds(1))
         cluster.feed(.peer(.fetch(fetch), from: MemberNumber(2)), to: MemberNumber(1))
         #expect(sent.contains { if case .layoutReply = $0 { true } else { false } })
         let isRefused = sent.contains { message in

@@ -125,7 +125,8 @@ import Testing
         let cluster = try TestCluster()
         let asked = sent(cluster, by: one) {
             let content = ByteBuffer(bytes: [1, 5])  // Gossip without news.
-            cluster.feed(.peer(.gossip(Gossip(epoch: Epoch(9), content: content)), from: two), to: one)
+            cluster.feed(
+                .peer(.gossip(Gossip(epoch: Epoch(9), content: content, wall: cluster.now.wall)), from: two), to: one)
         }
         #expect(asked.contains { $0.0 == .layoutRequest(LayoutRequest(epoch: Epoch(1))) && $0.1 == two })
     }
@@ -133,7 +134,9 @@ import Testing
     @Test func gossipThatCannotBeReadIsNamed() throws {
         let cluster = try TestCluster()
         cluster.feed(
-            .peer(.gossip(Gossip(epoch: Epoch(1), content: ByteBuffer(bytes: [9, 1]))), from: two), to: one)
+            .peer(
+                .gossip(Gossip(epoch: Epoch(1), content: ByteBuffer(bytes: [9, 1]), wall: cluster.now.wall)), from: two),
+            to: one)
         let notes = cluster[1].notes.compactMap {
             if case .malformedGossip(let member, let text) = $0 { (member, text) } else { nil }
         }

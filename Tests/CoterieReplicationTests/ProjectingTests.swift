@@ -105,12 +105,6 @@ import Testing
         #expect(try hash.read(999, at: node, r: .all) == "2")
     }
 
-    @Test func anOlderVersionIsSentTheWhole() throws {
-        let hash = try LargeHash()
-        let request = get("k", type: "redis") { $0.projection = Projection(onto: [], isSparse: false) }
-        #expect(hash.cluster.call(hash.strangers[0], request).object?.siblings.count == 300)
-    }
-
     @Test func norForTheAnswerToAWrite() throws {
         let hash = try LargeHash()
         var request = update("k", RedisUnion.self, hash.renew(7), bucketType: "redis")

@@ -13,6 +13,6 @@ import Testing
         var reader = ProtobufReader(ByteBuffer(atMost: 8 << 10) { for name in names { $0.present(1, bytes: name) } })
         let read = try? Projection(decoding: &reader)
         #expect(read?.names == (isAllowed ? names : nil))
-        #expect(read == Projection(onto: names, isSparse: false))
+        #expect(read == Projection(onto: names))
     }
 }

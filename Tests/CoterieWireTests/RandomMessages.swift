@@ -203,7 +203,7 @@ struct RandomMessages {
         case .gossip:
             return .gossip(
                 Gossip(
-                    epoch: epoch(), content: bytes(), wall: flag() ? WallTime(milliseconds: Int64(number() >> 1)) : nil)
+                    epoch: epoch(), content: bytes(), wall: WallTime(milliseconds: Int64(number() >> 1)))
             )
         case .properties:
             return .properties(
@@ -349,6 +349,6 @@ struct RandomMessages {
         Fetch(
             exchange: number(), epoch: epoch(), group: group(), key: key(), digest: maybe { $0.number() },
             floor: vector(), hints: flag(),
-            timeLeft: maybe { TimeSpan(nanoseconds: Int64(bitPattern: $0.number())) }, abridgement: abridgement())
+            timeLeft: span(), abridgement: abridgement())
     }
 }

@@ -40,7 +40,10 @@ enum Samples {
     }
 
     static var fetchBatch: FetchBatch {
-        FetchBatch(fetches: [0, nil].map { Fetch(exchange: 300, epoch: Epoch(4), group: group, key: key, digest: $0) })
+        FetchBatch(
+            fetches: [0, nil].map {
+                Fetch(exchange: 300, epoch: Epoch(4), group: group, key: key, digest: $0, timeLeft: .zero)
+            })
     }
 
     private static func fetchReply(_ status: FetchReply.Status, others: [UInt64] = [], hasLosses: Bool = false)
@@ -196,12 +199,10 @@ enum Samples {
     private static var replicas: [(String, Message)] {
         let e = Epoch(4)
         let write = Store.Event(dot: Dot(minter, 7), previous: 3)
-        func projecting(isSparse: Bool) -> Fetch {
-            let projection = Projection(onto: [ByteBuffer(string: "a"), ByteBuffer()], isSparse: isSparse)
-            return Fetch(
-                exchange: 300, epoch: e, group: group, key: key, digest: nil,
-                abridgement: projection.map { .projection($0) })
-        }
+        let projection = Projection(onto: [ByteBuffer(string: "a"), ByteBuffer()])
+        let projecting = Fetch(
+            exchange: 300, epoch: e, group: group, key: key, digest: nil, timeLeft: .zero,
+            abridgement: projection.map { .projection($0) })
         return [
             (
                 "store",
@@ -240,7 +241,11 @@ enum Samples {
             ),
             ("store-batch", .storeBatch(storeBatch)),
             ("store-lacks-base", .storeReply(StoreReply(exchange: 9, epoch: e, status: .lacksBase))),
-            ("fetch-hints", .fetch(Fetch(exchange: 300, epoch: e, group: group, key: key, digest: nil, hints: true))),
+            (
+                "fetch-hints",
+                .fetch(
+                    Fetch(exchange: 300, epoch: e, group: group, key: key, digest: nil, hints: true, timeLeft: .zero))
+            ),
             ("stored", .storeReply(StoreReply(exchange: 9, epoch: e, status: .stored(durable: false)))),
             ("stored-durable", .storeReply(StoreReply(exchange: 9, epoch: e, status: .stored(durable: true)))),
             (
@@ -248,20 +253,23 @@ enum Samples {
                 .storeReply(StoreReply(exchange: 9, epoch: e, status: .stored(durable: true), others: [8, 300]))
             ),
             ("store-refused", .storeReply(StoreReply(exchange: 9, epoch: e, status: .refused(.diskFull)))),
-            ("fetch", .fetch(Fetch(exchange: 300, epoch: e, group: group, key: key, digest: nil))),
+            ("fetch", .fetch(Fetch(exchange: 300, epoch: e, group: group, key: key, digest: nil, timeLeft: .zero))),
             (
                 "fetch-patience",
                 .fetch(
                     Fetch(
                         exchange: 300, epoch: e, group: group, key: key, digest: nil, timeLeft: .milliseconds(1_500)))
             ),
-            ("fetch-digest", .fetch(Fetch(exchange: 300, epoch: e, group: group, key: key, digest: 0))),
+            (
+                "fetch-digest",
+                .fetch(Fetch(exchange: 300, epoch: e, group: group, key: key, digest: 0, timeLeft: .zero))
+            ),
             (
                 "fetch-floor",
                 .fetch(
                     Fetch(
                         exchange: 300, epoch: e, group: group, key: key, digest: nil,
-                        floor: VersionVector([Dot(minter, 7)])))
+                        floor: VersionVector([Dot(minter, 7)]), timeLeft: .zero))
             ),
             (
                 "fetch-absent-floor",
@@ -275,7 +283,7 @@ enum Samples {
                 "fetch-having-seen",
                 .fetch(
                     Fetch(
-                        exchange: 300, epoch: e, group: group, key: key, digest: 7,
+                        exchange: 300, epoch: e, group: group, key: key, digest: 7, timeLeft: .zero,
                         abridgement: .delta(beyond: object.context)))
             ),
             (
@@ -284,8 +292,7 @@ enum Samples {
                     FetchReply(exchange: 300, epoch: e, status: .delta(object.delta(beyond: object.context, digest: 7)))
                 )
             ),
-            ("fetch-projecting", .fetch(projecting(isSparse: false))),
-            ("fetch-sparse", .fetch(projecting(isSparse: true))),
+            ("fetch-projecting", .fetch(projecting)),
             (
                 "fetch-projection",
                 .fetchReply(FetchReply(exchange: 300, epoch: e, status: .projection(object.encoded())))
@@ -475,7 +482,11 @@ enum Samples {
             ("layout-reply-round", .layoutReply(LayoutReply(layout: ByteBuffer(bytes: [1]), round: 300))),
             ("heartbeat", .heartbeat(Heartbeat(sequence: 128, isReply: false, epoch: Epoch(4)))),
             ("heartbeat-reply", .heartbeat(Heartbeat(sequence: 128, isReply: true, epoch: Epoch(4)))),
-            ("gossip", .gossip(Gossip(epoch: Epoch(4), content: ByteBuffer(bytes: [1, 1, 5])))),
+            (
+                "gossip",
+                .gossip(
+                    Gossip(epoch: Epoch(4), content: ByteBuffer(bytes: [1, 1, 5]), wall: WallTime(milliseconds: 0)))
+            ),
             (
                 "gossip-time",
                 .gossip(

@@ -91,8 +91,8 @@ final class FailureDetector: NodePart {
     // MARK: Gossip
 
     func receive(_ gossip: Gossip, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
-        if let wall = gossip.wall, view.peers[member] != nil {
-            view.clocks.hear(wall, from: member, at: now.monotonic)
+        if view.peers[member] != nil {
+            view.clocks.hear(gossip.wall, from: member, at: now.monotonic)
             if let news = view.clocks.news(at: now.monotonic) { effects.append(.note(news)) }
         }
         guard gossip.content.readableBytes > 0 else { return }

@@ -536,21 +536,13 @@ package nonisolated struct ProtoGossip: Sendable {
   package mutating func clearContent() {self._content = nil}
 
   /// the sender's clock
-  package var wallMilliseconds: Int64 {
-    get {_wallMilliseconds ?? 0}
-    set {_wallMilliseconds = newValue}
-  }
-  /// Returns true if `wallMilliseconds` has been explicitly set.
-  package var hasWallMilliseconds: Bool {self._wallMilliseconds != nil}
-  /// Clears the value of `wallMilliseconds`. Subsequent reads from it will return its default value.
-  package mutating func clearWallMilliseconds() {self._wallMilliseconds = nil}
+  package var wallMilliseconds: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _content: Data? = nil
-  fileprivate var _wallMilliseconds: Int64? = nil
 }
 
 /// Kind 36. Asks an owner of a group for its objects, in key order.
@@ -1987,7 +1979,7 @@ nonisolated extension ProtoGossip: SwiftProtobuf.Message, SwiftProtobuf._Message
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self._content) }()
-      case 3: try { try decoder.decodeSingularSInt64Field(value: &self._wallMilliseconds) }()
+      case 3: try { try decoder.decodeSingularSInt64Field(value: &self.wallMilliseconds) }()
       default: break
       }
     }
@@ -2004,16 +1996,16 @@ nonisolated extension ProtoGossip: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._content {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
     } }()
-    try { if let v = self._wallMilliseconds {
-      try visitor.visitSingularSInt64Field(value: v, fieldNumber: 3)
-    } }()
+    if self.wallMilliseconds != 0 {
+      try visitor.visitSingularSInt64Field(value: self.wallMilliseconds, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoGossip, rhs: ProtoGossip) -> Bool {
     if lhs.epoch != rhs.epoch {return false}
     if lhs._content != rhs._content {return false}
-    if lhs._wallMilliseconds != rhs._wallMilliseconds {return false}
+    if lhs.wallMilliseconds != rhs.wallMilliseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -129,7 +129,7 @@ package final class LocalStore: NodePart {
 
     /// The part of an object that a request has asked for; nil if the whole is to be sent.
     package func project(_ object: CausalObject, of key: ObjectKey, _ projection: Projection?) -> CausalObject? {
-        guard let projection, projection.isSparse,
+        guard let projection,
             isLarge(object) || projection.omitsValues && object.payloadBytes >= settings.largeObjectBytes
         else { return nil }
         return view.rule(of: key).project(object, projection)

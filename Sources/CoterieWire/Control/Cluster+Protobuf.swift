@@ -31,13 +31,13 @@ extension LayoutReply: ProtobufConvertible {
 extension Gossip: ProtobufConvertible {
     package init(proto: ProtoGossip) throws(ProtobufError) {
         try require(proto.hasContent, field: 2)
-        let wall = proto.hasWallMilliseconds ? WallTime(milliseconds: proto.wallMilliseconds) : nil
+        let wall = WallTime(milliseconds: proto.wallMilliseconds)
         self.init(epoch: Epoch(proto.epoch), content: ByteBuffer(proto: proto.content), wall: wall)
     }
 
     package func fill(_ proto: inout ProtoGossip) {
         (proto.epoch, proto.content) = (epoch.rawValue, content.proto)
-        if let wall { proto.wallMilliseconds = wall.milliseconds }
+        proto.wallMilliseconds = wall.milliseconds
     }
 }
 

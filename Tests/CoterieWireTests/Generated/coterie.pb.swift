@@ -646,9 +646,6 @@ nonisolated struct ProtoProjection: Sendable {
   /// at most 128, of 4 KiB together
   var names: [Data] = []
 
-  /// notes of removals that are about nothing shown may be left out
-  var sparse: Bool = false
-
   /// stored values are left out, or replaced by their length
   var omitsValues: Bool = false
 
@@ -1270,15 +1267,8 @@ nonisolated struct ProtoFetch: Sendable {
   /// a fallback is asked for what it keeps for owners
   var hints: Bool = false
 
-  /// nanoseconds of patience with the request that it is for
-  var timeLeft: Int64 {
-    get {_timeLeft ?? 0}
-    set {_timeLeft = newValue}
-  }
-  /// Returns true if `timeLeft` has been explicitly set.
-  var hasTimeLeft: Bool {self._timeLeft != nil}
-  /// Clears the value of `timeLeft`. Subsequent reads from it will return its default value.
-  mutating func clearTimeLeft() {self._timeLeft = nil}
+  /// nanoseconds until the request that it is for times out
+  var timeLeft: Int64 = 0
 
   var projection: ProtoProjection {
     get {_projection ?? ProtoProjection()}
@@ -1316,7 +1306,6 @@ nonisolated struct ProtoFetch: Sendable {
   fileprivate var _key: Data? = nil
   fileprivate var _digest: UInt64? = nil
   fileprivate var _floor: Data? = nil
-  fileprivate var _timeLeft: Int64? = nil
   fileprivate var _projection: ProtoProjection? = nil
   fileprivate var _seen: Data? = nil
   fileprivate var _allowance: UInt32? = nil
@@ -2726,7 +2715,7 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoProjection: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Projection"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}sparse\0\u{3}omits_values\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{4}\u{2}omits_values\0\u{c}\u{2}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2735,7 +2724,6 @@ nonisolated extension ProtoProjection: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedBytesField(value: &self.names) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.sparse) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.omitsValues) }()
       default: break
       }
@@ -2746,9 +2734,6 @@ nonisolated extension ProtoProjection: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.names.isEmpty {
       try visitor.visitRepeatedBytesField(value: self.names, fieldNumber: 1)
     }
-    if self.sparse != false {
-      try visitor.visitSingularBoolField(value: self.sparse, fieldNumber: 2)
-    }
     if self.omitsValues != false {
       try visitor.visitSingularBoolField(value: self.omitsValues, fieldNumber: 3)
     }
@@ -2757,7 +2742,6 @@ nonisolated extension ProtoProjection: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
   static func ==(lhs: ProtoProjection, rhs: ProtoProjection) -> Bool {
     if lhs.names != rhs.names {return false}
-    if lhs.sparse != rhs.sparse {return false}
     if lhs.omitsValues != rhs.omitsValues {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -3493,7 +3477,7 @@ nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 6: try { try decoder.decodeSingularFixed64Field(value: &self._digest) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self._floor) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.hints) }()
-      case 9: try { try decoder.decodeSingularSInt64Field(value: &self._timeLeft) }()
+      case 9: try { try decoder.decodeSingularSInt64Field(value: &self.timeLeft) }()
       case 10: try { try decoder.decodeSingularMessageField(value: &self._projection) }()
       case 11: try { try decoder.decodeSingularBytesField(value: &self._seen) }()
       case 15: try { try decoder.decodeSingularUInt32Field(value: &self._allowance) }()
@@ -3531,9 +3515,9 @@ nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.hints != false {
       try visitor.visitSingularBoolField(value: self.hints, fieldNumber: 8)
     }
-    try { if let v = self._timeLeft {
-      try visitor.visitSingularSInt64Field(value: v, fieldNumber: 9)
-    } }()
+    if self.timeLeft != 0 {
+      try visitor.visitSingularSInt64Field(value: self.timeLeft, fieldNumber: 9)
+    }
     try { if let v = self._projection {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
     } }()
@@ -3555,7 +3539,7 @@ nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs._digest != rhs._digest {return false}
     if lhs._floor != rhs._floor {return false}
     if lhs.hints != rhs.hints {return false}
-    if lhs._timeLeft != rhs._timeLeft {return false}
+    if lhs.timeLeft != rhs.timeLeft {return false}
     if lhs._projection != rhs._projection {return false}
     if lhs._seen != rhs._seen {return false}
     if lhs._allowance != rhs._allowance {return false}
