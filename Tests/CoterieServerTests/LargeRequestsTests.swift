@@ -33,7 +33,7 @@ import Testing
         let key = ObjectKey(type: "default", bucket: "b", key: "k")
         for token in tokens {
             let request = DeferredRequest(
-                origin: .door(ReplyToken(rawValue: token)),
+                origin: .listener(ReplyToken(rawValue: token)),
                 request: ClientRequest(key: key, operation: operation, options: options), bytes: mebibytes << 20,
                 timeLeft: .seconds(2))
             large.add(request, of: flow, at: now)
@@ -43,7 +43,7 @@ import Testing
     private func admitted() -> [(token: UInt64, waited: TimeSpan)] {
         var all: [(UInt64, TimeSpan)] = []
         while let decision = large.next(at: now) {
-            if case .admit(let request, let waited) = decision, case .door(let token) = request.origin {
+            if case .admit(let request, let waited) = decision, case .listener(let token) = request.origin {
                 all.append((token.rawValue, waited))
             }
         }
@@ -55,7 +55,7 @@ import Testing
         receipt.duration = duration ?? .zero
         let failure = Failure(duration == nil ? .preconditionFailed : .timeout, "")
         let reply = ClientReply(result: .failed(failure), receipt: receipt)
-        #expect(large.finish(.door(ReplyToken(rawValue: token)), with: reply, at: now))
+        #expect(large.finish(.listener(ReplyToken(rawValue: token)), with: reply, at: now))
     }
 
     @Test func clientsTakeTurnsAndNoneHasAllTheRoom() {
