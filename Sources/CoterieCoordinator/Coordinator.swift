@@ -5,6 +5,8 @@
 //   - A read, and a write that has no dot yet, begin anew. A read that only waits to repair ends.
 //   - A write that has its dot is sent to all who have a part in its key now.
 //   - A forwarded write goes on at its owner. A fallback's write goes on as it was: its hint finds its way.
+//   - An update that has demanded something of another owner waits for the answer first. That owner would refuse a second demand
+//     for what it has just given away.
 
 import CoterieControl
 import CoterieNodeBase
@@ -183,7 +185,7 @@ package final class Coordinator: NodePart {
             guard let coordination = requests.forwards[response.id].flatMap({ requests[$0] }) else { return }
             switch coordination.phase {
             case .demanding(let demanding) where demanding.owner == member:
-                ownerWrites.demandEnded(coordination, demanding, response.reply.result, now, &effects)
+                demandEnded(coordination, demanding, response.reply.result, now, &effects)
             case .forwarded(let forwarding) where forwarding.owner == member:
                 if forwarder.receive(response.reply, coordination, forwarding, now, &effects) {
                     restart(coordination, now, &effects)
@@ -212,7 +214,7 @@ package final class Coordinator: NodePart {
             guard let coordination = requests.forwards[request.id].flatMap({ requests[$0] }) else { return }
             switch coordination.phase {
             case .demanding(let demanding) where demanding.owner == member:
-                ownerWrites.demandEnded(coordination, demanding, nil, now, &effects)
+                demandEnded(coordination, demanding, nil, now, &effects)
             case .forwarded(let forwarding) where forwarding.owner == member:
                 forwarder.unsent(coordination, forwarding, now, &effects)
             default: break
@@ -231,7 +233,7 @@ package final class Coordinator: NodePart {
         case .forwarded(let forwarding) where forwarding.owner == member:
             forwarder.ownerDisconnected(coordination, forwarding, now)
         case .demanding(let demanding) where demanding.owner == member:
-            ownerWrites.demandEnded(coordination, demanding, nil, now, &effects)
+            demandEnded(coordination, demanding, nil, now, &effects)
         case .ranking: ranker.answered(coordination.id, by: member, nil)
         default: break
         }
@@ -305,12 +307,26 @@ package final class Coordinator: NodePart {
         case .reading(let machine, let purpose) where machine.isDecided || !purpose.needsQuorum:
             reads.abandon(coordination, purpose)
         case .demanding(let demanding):
-            requests.forwards[demanding.id] = nil
-            restart(coordination, now, &effects)
+            let isAwaited =
+                view.owners(of: coordination.plan.group).contains(demanding.owner)
+                && view.isResponsive(demanding.owner, now)
+            if !isAwaited { demandEnded(coordination, demanding, nil, now, &effects) }
         // A queue knows its requests by their ids, so a queued request follows when its turn has come.
         case .reading, .loading, .arrived, .parked, .ranking, .queued:
             if !coordination.turn.isWaiting { restart(coordination, now, &effects) }
         }
+    }
+
+    /// An update whose demand has outlasted its layout begins anew.
+    private func demandEnded(
+        _ coordination: Coordination, _ demanding: Demanding, _ result: ClientResult?, _ now: Now,
+        _ effects: inout Effects
+    ) {
+        guard coordination.plan.epoch != layout.epoch else {
+            return ownerWrites.demandEnded(coordination, demanding, result, now, &effects)
+        }
+        requests.forwards[demanding.id] = nil
+        restart(coordination, now, &effects)
     }
 
     /// Begins anew a request of which nothing was applied.

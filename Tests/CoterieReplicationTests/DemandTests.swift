@@ -143,7 +143,12 @@ import Testing
         let owners = cluster.layout.slots(of: group.partition).map { Int($0.rawValue) }
         let successor = try #require((1 ... 4).first { !owners.contains($0) })
         #expect(cluster.call(owners[0], stock(.add(5))).isStored)
-        cluster.swallow { message, _, to in if case .request = message { to == owners[0] } else { false } }
+        var demand: Message?
+        cluster.swallow { message, _, to in
+            guard case .request = message, to == owners[0] else { return false }
+            demand = message
+            return true
+        }
         let token = cluster.ask(owners[1], take)
         cluster.settle()
         #expect(cluster.reply(token) == nil)
@@ -152,6 +157,8 @@ import Testing
         let move = SlotMove(partition: group.partition, slot: 2, to: MemberNumber(UInt32(successor)))
         cluster.decide(try cluster.layout.beginning([move], members: cluster.layout.members), at: owners[1])
         cluster.settle()
+        #expect(cluster[owners[1]].machine.counters.demands == 1, "the first demand may still be granted")
+        cluster.deliver(try #require(demand), from: owners[1], to: owners[0])
         #expect(cluster.reply(token)?.isStored == true)
         #expect(cluster[successor].engine.get(group, take.key.bytes) != .absent)
     }
