@@ -47,7 +47,7 @@ import Testing
         world.begin()
         #expect(world.run { !world.newest.moves.isEmpty })
         for node in world.nodes.prefix(3) {
-            node.machine?.loseVotes(node.clock.now(at: world.now), &node.effects)
+            node.machine?.control.handle(.votesLost, node.clock.now(at: world.now), &node.effects)
         }
         while world.step() {}
         #expect(world.isEqual && world.newest.moves.isEmpty)
@@ -105,7 +105,7 @@ import Testing
             let group = world.place(of: 0)!.group
             var phantom = PartitionClock()
             _ = phantom.add(Dot(ReplicaID(member: m(9), incarnation: Incarnation(nonce: 1)), 1))
-            world.nodes[0].machine?.knowledge.update(group) { $0.adopt(phantom) }
+            world.nodes[0].machine?.replica.store.clocks.update(group) { $0.adopt(phantom) }
         }
         #expect(report.outcome == .liveness(.restless))
         #expect("\(report.verdict)".contains("the clocks of "))
