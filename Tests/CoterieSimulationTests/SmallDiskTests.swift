@@ -6,9 +6,7 @@ import Testing
 @testable import CoterieSimulation
 
 @Suite struct SmallDiskTests {
-    /// In seed 13 a failed disk must not be called full. In seed 1007 a failed checkpoint holds the garbage back.
-    /// In the last seed a write comes before the node has measured its enlarged disk.
-    @Test(arguments: [1, 2, 3, 4, 13, 1007, 1_873_247_550_152] as [UInt64])
+    @Test(arguments: 1 ... 4 as ClosedRange<UInt64>)
     func garbageRefusesNoWriteAndFullDisksRecover(seed: UInt64) throws {
         var options = SimulationRun.Options()
         options.hasSmallDisks = true

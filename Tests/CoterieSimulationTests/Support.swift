@@ -49,9 +49,3 @@ func expectOK(_ report: RunReport) {
 func expectOKUnlessRefillIsAwaited(_ report: RunReport) {
     if report.outcome != .waitingForRefill { expectOK(report) }
 }
-
-/// The same of a seed whose plan is changed, as by `--with`.
-func expectOK(seed: UInt64, _ options: SimulationRun.Options, with changes: String) throws {
-    let plan = RunPlan(seed: seed, options: options).changed(by: try PlanChanges(parsing: changes))
-    expectOK(try SimulationRun(plan: plan, options: options).run())
-}
