@@ -7,10 +7,10 @@ import CoterieStorage
 import CoterieTypes
 
 /// The layout, the peers, the round and the time, as control publishes them.
-package final class ClusterView {
-    package let node: NodeContext
+@usableFromInline package final class ClusterView {
+    @usableFromInline package let node: NodeContext
 
-    package internal(set) var layout: Layout {
+    @usableFromInline package internal(set) var layout: Layout {
         didSet {
             rules = Self.rules(of: layout, node.types)
             spansZones = layout.spansZones

@@ -1,4 +1,4 @@
-// Short names for what every machine reads.
+// Short names for what every machine reads. Other modules inline them only because all that they name is `@usableFromInline`.
 
 import CoterieCausality
 import CoterieNodeBase
@@ -8,7 +8,7 @@ import CoterieStorage
 import CoterieWire
 
 /// A machine of a node, or a part of one.
-package protocol NodePart: AnyObject {
+@usableFromInline package protocol NodePart: AnyObject {
     var view: ClusterView { get }
 }
 

@@ -1,7 +1,7 @@
 // Machines never call upwards or sideways. A machine reports what has happened as an event, and the node routes the event.
 
 /// The events of one machine that the node has yet to route.
-package final class EventQueue<Event> {
+@usableFromInline package final class EventQueue<Event> {
     @usableFromInline var events: [Event] = []
 
     @inlinable package init() {}

@@ -3,18 +3,18 @@
 import CoteriePrimitives
 
 /// A dictionary of few members. Its order is that of the members' numbers.
-package struct MemberTable<Value> {
+@usableFromInline package struct MemberTable<Value> {
     /// Ascending.
-    package private(set) var keys: [MemberNumber] = []
-    package private(set) var values: [Value] = []
+    @usableFromInline package internal(set) var keys: [MemberNumber] = []
+    @usableFromInline package internal(set) var values: [Value] = []
 
     package init() {}
 
-    package var count: Int { keys.count }
-    package var isEmpty: Bool { keys.isEmpty }
+    @inlinable package var count: Int { keys.count }
+    @inlinable package var isEmpty: Bool { keys.isEmpty }
 
     /// O(log members); to insert and to remove, O(members).
-    package subscript(member: MemberNumber) -> Value? {
+    @inlinable package subscript(member: MemberNumber) -> Value? {
         @inline(__always) get {
             let (place, isThere) = find(member)
             return isThere ? values[place] : nil
@@ -34,8 +34,8 @@ package struct MemberTable<Value> {
         }
     }
 
-    @inline(__always)
-    private func find(_ member: MemberNumber) -> (place: Int, isThere: Bool) {
+    @inlinable @inline(__always)
+    func find(_ member: MemberNumber) -> (place: Int, isThere: Bool) {
         // Counting has no branch to mispredict.
         let place =
             keys.count <= 8

@@ -5,15 +5,15 @@ import CoterieTypes
 import CoterieWire
 
 /// A node's identity, its configuration, its metrics and its source of correlation ids.
-package final class NodeContext {
-    package let me: MemberNumber
+@usableFromInline package final class NodeContext {
+    @usableFromInline package let me: MemberNumber
     /// Random, and new at each start: it names this incarnation.
     package let nonce: UInt64
-    package let settings: ReplicationSettings
-    package let limits: Limits
+    @usableFromInline package let settings: ReplicationSettings
+    @usableFromInline package let limits: Limits
     package let types: TypeRegistry
     /// Written by all machines, and read only for the status.
-    package var counters = Counters()
+    @usableFromInline package var counters = Counters()
     private var lastCorrelationID: UInt64
 
     package init(me: MemberNumber, nonce: UInt64, settings: ReplicationSettings, limits: Limits, types: TypeRegistry) {

@@ -76,10 +76,10 @@ public struct SlotTable<Value> {
         }
     }
 
-    package func contains(_ id: UInt64) -> Bool { index(of: id).map { slots[$0].value != nil } ?? false }
+    @inlinable package func contains(_ id: UInt64) -> Bool { index(of: id).map { slots[$0].value != nil } ?? false }
 
     /// Looks at an entry in place.
-    package subscript(id: UInt64) -> Value? { index(of: id).flatMap { slots[$0].value } }
+    @inlinable package subscript(id: UInt64) -> Value? { index(of: id).flatMap { slots[$0].value } }
 
     @inlinable package func index(of id: UInt64) -> Int? {
         let index = Int(id & UInt64(Self.indexMask)) - 1
