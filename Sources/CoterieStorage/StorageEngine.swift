@@ -157,6 +157,9 @@ public protocol StorageEngine: AnyObject {
     /// Reads one key. Never blocks.
     func get(_ group: Group, _ key: ByteBuffer) -> ReadResult
 
+    /// About how many bytes a read of the key would load, for a caller that has to make room first; 0 if the key is absent.
+    func size(_ group: Group, _ key: ByteBuffer) -> Int
+
     /// As `get` from the disk, also where the engine has the record in memory: for whoever looks for rot.
     func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult
 
@@ -240,6 +243,10 @@ public protocol StorageEngine: AnyObject {
 extension StorageEngine {
     public func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
         try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)]))
+    }
+
+    public func size(_ group: Group, _ key: ByteBuffer) -> Int {
+        if case .found(let value) = get(group, key) { value.readableBytes } else { 0 }
     }
 
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { get(group, key) }

@@ -5,7 +5,7 @@ import CoteriePrimitives
 import CoterieStorage
 import NIOCore
 
-package final class ToyEngine: StorageEngine, RecordSizes {
+package final class ToyEngine: StorageEngine {
     /// Whether the next incarnation finds that records were lost, and cannot tell which.
     package var isDoubtful = false
     private struct Place: Hashable {

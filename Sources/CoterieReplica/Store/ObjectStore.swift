@@ -22,8 +22,6 @@ import NIOCore
 /// An engine whose large objects are kept as a base and patches. Used from one event loop; not thread-safe.
 final class ObjectStore {
     let engine: any StorageEngine
-    /// The engine, if it can report record sizes.
-    private let sizes: (any RecordSizes)?
     /// Objects of several values with at least so many bytes are large.
     private let largeBytes: Int
     private var known: KnownObjects
@@ -33,7 +31,6 @@ final class ObjectStore {
 
     init(_ engine: any StorageEngine, largeBytes: Int, knownBytes: Int) {
         self.engine = engine
-        sizes = engine as? any RecordSizes
         self.largeBytes = largeBytes
         known = KnownObjects(limit: knownBytes)
     }
@@ -81,7 +78,7 @@ final class ObjectStore {
 
     /// About how many bytes a request for the key loads or moves. A part of an object that is in memory counts as one entry of average size.
     func cost(_ group: Group, _ key: ByteBuffer, isWhole: Bool) -> Int {
-        guard !known.isEmpty, let found = known[group, key] else { return sizes?.size(group, key) ?? 0 }
+        guard !known.isEmpty, let found = known[group, key] else { return engine.size(group, key) }
         return (found.baseBytes + found.patchBytes) / (isWhole ? 1 : max(1, found.object.siblings.count))
     }
 
@@ -255,6 +252,8 @@ extension ObjectStore: StorageEngine {
         guard let known = known[group, key] else { return read(group, key, numbers) { engine.get($0, $1) } }
         return read(group, key, numbers, unless: known) ?? .found(known.object.encoded())
     }
+
+    func size(_ group: Group, _ key: ByteBuffer) -> Int { cost(group, key, isWhole: true) }
 
     func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult {
         let numbers = patchNumbers(group, key)

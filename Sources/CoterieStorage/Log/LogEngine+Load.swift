@@ -42,6 +42,13 @@ extension LogEngine {
         return read(group, key, passesMemory: false)
     }
 
+    /// Looks where `get` does, so that `prefetch` serves both.
+    public func size(_ group: Group, _ key: ByteBuffer) -> Int {
+        key.withUnsafeReadableBytes { key in
+            queue.recent.length(of: key, in: group) ?? index.find(group, key).map { Int($0.length) } ?? 0
+        }
+    }
+
     public func reread(_ group: Group, _ key: ByteBuffer) -> ReadResult { read(group, key, passesMemory: true) }
 
     private func read(_ group: Group, _ key: ByteBuffer, passesMemory: Bool) -> ReadResult {

@@ -129,6 +129,12 @@ struct RecentRecords: ~Copyable {
         copy(of: key, in: group) { record, raw in raw.part(record.start, record.head.length) }
     }
 
+    /// The length of the key's record; nil if it is not found here. O(the key's bytes).
+    @inline(__always)
+    func length(of key: UnsafeRawBufferPointer, in group: Group) -> Int? {
+        ring.withVeryUnsafeBytes { find(key, in: group, $0)?.head.length }
+    }
+
     /// Whether `value` is likely to find something: the record itself is not looked at. O(the key's bytes).
     func mayHave(_ key: ByteBuffer, in group: Group) -> Bool {
         !table.isEmpty && key.withUnsafeReadableBytes { start(of: Self.hash(group, $0)) != nil }
@@ -140,7 +146,7 @@ struct RecentRecords: ~Copyable {
     ) -> ByteBuffer? {
         key.withUnsafeReadableBytes { key in
             ring.withVeryUnsafeBytes { raw in
-                guard let record = find(key, in: group, raw) else { return nil }
+                guard let record = find(key, in: group, raw), record.bodyIsIntact(in: raw) else { return nil }
                 let part = part(record, raw)
                 return copies.next(atMost: part.count) { $0.raw(part) }
             }
@@ -152,7 +158,7 @@ struct RecentRecords: ~Copyable {
     private func find(_ key: UnsafeRawBufferPointer, in group: Group, _ raw: UnsafeRawBufferPointer) -> ParsedRecord? {
         guard !table.isEmpty, let start = start(of: Self.hash(group, key)) else { return nil }
         let record = ParsedRecord(head: RecordHead(.put, in: raw, at: start), start: start)
-        return record.isOf(key, in: group, raw) && record.bodyIsIntact(in: raw) ? record : nil
+        return record.isOf(key, in: group, raw) ? record : nil
     }
 
     /// Of the places of the table that tell where a key's record is.
