@@ -1,5 +1,5 @@
-// The deadlines of requests in progress, as a binary heap. Most requests finish long before their deadline. Their entries are dropped
-// lazily, or all at once when they are the majority.
+// The deadlines of requests in progress, as a binary heap: deadlines come nearly in order, so an insertion is O(1), unlike in a min-max
+// heap. Most requests finish long before their deadline. Their entries are dropped lazily, or all at once when they are the majority.
 
 import CoteriePrimitives
 

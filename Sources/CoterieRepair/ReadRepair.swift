@@ -89,7 +89,7 @@ final class ReadRepair: RepairPart {
             return context.whenDurable(.change(token))
         }
         guard service == .serving else {
-            return refuse(token, Failure(.notInSync, "this node is being refilled"), &effects)
+            return refuse(token, Failure(.notInSync, "this node is being rebuilt"), &effects)
         }
         events.append(.readAllOwners(group, key, .writeOff(token)))
     }

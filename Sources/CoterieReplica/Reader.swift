@@ -182,7 +182,7 @@ package final class Reader: NodePart {
         if !view.owns(group) {
             reply(.failed(Failure(.notOwner, "this node owns no slot of the key")), to: token, &effects)
         } else if state.service != .serving {
-            reply(.failed(Failure(.notInSync, "the replica is not in sync: it is refilled")), to: token, &effects)
+            reply(.failed(Failure(.notInSync, "the replica is not in sync: it is being rebuilt")), to: token, &effects)
         } else {
             inspected(store.get(group, key.bytes), group, key, for: token, &effects)
         }

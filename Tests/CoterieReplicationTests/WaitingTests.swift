@@ -111,7 +111,7 @@ import Testing
         cluster.onSend = nil
         cluster.pass(.seconds(5))
         let refill = cluster.status(2).waiting.first { $0.member == number(3) }
-        #expect(refill?.what.hasSuffix("parts of a refill") == true)
+        #expect(refill?.what.hasSuffix("parts of a rebuild") == true)
         #expect(refill?.why == "it answered not_in_sync", "\(cluster.status(2).waiting)")
         #expect(try #require(refill).span >= .seconds(4))
     }

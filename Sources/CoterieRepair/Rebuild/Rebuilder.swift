@@ -330,7 +330,7 @@ final class Rebuilder: RepairPart {
             let why =
                 view.obstacle(source) ?? here ?? rebuild.refusals[source].map { "it answered \($0)" }
                 ?? "they are being fetched"
-            return Waiting("\(parts) parts of a refill", why: why, since: since, at: now, member: source)
+            return Waiting("\(parts) parts of a rebuild", why: why, since: since, at: now, member: source)
         }
     }
 }
