@@ -77,7 +77,7 @@ package struct RedisRanking {
 
     /// By names first, which is quicker than to compare those of equal scores: the second sort is stable.
     private mutating func sort() {
-        let byName = members.order(of: scores.indices.filter { !scores[$0].isNaN })
+        let byName = members.ascending(scores.indices.filter { !scores[$0].isNaN })
         order = byName.map { (score: scores[$0], member: Int32($0)) }.sorted { $0.score < $1.score }.map(\.member)
     }
 

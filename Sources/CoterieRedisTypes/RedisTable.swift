@@ -76,7 +76,7 @@ package struct RedisTable: Sendable {
 
     /// These numbers by their names; nil: all. O(n log n).
     package func ascending(_ numbers: [Int]? = nil) -> [Int] {
-        numbers.map { names.order(of: $0) } ?? names.order(of: names.indices)
+        names.ascending(numbers)
     }
 
     /// The bytes must not outlive the call. It returns nothing: other modules could not specialise a generic one.

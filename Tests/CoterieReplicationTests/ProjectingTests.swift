@@ -23,6 +23,14 @@ import Testing
         #expect(hash.replicas.map(\.siblings.count) == [300, 300, 300])
     }
 
+    @Test func equalOwnersOnlyConfirm() throws {
+        let hash = try LargeHash()
+        func confirmations() -> [Int] { hash.owners.map { Int(hash.cluster[$0].machine.counters.digestHits) } }
+        let before = confirmations()
+        #expect(try hash.read(7, at: hash.owners[0], r: .all) == "old")
+        #expect(zip(confirmations(), before).map { $0 - $1 } == [0, 1, 1])
+    }
+
     @Test func norFromTheDisk() throws {
         let hash = try LargeHash(knownBytes: 0)
         for owner in hash.owners { hash.cluster[owner].engine.readsAreSlow = true }

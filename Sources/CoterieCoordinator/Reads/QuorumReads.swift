@@ -1,8 +1,8 @@
 // The one read path. The own replica answers first. The other owners get its digest, and an equal replica only confirms it. The
 // client is answered at the quorum, and late answers still count for the repair.
 //
-// A request that names entries of a large object is sent only those (a *projection*). A read of a whole large object says what it has
-// seen, and is sent a *delta*. A node that is no owner builds on what it has read last. What must hold:
+// If a request names entries of a large object, a replica that differs sends only those (a *projection*). A read of a whole large object
+// says what it has seen, and is sent a *delta*. A node that is no owner builds on what it has read last. What must hold:
 //   - **A projection is never stored.** If projections cannot tell the answer, or show a stale replica, the read begins anew with
 //     whole objects, as Cassandra's does after a digest mismatch.
 //   - **The last read counts for no quorum**, and is part of an answer only if the quorum has seen all of it.
@@ -122,9 +122,10 @@ final class QuorumReads: NodePart {
     private func ownAnswered(_ answer: ReplicaAnswer, _ machine: ReadMachine, _ coordination: Coordination) {
         var (answer, digest) = (answer, nil as UInt64?)
         if case .object(let object) = answer {
-            if let part = replica.store.project(object, of: coordination.key, machine.projection) {
-                answer = .projection(part)
-            } else {
+            let part = replica.store.project(object, of: coordination.key, machine.projection)
+            if let part { answer = .projection(part) }
+            // A read without values must not hash one large value at every owner.
+            if part == nil || replica.store.isLarge(object) {
                 digest = replica.store.digest(ofAnyState: object, coordination.plan.group, coordination.key)
             }
         }
@@ -173,6 +174,7 @@ final class QuorumReads: NodePart {
     func receive(_ reply: FetchReply, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         // These reads begin anew under the newer layout, which has been asked for.
         if reply.epoch > layout.epoch, reply.status == .refused(.wrongEpoch) { return }
+        let answer = ReplicaAnswer(reply.status)
         for place in 0 ... reply.others.count {
             guard let coordination = requests[place == 0 ? reply.exchange : reply.others[place - 1]],
                 case .reading(let machine, _) = coordination.phase
@@ -182,7 +184,6 @@ final class QuorumReads: NodePart {
             {
                 continue
             }
-            let answer = ReplicaAnswer(reply.status)
             if !reply.hasLosses, answer.isOfAStore, machine.owners.contains(member) { machine.hasIntactOwner = true }
             answered(coordination, by: member, answer, round: reply.round, handled: reply.handled, now, &effects)
         }

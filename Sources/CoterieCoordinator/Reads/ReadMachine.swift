@@ -63,7 +63,7 @@ final class ReadMachine {
     private(set) var mergedDigest: UInt64 = 0
     private(set) var responders: [Responder] = []
     /// The digest that replicas answer `same` to.
-    var ownDigest: UInt64? { if case .holds(let digest) = ownStanding { digest } else { nil } }
+    private(set) var ownDigest: UInt64?
     /// What the answer `same` means. If the coordinator has no object to compare, that answer is the peer's fault.
     private var ownStanding = Standing.failed
     /// The projection that replicas may send instead of the whole object (`QuorumReads`).
@@ -120,6 +120,7 @@ final class ReadMachine {
     /// Starts from the last read's result. A coordinator that is no owner calls this before it asks anybody.
     func build(on last: LastReads.State) {
         (merged, mergedDigest, ownStanding) = (last.object, last.digest, .holds(last.digest))
+        ownDigest = last.digest
         (buildsOnLastRead, unconfirmed) = (true, Array(last.object.context.lastDots))
     }
 
@@ -182,6 +183,7 @@ final class ReadMachine {
     }
 
     /// Takes the local replica's answer, before the other owners are asked.
+    /// - Parameter digest: of the whole object, also beside a projection.
     @discardableResult
     func own(
         _ answer: ReplicaAnswer, digest: UInt64? = nil, round: UInt64, handled: VersionVector, of member: MemberNumber,
@@ -189,8 +191,8 @@ final class ReadMachine {
     ) -> Verdict {
         let verdict = add(answer, digest: digest, round: round, handled: handled, from: member, rule: rule)
         switch owners.firstIndex(of: member).map({ standings[$0] }) {
-        case .holds(let digest): ownStanding = .holds(digest)
-        case .projects: ownStanding = .projects
+        case .holds(let digest): (ownStanding, ownDigest) = (.holds(digest), digest)
+        case .projects: (ownStanding, ownDigest) = (.projects, digest)
         default: break
         }
         return verdict

@@ -16,7 +16,7 @@ extension Names {
     }
 
     /// These numbers in that order. O(n log n).
-    package func order(of numbers: some Collection<Int>) -> [Int] { heads(of: numbers).map(\.place) }
+    func order(of numbers: some Collection<Int>) -> [Int] { heads(of: numbers).map(\.place) }
 
     fileprivate func heads(of numbers: some Collection<Int>) -> [ElementHead] {
         guard let first = numbers.first else { return [] }
@@ -40,6 +40,11 @@ extension Names {
         }
         return heads
     }
+}
+
+extension NameTable {
+    /// These numbers, or all, in the order of their names. It is not generic, so that other modules get specialised code.
+    package func ascending(_ numbers: [Int]?) -> [Int] { numbers.map { order(of: $0) } ?? order(of: indices) }
 }
 
 extension [ByteBuffer]: Names {
