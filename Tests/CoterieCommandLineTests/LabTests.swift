@@ -32,7 +32,7 @@ import Testing
         try scratch.write(#"{"w": {"constant": 5}, "a": {"exponential": {}}}"#, to: "mine.json")
         let refused = try await lab("model --latency mine.json", in: scratch)
         #expect(refused.status == 65)
-        #expect(refused.errors.contains(#"mine.json: a.exponential: "mean" is missing"#))
+        #expect(refused.errors.contains("mine.json: a.exponential.mean: is missing"))
     }
 
     @Test func adviceSaysWhatIsMissed() async throws {
