@@ -9,7 +9,7 @@ import Testing
 
     @Test(arguments: [
         Regression(
-            985_890_671_780, [.gracefulStop, .layoutFinalised],
+            985_890_671_833, [.gracefulStop, .layoutFinalised],
             with: "operations=1 doors=130 kinds=stop mix=put types=default usual=limits,client,process,quorums",
             "seven voters with slow disks refused each other's ballots for minutes")
     ])
@@ -17,15 +17,15 @@ import Testing
 
     @Test(arguments: [
         Regression(
-            220, handover + [.markerReclaimed], "the tombstone scan stuck in a partition that was being removed"),
+            232, handover + [.markerReclaimed], "the tombstone scan stuck in a partition that was being removed"),
         Regression(2_505_176_240_251, handover, "a restarted takeover was removed as a leftover of the first attempt"),
         Regression(
             2_505_176_240_096, handover + [.markerReclaimed], "a key's only owner waited for its former owner for ever"),
         Regression(2_505_176_241_117, [.quarantined, .layoutFinalised], "a regained vote was not made durable"),
         Regression(2_505_176_240_737, handover + [.corruptRecord], "a key without any record held up a handover"),
-        Regression(700_003_117, handover + [.corruptRecord], "a key without any record held up a handover"),
+        Regression(700_003_119, handover + [.corruptRecord], "a key without any record held up a handover"),
         Regression(
-            700_002_307, handover + [.forwarded, .replayed], "a repeat of an applied write was refused for its layout"),
+            700_002_310, handover + [.forwarded, .replayed], "a repeat of an applied write was refused for its layout"),
         Regression(700_002_195, handover, "a member that had been heard once was told nothing more"),
         Regression(900_004_405, handover + [.corruptRecord], "a write to a lost key held up a handover"),
         Regression(900_004_523, handover, "a process ended before its restart of a takeover was durable"),
@@ -48,27 +48,27 @@ import Testing
     }
 
     @Test(arguments: [
-        Regression(6_000_897, [.ioError, .listed], "a record that was unreadable twice was replaced by a stale copy"),
+        Regression(6_000_900, [.ioError, .listed], "a record that was unreadable twice was replaced by a stale copy"),
         Regression(
             754_073_451_142, [.listed, .unsent], "a listing waited for ever for a page that a slow link had dropped"),
         Regression(
             1_470_923_183_134, handover + [.corruptRecord], "a read was answered below its floor after a loss had moved"
         ),
         Regression(
-            1_470_923_188_473, handover + [.updateElsewhere],
+            1_470_923_188_474, handover + [.updateElsewhere],
             "a bounded counter's update went to an older layout's owners"),
         Regression(
-            42_764_018_320, [.corruptRecord, .hintDelivered],
+            42_764_018_357, [.corruptRecord, .hintDelivered],
             "a restored replica's clock claimed a write that it had lost"),
         Regression(
-            675_484_119_063, [.corruptRecord], "an owner answered from memory, and never found its record rotten"),
+            675_484_119_069, [.corruptRecord], "an owner answered from memory, and never found its record rotten"),
         Regression(
             675_484_116_388, [.quarantined, .layoutFinalised],
             "a member that lost its store twice was never counted again"),
         Regression(7_904_192, handover, "a refused write went on with the quorum of the older layout"),
         Regression(
             1_251_529_630_541, [.layoutFinalised], "repeated ballots were written faster than a slow disk took them"),
-        Regression(778_004_649, [.corruptRecord], "a restart forgot a lost record, and a session's read went back"),
+        Regression(778_004_651, [.corruptRecord], "a restart forgot a lost record, and a session's read went back"),
     ])
     func bucketsAreListed(_ regression: Regression) throws {
         try regression.check { ($0.changesLayouts, $0.createsTypes, $0.limitsMemory) = (true, false, false) }
@@ -80,9 +80,9 @@ import Testing
         Regression(987_008_868, handover, "a successor emptied a partition that it had reported complete"),
         Regression(996_000_700, [.hintKept, .corruptRecord], "a hint that rot had brought back held up the rounds"),
         Regression(890_004_613, handover + [.corruptRecord], with: "operations=150", "a lost key moved with its slot"),
-        Regression(890_005_959, handover + [.corruptRecord], with: "operations=150", "a lost key moved with its slot"),
+        Regression(890_005_962, handover + [.corruptRecord], with: "operations=150", "a lost key moved with its slot"),
         Regression(
-            988_012_500, handover + [.writtenOff],
+            988_012_706, handover + [.writtenOff],
             with: "nodes=5 partitions=2 operations=150 kinds=powerLoss,partition,fullDisk,failingReads,rot",
             "a loss that had come with a slot was not written off"),
         Regression(
@@ -102,16 +102,18 @@ import Testing
 
     @Test(arguments: [
         Regression(
-            2_251_572_990_335, [.hintKept, .memberDestroyed], "the last member kept its hints for lost members for ever"
+            2_251_572_990_389, [.hintKept, .memberDestroyed], "the last member kept its hints for lost members for ever"
         ),
-        Regression(770_000_645, [.majorityLost], "a voter whose clock was set back was never counted"),
+        Regression(770_000_687, [.majorityLost], "a voter whose clock was set back was never counted"),
         Regression(
             951_009_088, handover, with: "operations=150", "a move was finalised although its successor had begun anew"),
         Regression(961_008_403, [.majorityLost, .memberJoined], with: three, "one survivor did not know the other"),
-        Regression(961_012_990, [.majorityLost, .memberJoined], with: three, "one survivor did not know the other"),
-        Regression(961_020_879, [.majorityLost, .memberJoined], with: three, "one survivor did not know the other"),
+        Regression(961_013_029, [.majorityLost, .memberJoined], with: three, "one survivor did not know the other"),
         Regression(
-            962_029_696, [.memberDestroyed], with: "replicas=1 operations=100",
+            2_920, [.memberDestroyed, .slotTakenOver], with: "operations=150",
+            "a former owner died before it learnt of its handover"),
+        Regression(
+            962_029_696, [.memberLeft], with: "replicas=1 operations=100",
             "the simulator's operator did not replace a lost member that came back"),
     ])
     func membersChange(_ regression: Regression) throws {
@@ -119,9 +121,8 @@ import Testing
     }
 
     @Test(arguments: [
-        Regression(2_838, [.memberDestroyed, .slotTakenOver], "a former owner died before it learnt of its handover"),
         Regression(3_552, [.memberLeft, .peerSuspected], "gossip was repeated after the cluster had shrunk"),
-        Regression(7_467, [.memberLeft, .peerDead], "a member that had left was suspected for ever"),
+        Regression(7_468, [.memberLeft, .peerDead], "a member that had left was suspected for ever"),
     ])
     func membersChangeUnderInvariants(_ regression: Regression) throws {
         try regression.check {
@@ -137,11 +138,10 @@ import Testing
         Regression(
             2_061_020_840_915, [.memberLeft, .quarantined], "the only member that knew of a leave lost its disk"),
         Regression(5_550_001_408, [.gracefulStop], "a node answered an operator after it had stopped"),
-        Regression(5_550_001_919, [.memberJoined, .majorityLost], "a new member without a vote was waited for"),
+        Regression(5_550_001_945, [.memberJoined, .majorityLost], "a new member without a vote was waited for"),
         Regression(2_615_483_190_985, [.diskFull, .majorityLost], "a forced layout undid a newer one"),
         Regression(17_593, [.refilled, .layoutFinalised], "a rebuild waited for a read that had been dropped"),
-        Regression(4_691, [.majorityLost, .quarantined], "survivors lost their regained votes with a forced layout"),
-        Regression(1_235, [.majorityLost, .quarantined], "survivors lost their regained votes with a forced layout"),
+        Regression(4_728, [.majorityLost, .quarantined], "survivors lost their regained votes with a forced layout"),
     ])
     func manyAreLostAtOnce(_ regression: Regression) throws {
         try regression.check { ($0.changesLayouts, $0.changesMembers, $0.limitsMemory) = (true, true, false) }
