@@ -7,7 +7,12 @@ import CoterieRing
 
 extension PlantedBug {
     static let ofRanks = [
-        PlantedBug("unrankedPut", .ranks, of: .lww, .resurrection, within: 40),
+        PlantedBug("unrankedPut", .ranks, .resurrection, within: 10) { seed in
+            var plan = racingPuts(seed)
+            (plan.workload.mix.delete, plan.workload.mix.blindDelete) = (30, 10)
+            (plan.workload.sessionsPerClient, plan.workload.keysPerType, plan.workload.operations) = (1, 1, 500)
+            return plan
+        },
         PlantedBug("incompleteBody", .ranks, of: .siblings, .regularity, within: 40),
         PlantedBug("unrankedSet", .ranks, .resurrection, within: 40) { seed in
             var options = SimulationRun.Options()
@@ -23,6 +28,9 @@ extension PlantedBug {
         },
         PlantedBug("hiddenTerm", .hidingTerms, .listings, within: 20) { seed in
             var plan = racingPuts(seed)
+            // Only the last listing is compared with reads, so the last puts of a key must race.
+            (plan.workload.sessionsPerClient, plan.workload.mix.get) = (6, 0)
+            (plan.workload.thinkTime, plan.workload.operations) = (.zero, 100)
             plan.workload.listingInterval = .milliseconds(100)
             return plan
         },
