@@ -340,7 +340,6 @@ extension Input {
     fileprivate var weight: Int {
         switch self {
         case .peer(.fetchBatch(let batch), _): batch.fetches.count
-        case .peer(.fetchReply(let reply), _): 1 + reply.others.count
         case .peer(.contextQuery(let query), _): query.keys.count
         case .peer(.storeBatch(let batch), _): batch.stores.count
         case .peer(.storeReply(let reply), _): 1 + reply.others.count
