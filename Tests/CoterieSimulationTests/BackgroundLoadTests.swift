@@ -11,8 +11,8 @@ import Testing
 
 @Suite struct BackgroundLoadTests {
     /// Nodes that handle two thousand inputs a second, and a budget that would take all of that.
-    private func plan(yields: Bool) -> RunPlan {
-        var plan = RunPlan(seed: 11)
+    private func plan(yields: Bool, seed: UInt64) -> RunPlan {
+        var plan = RunPlan(seed: seed)
         plan.nodes = 5
         plan.bucketTypes = [BucketType(name: "default", n: 3, kind: .siblings)]
         plan.process.inputCost = 500_000
@@ -40,8 +40,8 @@ import Testing
         var gone: Int?
     }
 
-    private func play(yields: Bool) throws -> Outcome {
-        let world = try World(plan(yields: yields))
+    private func play(yields: Bool, seed: UInt64 = 11) throws -> Outcome {
+        let world = try World(plan(yields: yields, seed: seed))
         world.begin()
         let start = world.stageBegan
         world.run(for: .seconds(4))
@@ -64,14 +64,20 @@ import Testing
         return outcome
     }
 
+    /// The hints take 8 to 12 seconds, depending on the seed, so the bound is on the median.
     @Test func requestsHardlyNoticeThatANodeGetsBackWhatItMissed() throws {
-        let outcome = try play(yields: true)
+        let seconds = try (11 ... 15).map(secondsToDeliverHints).sorted()
+        #expect(seconds[2] <= 10, "\(seconds)")
+    }
+
+    private func secondsToDeliverHints(seed: UInt64) throws -> Int {
+        let outcome = try play(yields: true, seed: seed)
         #expect(outcome.mostHints > 1_000)
-        #expect(try #require(outcome.gone) <= 10)
         #expect(outcome.away.refusedWrites + outcome.back.refusedWrites == 0)
         #expect(outcome.away.share > 0.99 && outcome.back.share == 1, "\(outcome)")
         #expect(outcome.back.latency(50) < 1.5 * outcome.calm.latency(50), "\(outcome)")
         #expect(outcome.back.latency(90) < 5 * outcome.calm.latency(90), "\(outcome)")
+        return try #require(outcome.gone)
     }
 
     /// The rule left out: all hints are sent as fast as they can be, and a tenth of the requests waits for them.

@@ -11,13 +11,13 @@ import Testing
         Regression(
             985_890_671_833, [.gracefulStop, .layoutFinalised],
             with: "operations=1 doors=130 kinds=stop mix=put types=default usual=limits,client,process,quorums",
-            "seven voters with slow disks refused each other's ballots for minutes")
+            "seven voters with slow disks refused each other's ballots for minutes"),
+        Regression(
+            221, handover + [.markerReclaimed], "the tombstone scan stuck in a partition that was being removed"),
     ])
     func slotsMove(_ regression: Regression) throws { try regression.check { $0.changesLayouts = true } }
 
     @Test(arguments: [
-        Regression(
-            232, handover + [.markerReclaimed], "the tombstone scan stuck in a partition that was being removed"),
         Regression(2_505_176_240_251, handover, "a restarted takeover was removed as a leftover of the first attempt"),
         Regression(
             2_505_176_240_096, handover + [.markerReclaimed], "a key's only owner waited for its former owner for ever"),

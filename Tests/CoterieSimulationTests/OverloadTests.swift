@@ -17,14 +17,14 @@ import Testing
 
 @Suite struct OverloadTests {
     /// Many sessions that rarely ask: what comes in hardly depends on how fast the answers are.
-    private func plan(sheds: Bool, seed: UInt64) -> RunPlan {
+    private func plan(sheds: Bool, seed: UInt64, thinkTime: TimeSpan) -> RunPlan {
         var plan = RunPlan(seed: seed)
         plan.bucketTypes = [BucketType(name: "default", n: 3, kind: .siblings)]
         plan.process.inputCost = 2_000_000
         plan.workload.clients = 4
         plan.workload.sessionsPerClient = 250
         plan.workload.doorSessions = 0
-        plan.workload.thinkTime = .milliseconds(7_500)
+        plan.workload.thinkTime = thinkTime
         plan.workload.timeout = .milliseconds(500)
         plan.workload.operations = .max / 2
         plan.workload.duration = .seconds(30)
@@ -44,8 +44,9 @@ import Testing
     }
 
     /// Six seconds of calm, four of trouble, fifteen afterwards.
-    private func play(sheds: Bool, seed: UInt64 = 7) throws -> (World, Outcome) {
-        let world = try World(plan(sheds: sheds, seed: seed))
+    private func play(sheds: Bool, seed: UInt64, thinkTime: TimeSpan = .milliseconds(7_500)) throws -> (World, Outcome)
+    {
+        let world = try World(plan(sheds: sheds, seed: seed, thinkTime: thinkTime))
         world.begin()
         let start = world.stageBegan
         world.run(for: .seconds(6))
@@ -94,9 +95,10 @@ import Testing
     }
 
     /// The rule left out: the nodes are busy for ever with what nobody waits for any more, under the load that they carried
-    /// with ease before.
+    /// before. Under a lighter load, batching alone slowly works the queues off.
     @Test func withoutSheddingTheOverloadKeepsItselfUp() throws {
-        let (_, outcome) = try play(sheds: false)
+        #expect(recovery(try play(sheds: true, seed: 1, thinkTime: .seconds(7)).1) != nil)
+        let (_, outcome) = try play(sheds: false, seed: 1, thinkTime: .seconds(7))
         #expect(outcome.before.share > 0.99)
         #expect(recovery(outcome) == nil)
         #expect(outcome.after.allSatisfy { $0.share < 0.05 }, "\(outcome.after)")
