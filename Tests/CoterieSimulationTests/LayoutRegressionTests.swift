@@ -104,6 +104,9 @@ import Testing
         Regression(
             2_251_572_990_389, [.hintKept, .memberDestroyed], "the last member kept its hints for lost members for ever"
         ),
+        Regression(
+            2_140_268_840_745, [.majorityLost, .diskFull],
+            "a forced layout that a full disk had refused blocked every later recovery"),
         Regression(770_000_687, [.majorityLost], "a voter whose clock was set back was never counted"),
         Regression(
             951_009_088, handover, with: "operations=150", "a move was finalised although its successor had begun anew"),

@@ -21,6 +21,8 @@ final class LayoutKeeper: NodePart {
     /// A version that this node has decided, and so tells everybody.
     private var decidedHere: Epoch?
     private var lastDecoded: Layout?
+    /// The layout of `ClusterView.newestToldEpoch`.
+    private var newestTold: Layout?
     /// Members that were sent this layout, and asked for a newer one, since the last tick.
     private var told: Set<MemberNumber> = []
     private var asked: Set<MemberNumber> = []
@@ -106,7 +108,7 @@ final class LayoutKeeper: NodePart {
         if let objection = view.node.types.objection(to: newer) {
             return effects.append(.note(.layoutRefused(newer.epoch, reason: objection)))
         }
-        view.newestToldEpoch = max(view.newestToldEpoch, newer.epoch)
+        if newer.epoch > view.newestToldEpoch { (view.newestToldEpoch, newestTold) = (newer.epoch, newer) }
         let change = MetadataChange(name: MetadataName.layout, value: newer.encoded())
         guard log.store.record([change], &effects) else { return }
         learning = newer.epoch
@@ -122,8 +124,15 @@ final class LayoutKeeper: NodePart {
         learn(bytes, from: me, &effects)
     }
 
-    /// The layout will be told again.
+    /// The layout will be told again, or a recovery calls `retryRecording`.
     func recordingFailed() { learning = layout.epoch }
+
+    /// Records a layout that the disk did not take. It stands in the way of any recovery, and nobody may be left to tell it again.
+    func retryRecording(_ effects: inout Effects) {
+        if let newestTold, newestTold.epoch > max(layout.epoch, learning) {
+            learn(newestTold.encoded(), from: me, &effects)
+        }
+    }
 
     /// A layout is durable here. Members that it leaves out are told, and all are if this node has decided it.
     /// - Returns: whether it is newer and names this member. Otherwise the shell ends a member that is left out.

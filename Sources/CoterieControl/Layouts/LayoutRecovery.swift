@@ -110,6 +110,7 @@ final class LayoutRecovery: NodePart {
     /// Puts a new question to all survivors, and answers it for this node.
     private func askAnew(_ now: Now, _ effects: inout Effects) {
         guard var survey else { return }
+        layouts.retryRecording(&effects)
         guard isNewest(survey.question.epoch) else { return giveUp(Self.overtaken, &effects) }
         survey.question.exchange = view.node.nextCorrelationID()
         voter.expect(era: survey.question.era)
@@ -138,6 +139,7 @@ final class LayoutRecovery: NodePart {
     /// A survivor's part. One that is behind, or has a version on its way to the disk, stays silent and is asked again.
     func answer(_ question: LayoutRequest, of member: MemberNumber, _ effects: inout Effects) {
         layouts.ask(member, for: question.epoch, &effects)
+        layouts.retryRecording(&effects)
         if isNewest(question.epoch) {
             giveUp(Failure(.notInSync, "\(view.name(of: member)) is recovering the layout too"), &effects)
             voter.expect(era: question.era)
@@ -193,7 +195,7 @@ final class LayoutRecovery: NodePart {
         }
         layouts.learn(next.encoded(), from: me, &effects)
         guard layouts.learning == next.epoch else {
-            return giveUp(Failure(.readOnly, "the layout could not be stored"), &effects)
+            return giveUp(Failure(.readOnly, "the layout could not be stored", outcome: .unknown), &effects)
         }
         self.survey = nil
         effects.append(
