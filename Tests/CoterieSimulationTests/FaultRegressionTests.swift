@@ -11,6 +11,10 @@ import Testing
         Regression(
             1_998_195_331_175, [.hintLost], with: "operations=150 kinds=rot,failingReads,partition",
             "an unreadable hint was counted as gone twice"),
+        Regression(
+            1_917_503_392_511, [.markerReclaimed, .droppedOnAdoption],
+            with: "without=0-1,3-5 kinds=kill,wipe,failingAppends usual=quorums",
+            "a rebuild kept a value that was deleted and collected between the scans of two sources"),
         Regression(500_617, [.clientLost], "an idle client checked a node's health for ever"),
         Regression(
             704_766, [.siblings, .tooManySiblings], with: "operations=266 doors=931 kinds=none usual=engine",

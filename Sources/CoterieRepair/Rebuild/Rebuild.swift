@@ -41,11 +41,13 @@ struct Rebuild {
         var life: UInt64 = 0
         /// The source's clock when the scan began.
         var clock: PartitionClock?
+        /// The round in which the first batch left the source.
+        var round = UInt64.max
         /// The keys that have arrived.
         var seen: Set<ByteBuffer> = []
         /// Keys whose record the source could not read. Their absence does not prove a delete.
         var unreadable: Set<ByteBuffer> = []
-        /// Whether the source was itself rebuilding, so that its objects may hold deleted values.
+        /// Whether the source was itself rebuilding, or the scan is too old, so that its objects may hold deleted values.
         var isUnvouched = false
         /// Whether the source's clock names a record that has not arrived, so that the clock must not be adopted.
         var isClockWithheld = false
@@ -141,7 +143,7 @@ struct Rebuild {
 
     /// Records what a batch says, before its objects are merged.
     mutating func receiving(
-        _ exchange: UInt64, _ items: [ScannedObject], clock: PartitionClock?, isRebuilding: Bool
+        _ exchange: UInt64, _ items: [ScannedObject], clock: PartitionClock?, round: UInt64, isRebuilding: Bool
     ) {
         guard let part = asked[exchange]?.part else { return }
         refusals[part.source] = nil
@@ -150,7 +152,10 @@ struct Rebuild {
         } else {
             rebuilding.remove(part.source)
         }
-        if let clock { open[part]?.clock = clock }
+        if let clock {
+            open[part]?.clock = clock
+            open[part]?.round = round
+        }
         for item in items {
             let key = item.key.bytes.detached
             if item.object == nil { open[part]?.unreadable.insert(key) }

@@ -5,7 +5,8 @@
 //   - Their events enter the clock and the index, so that the other owners can be offered them.
 //   - A replica that is rebuilt may hold values that everybody else has deleted. A live event that a source has handled, and has
 //     nothing of, was deleted, and is dropped. It stays if a serving source that has handled it holds it: then the first source has
-//     lost a record. What is dropped leaves no tombstone, so it kills nothing elsewhere.
+//     lost a record. A scan from a round that is too old shows no such thing: a delete may have come and gone since.
+//     What is dropped leaves no tombstone, so it kills nothing elsewhere.
 //
 // A replica that is rebuilt does not adopt the clock of a source that could not read a record. That clock may tell of a write which
 // only this record had, and which a hint brings later.
@@ -162,7 +163,7 @@ final class Rebuilder: RepairPart {
             counters.tooOld += 1
             rebuild?.unsent(reply.exchange)
         case .batch(let items, let next, let clock):
-            rebuild?.receiving(reply.exchange, items, clock: clock, isRebuilding: reply.isRefilled)
+            rebuild?.receiving(reply.exchange, items, clock: clock, round: reply.round, isRebuilding: reply.isRefilled)
             for item in items where isCurrent {
                 guard let object = item.object else {
                     if service == .serving { isLostAtSource(item.key, part) }
@@ -243,6 +244,8 @@ final class Rebuilder: RepairPart {
     }
 
     private func sweep(_ group: Group, after scans: [Rebuild.Scanning], _ now: Now, _ effects: inout Effects) {
+        var scans = scans
+        for place in scans.indices where view.isTooOld(scans[place].round) { scans[place].isUnvouched = true }
         var clock = PartitionClock()
         for scan in scans where service != .rebuilding || scan.unreadable.isEmpty {
             clock.merge(scan.clock ?? PartitionClock())
