@@ -28,6 +28,14 @@ public struct ReplicaID: Hashable, Comparable, Sendable, CustomStringConvertible
         return a.incarnation < b.incarnation
     }
 
+    /// Whether ordered commands mint under it. Owners count their `sub` from 0, and fallbacks from 2³¹.
+    @inlinable public var isOrdered: Bool { incarnation.sub >> 30 == 1 }
+
+    /// The identity under which this owner mints ordered commands.
+    package var ordered: ReplicaID {
+        ReplicaID(member: member, incarnation: Incarnation(nonce: incarnation.nonce, sub: incarnation.sub | 1 << 30))
+    }
+
     public var description: String { "\(member):\(incarnation)" }
 }
 

@@ -4,9 +4,9 @@ import CoterieTypes
 
 /// Rules that are switched off; those without a section are of section 4. Empty except in tests: no setting names it.
 public struct OmittedRules: OptionSet, Hashable, Sendable {
-    public let rawValue: UInt64
+    public let rawValue: UInt128
 
-    public init(rawValue: UInt64) { self.rawValue = rawValue }
+    public init(rawValue: UInt128) { self.rawValue = rawValue }
 
     /// Rule 1: a node keeps its store's first identity, and continues the counters that the store knows (INV 1).
     public static let incarnation = OmittedRules(rawValue: 1 << 8)

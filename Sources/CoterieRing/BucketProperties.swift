@@ -27,12 +27,14 @@ public struct BucketProperties: Hashable, Sendable {
     public var returnBody: Bool?
     /// How long a request may take.
     public var timeout: TimeSpan?
+    /// Which requests are ordered commands.
+    public var ordered: OrderedMode?
 
     /// Properties that say nothing, or only what is given.
     public init(
         r: Quorum? = nil, w: Quorum? = nil, pr: Quorum? = nil, pw: Quorum? = nil, dw: Quorum? = nil,
         nodeConfirms: Quorum? = nil, basicQuorum: Bool? = nil, notfoundOK: Bool? = nil, sloppy: Bool? = nil,
-        returnBody: Bool? = nil, timeout: TimeSpan? = nil
+        returnBody: Bool? = nil, timeout: TimeSpan? = nil, ordered: OrderedMode? = nil
     ) {
         self.r = r
         self.w = w
@@ -45,6 +47,7 @@ public struct BucketProperties: Hashable, Sendable {
         self.sloppy = sloppy
         self.returnBody = returnBody
         self.timeout = timeout
+        self.ordered = ordered
     }
 
     /// What holds where nobody says otherwise: majorities, owners not demanded, not-found counts. `dw` follows the
@@ -60,7 +63,7 @@ public struct BucketProperties: Hashable, Sendable {
             dw: overrides.dw ?? dw, nodeConfirms: overrides.nodeConfirms ?? nodeConfirms,
             basicQuorum: overrides.basicQuorum ?? basicQuorum, notfoundOK: overrides.notfoundOK ?? notfoundOK,
             sloppy: overrides.sloppy ?? sloppy, returnBody: overrides.returnBody ?? returnBody,
-            timeout: overrides.timeout ?? timeout)
+            timeout: overrides.timeout ?? timeout, ordered: overrides.ordered ?? ordered)
     }
 
     /// The first property that cannot hold with `n` replicas, its value and what is allowed; nil where all can.

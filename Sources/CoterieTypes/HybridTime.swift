@@ -1,5 +1,6 @@
 // A hybrid logical clock (Kulkarni, Demirbas et al., 2014): close to wall time, and never behind what it has seen.
 
+import CoterieCausality
 import CoteriePrimitives
 
 /// 48 bits of milliseconds since 1970 and 16 bits of a logical count, ordered as one number.
@@ -25,5 +26,10 @@ public struct HybridTime: RawRepresentable, Hashable, Comparable, Sendable, Cust
         let local = HybridTime(milliseconds: now.milliseconds)
         guard let seen, seen >= local else { return local }
         return HybridTime(rawValue: seen.rawValue == .max ? .max : seen.rawValue + 1)
+    }
+
+    /// The rank of an assignment. An ordered one takes the rank of what it replaces, so a plain write that it has missed wins.
+    @inlinable public static func rank(of minter: ReplicaID, at now: WallTime, after seen: HybridTime?) -> HybridTime {
+        minter.isOrdered ? seen ?? HybridTime(rawValue: 0) : next(at: now, after: seen)
     }
 }

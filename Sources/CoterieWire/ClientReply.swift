@@ -120,6 +120,8 @@ public enum ErrorCode: UInt16, Hashable, Sendable, CaseIterable, CustomStringCon
     case notOwner = 25
     case shuttingDown = 26
     case ownerLost = 27
+    /// A bounded counter has enough units, and those who have the rights to them do not answer.
+    case rightsUnreachable = 28
     // This node's disk.
     case readOnly = 40
     case diskFull = 41
@@ -153,6 +155,7 @@ public enum ErrorCode: UInt16, Hashable, Sendable, CaseIterable, CustomStringCon
         case .notOwner: "not_owner"
         case .shuttingDown: "shutting_down"
         case .ownerLost: "owner_lost"
+        case .rightsUnreachable: "rights_unreachable"
         case .readOnly: "read_only"
         case .diskFull: "disk_full"
         case .corrupt: "corrupt"
@@ -186,11 +189,17 @@ public struct Receipt: Hashable, Sendable {
     /// Whether the write was minted over all that a majority of the owners held when it began. Such an assignment wins over
     /// every write that a majority had acknowledged by then, whatever the clocks say.
     public var isRanked: Bool
+    /// An ordered command's place among those of its key; nil for any other request. Each ordered write of a key has a greater
+    /// position than all before it, so the position serves as a fencing token.
+    public var position: UInt64?
+
+    /// Whether the request was an ordered command.
+    public var isOrdered: Bool { position != nil }
 
     public init(
         coordinator: MemberNumber, epoch: Epoch, asked: AskedQuorum = AskedQuorum(), met: Int = 0, metPrimary: Int = 0,
         metDurable: Int = 0, responders: [Responder] = [], duration: TimeSpan = .zero, written: Dot? = nil,
-        round: UInt64 = 0, isRanked: Bool = false
+        round: UInt64 = 0, isRanked: Bool = false, position: UInt64? = nil
     ) {
         self.coordinator = coordinator
         self.epoch = epoch
@@ -203,6 +212,7 @@ public struct Receipt: Hashable, Sendable {
         self.written = written
         self.round = round
         self.isRanked = isRanked
+        self.position = position
     }
 }
 

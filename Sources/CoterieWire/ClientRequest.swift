@@ -111,8 +111,7 @@ public indirect enum Operation: Hashable, Sendable {
     }
 }
 
-/// What must hold, by a quorum read of the coordinator just before, for a write to be applied.
-/// Not atomic against concurrent writes: those become siblings.
+/// What must hold for a write to be applied. Such a write is an ordered command, unless `ordered` is off.
 public enum Condition: Hashable, Sendable {
     /// There is no value (HTTP: `If-None-Match: *`; Riak: `if_none_match`).
     case absent

@@ -133,7 +133,7 @@ extension Operation {
             out.writeField(11, expecting: size + 4) {
                 $0.writeField(1, bytes: operation)
                 $0.writeOptional(2, context)
-                if let id { $0.writeField(3) { id.encode(into: &$0) } }
+                if let id { $0.write(atMost: 60) { $0.present(3) { id.encode(into: &$0) } } }
             }
         }
     }
@@ -185,10 +185,10 @@ extension Operation {
 }
 
 extension OperationID {
-    fileprivate func encode(into out: inout ByteBuffer) {
-        out.writeField(1, fixed64: client)
-        out.writeField(2, varint: number)
-        out.writeField(3, varint: round)
+    fileprivate func encode(into out: inout ByteWriter) {
+        out.field(1, fixed64: client)
+        out.field(2, varint: number)
+        out.field(3, varint: round)
     }
 
     fileprivate init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -264,7 +264,7 @@ extension Condition {
 }
 
 extension RequestOptions {
-    fileprivate var mostBytes: Int { 15 * 20 + (floor.map(ByteWriter.size) ?? 0) + (projection?.mostBytes ?? 0) }
+    fileprivate var mostBytes: Int { 22 * 20 + (floor.map(ByteWriter.size) ?? 0) + (projection?.mostBytes ?? 0) }
 
     fileprivate func encode(into out: inout ByteWriter) {
         if !counts.isEmpty {
@@ -275,6 +275,8 @@ extension RequestOptions {
             out.optional(5, dw)
             out.optional(6, n)
             out.optional(7, nodeConfirms)
+            out.field(16, varint: ordered?.number ?? 0)
+            if let operationID { out.present(17) { operationID.encode(into: &$0) } }
         }
         if let timeout { out.present(8, zigzag: timeout.nanoseconds) }
         out.optional(9, sloppy)
@@ -284,6 +286,8 @@ extension RequestOptions {
         out.field(13, varint: head ? 1 : 0)
         if let floor { out.present(14, vector: floor) }
         if let projection { out.present(15) { projection.encode(into: &$0) } }
+        out.field(18, varint: returnsPrevious ? 1 : 0)
+        out.field(19, varint: decidesWrite ? 1 : 0)
         if let allowance { out.present(30, varint: UInt64(allowance)) }
     }
 
@@ -306,6 +310,10 @@ extension RequestOptions {
             case 13: head = try reader.bool()
             case 14: floor = try reader.vector()
             case 15: projection = try reader.message(Projection.init(decoding:))
+            case 16: ordered = OrderedMode(number: try reader.varint())
+            case 17: operationID = try OperationID(decoding: reader.message())
+            case 18: returnsPrevious = try reader.bool()
+            case 19: decidesWrite = try reader.bool()
             case 30: allowance = try reader.integer()
             default: try reader.skip()
             }

@@ -114,7 +114,7 @@ extension Failure {
 }
 
 extension Receipt {
-    fileprivate var mostBytes: Int { 14 * 20 + ByteWriter.mostDotSize + 20 * responders.count }
+    fileprivate var mostBytes: Int { 16 * 20 + ByteWriter.mostDotSize + 20 * responders.count }
 
     fileprivate func encode(into out: inout ByteWriter) {
         out.field(1, varint: UInt64(coordinator.rawValue))
@@ -132,6 +132,7 @@ extension Receipt {
         if let written { out.present(13) { $0.dot(written) } }
         out.field(14, varint: round)
         out.field(15, varint: isRanked ? 1 : 0)
+        if let position { out.present(16, varint: position) }
     }
 
     /// Adds the field to those that it has: a message that stands twice is merged, as protobuf has it.
@@ -158,6 +159,7 @@ extension Receipt {
             if written == nil { throw .valueOutOfRange(field: 13) }
         case 14: round = try reader.varint()
         case 15: isRanked = try reader.varint() != 0
+        case 16: position = try reader.varint()
         default: try reader.skip()
         }
     }

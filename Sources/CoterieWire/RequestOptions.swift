@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
+import CoterieTypes
 
 /// What a request may choose; nil leaves it to the bucket.
 public struct RequestOptions: Hashable, Sendable {
@@ -41,6 +42,16 @@ public struct RequestOptions: Hashable, Sendable {
         get { counts.first?.nodeConfirms }
         set { if newValue != nodeConfirms { change { $0.nodeConfirms = newValue } } }
     }
+    /// Whether the request is an ordered command.
+    @inlinable public var ordered: OrderedMode? {
+        get { counts.first?.ordered }
+        set { if newValue != ordered { change { $0.ordered = newValue } } }
+    }
+    /// Names a write, so that its retries count once. Unless the write only adds to counters, it is then an ordered command.
+    @inlinable public var operationID: OperationID? {
+        get { counts.first?.operationID }
+        set { if newValue != operationID { change { $0.operationID = newValue } } }
+    }
     /// How long the client waits. At most `Limits.maxTimeout`.
     public var timeout: TimeSpan?
     public var sloppy: Bool?
@@ -50,6 +61,10 @@ public struct RequestOptions: Hashable, Sendable {
     public var returnBody = false
     /// Whether a read's answer leaves the values out.
     public var head = false
+    /// With `returnBody`: the answer brings the object as it was before the write.
+    package var returnsPrevious = false
+    /// A command that writes may end on this read's answer, so the read is ordered like that command.
+    package var decidesWrite = false
     /// A floor: each of its entries must be met by what answers a read.
     public var floor: VersionVector?
     /// Which entries are wanted of the object that the answer brings; nil: all.
@@ -67,6 +82,8 @@ public struct RequestOptions: Hashable, Sendable {
     @usableFromInline struct Counts: Hashable, Sendable {
         @usableFromInline var r, w, pr, pw, dw: Quorum?
         @usableFromInline var n, nodeConfirms: Int?
+        @usableFromInline var ordered: OrderedMode?
+        @usableFromInline var operationID: OperationID?
     }
 
     public init() {}

@@ -13,6 +13,18 @@ public struct OperationTraits: Hashable, Sendable {
     public var overwrites: Bool
     /// Whether it does the same to a key that has expired as to one that has not.
     @usableFromInline package var ignoresExpiry = false
+    @usableFromInline package var ordering = Ordering.plain
+    /// Whether the object itself remembers the operation's id. Any other operation that has an id is ordered.
+    @usableFromInline package var keepsID = false
+
+    /// What the operation is unless its bucket or request says otherwise.
+    @usableFromInline package enum Ordering: Hashable, Sendable {
+        case plain
+        /// A plain write that no ordered command may miss, so fallbacks do not count for it.
+        case ownersOnly
+        /// Its answer or effect depends on what the key held.
+        case ordered
+    }
 
     @inlinable public init(mayRepeat: Bool, needsOwner: Bool, overwrites: Bool = false) {
         self.overwrites = overwrites

@@ -47,6 +47,8 @@ public struct Occasion: Hashable, Sendable {
     @usableFromInline package var expiry = ExpiryRules()
     /// See `ReplicatedCounter.hasRoomForID`.
     package var hasRoomForID = true
+    /// The identities of the key's other owners that can be reached, for a type that shares something out among them.
+    package var otherOwners: [ReplicaID] = []
 
     public init(
         minter: ReplicaID, observed: VersionVector? = nil, now: WallTime, id: OperationID? = nil,
@@ -59,6 +61,9 @@ public struct Occasion: Hashable, Sendable {
         self.hasReadMajority = hasReadMajority
         self.maxObjectBytes = maxObjectBytes
     }
+
+    /// The rank of an assignment that replaces values of at most the rank `latest`.
+    public func rank(after latest: HybridTime?) -> HybridTime { .rank(of: minter, at: now, after: latest) }
 
     /// Whether the operation acts on this live dot of the minter's object.
     public func acts(on dot: Dot) -> Bool { observed?.covers(dot) ?? true }

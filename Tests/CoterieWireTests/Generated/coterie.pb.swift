@@ -620,6 +620,34 @@ nonisolated struct ProtoRequestOptions: @unchecked Sendable {
   /// Clears the value of `projection`. Subsequent reads from it will return its default value.
   mutating func clearProjection() {_uniqueStorage()._projection = nil}
 
+  /// 1: all, 2: default, 3: off; 0 leaves it to the bucket
+  var ordered: UInt64 {
+    get {_storage._ordered}
+    set {_uniqueStorage()._ordered = newValue}
+  }
+
+  /// makes any write count once; all but additions to counters are then ordered
+  var operationID: ProtoRequest.OperationID {
+    get {_storage._operationID ?? ProtoRequest.OperationID()}
+    set {_uniqueStorage()._operationID = newValue}
+  }
+  /// Returns true if `operationID` has been explicitly set.
+  var hasOperationID: Bool {_storage._operationID != nil}
+  /// Clears the value of `operationID`. Subsequent reads from it will return its default value.
+  mutating func clearOperationID() {_uniqueStorage()._operationID = nil}
+
+  /// with return_body: the object as it was before the write
+  var returnsPrevious: Bool {
+    get {_storage._returnsPrevious}
+    set {_uniqueStorage()._returnsPrevious = newValue}
+  }
+
+  /// a read on whose answer a command that writes may end
+  var decidesWrite: Bool {
+    get {_storage._decidesWrite}
+    set {_uniqueStorage()._decidesWrite = newValue}
+  }
+
   /// between nodes: the owner defers the write if its object has more bytes
   var allowance: UInt32 {
     get {_storage._allowance ?? 0}
@@ -909,6 +937,16 @@ nonisolated struct ProtoReceipt: Sendable {
   /// the write was minted over all that a majority of the owners held
   var ranked: Bool = false
 
+  /// of an ordered command among those of its key
+  var position: UInt64 {
+    get {_position ?? 0}
+    set {_position = newValue}
+  }
+  /// Returns true if `position` has been explicitly set.
+  var hasPosition: Bool {self._position != nil}
+  /// Clears the value of `position`. Subsequent reads from it will return its default value.
+  mutating func clearPosition() {self._position = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum Role: SwiftProtobuf.Enum, Swift.CaseIterable {
@@ -1016,6 +1054,8 @@ nonisolated struct ProtoReceipt: Sendable {
   }
 
   init() {}
+
+  fileprivate var _position: UInt64? = nil
 }
 
 /// Kind 32. An object for a replica: a write, or a repair.
@@ -2540,7 +2580,7 @@ nonisolated extension ProtoCondition.Vtags: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RequestOptions"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{1}n\0\u{3}node_confirms\0\u{3}timeout_nanoseconds\0\u{1}sloppy\0\u{3}notfound_ok\0\u{3}basic_quorum\0\u{3}return_body\0\u{1}head\0\u{1}floor\0\u{1}projection\0\u{2}\u{f}allowance\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{1}n\0\u{3}node_confirms\0\u{3}timeout_nanoseconds\0\u{1}sloppy\0\u{3}notfound_ok\0\u{3}basic_quorum\0\u{3}return_body\0\u{1}head\0\u{1}floor\0\u{1}projection\0\u{1}ordered\0\u{3}operation_id\0\u{3}returns_previous\0\u{3}decides_write\0\u{2}\u{b}allowance\0")
 
   fileprivate class _StorageClass {
     var _r: UInt32? = nil
@@ -2558,6 +2598,10 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
     var _head: Bool = false
     var _floor: Data? = nil
     var _projection: ProtoProjection? = nil
+    var _ordered: UInt64 = 0
+    var _operationID: ProtoRequest.OperationID? = nil
+    var _returnsPrevious: Bool = false
+    var _decidesWrite: Bool = false
     var _allowance: UInt32? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -2584,6 +2628,10 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
       _head = source._head
       _floor = source._floor
       _projection = source._projection
+      _ordered = source._ordered
+      _operationID = source._operationID
+      _returnsPrevious = source._returnsPrevious
+      _decidesWrite = source._decidesWrite
       _allowance = source._allowance
     }
   }
@@ -2618,6 +2666,10 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
         case 13: try { try decoder.decodeSingularBoolField(value: &_storage._head) }()
         case 14: try { try decoder.decodeSingularBytesField(value: &_storage._floor) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._projection) }()
+        case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._ordered) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._operationID) }()
+        case 18: try { try decoder.decodeSingularBoolField(value: &_storage._returnsPrevious) }()
+        case 19: try { try decoder.decodeSingularBoolField(value: &_storage._decidesWrite) }()
         case 30: try { try decoder.decodeSingularUInt32Field(value: &_storage._allowance) }()
         default: break
         }
@@ -2676,6 +2728,18 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._projection {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
       } }()
+      if _storage._ordered != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._ordered, fieldNumber: 16)
+      }
+      try { if let v = _storage._operationID {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
+      if _storage._returnsPrevious != false {
+        try visitor.visitSingularBoolField(value: _storage._returnsPrevious, fieldNumber: 18)
+      }
+      if _storage._decidesWrite != false {
+        try visitor.visitSingularBoolField(value: _storage._decidesWrite, fieldNumber: 19)
+      }
       try { if let v = _storage._allowance {
         try visitor.visitSingularUInt32Field(value: v, fieldNumber: 30)
       } }()
@@ -2703,6 +2767,10 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._head != rhs_storage._head {return false}
         if _storage._floor != rhs_storage._floor {return false}
         if _storage._projection != rhs_storage._projection {return false}
+        if _storage._ordered != rhs_storage._ordered {return false}
+        if _storage._operationID != rhs_storage._operationID {return false}
+        if _storage._returnsPrevious != rhs_storage._returnsPrevious {return false}
+        if _storage._decidesWrite != rhs_storage._decidesWrite {return false}
         if _storage._allowance != rhs_storage._allowance {return false}
         return true
       }
@@ -2983,7 +3051,7 @@ nonisolated extension ProtoFailure.Unmet: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension ProtoReceipt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Receipt"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}coordinator\0\u{1}epoch\0\u{1}n\0\u{1}quorum\0\u{1}primary\0\u{1}durable\0\u{3}node_confirms\0\u{1}met\0\u{3}met_primary\0\u{3}met_durable\0\u{1}responders\0\u{3}duration_nanoseconds\0\u{1}written\0\u{1}round\0\u{1}ranked\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}coordinator\0\u{1}epoch\0\u{1}n\0\u{1}quorum\0\u{1}primary\0\u{1}durable\0\u{3}node_confirms\0\u{1}met\0\u{3}met_primary\0\u{3}met_durable\0\u{1}responders\0\u{3}duration_nanoseconds\0\u{1}written\0\u{1}round\0\u{1}ranked\0\u{1}position\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3006,12 +3074,17 @@ nonisolated extension ProtoReceipt: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 13: try { try decoder.decodeSingularBytesField(value: &self.written) }()
       case 14: try { try decoder.decodeSingularUInt64Field(value: &self.round) }()
       case 15: try { try decoder.decodeSingularBoolField(value: &self.ranked) }()
+      case 16: try { try decoder.decodeSingularUInt64Field(value: &self._position) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.coordinator != 0 {
       try visitor.visitSingularUInt32Field(value: self.coordinator, fieldNumber: 1)
     }
@@ -3057,6 +3130,9 @@ nonisolated extension ProtoReceipt: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if self.ranked != false {
       try visitor.visitSingularBoolField(value: self.ranked, fieldNumber: 15)
     }
+    try { if let v = self._position {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 16)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3076,6 +3152,7 @@ nonisolated extension ProtoReceipt: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.written != rhs.written {return false}
     if lhs.round != rhs.round {return false}
     if lhs.ranked != rhs.ranked {return false}
+    if lhs._position != rhs._position {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
