@@ -52,7 +52,11 @@ import CoterieTypes
 
     // MARK: Keys and owners
 
-    package func rule(of key: ObjectKey) -> TypeRule { layout.typeIndex(of: key).map { rules[$0] } ?? .siblings }
+    package func rule(of key: ObjectKey) -> TypeRule {
+        if key.isReserved { return .typed(OperationLedger.type) }
+        return layout.typeIndex(of: key).map { rules[$0] } ?? .siblings
+    }
+
     package func owners(of group: Group) -> [MemberNumber] { layout.preferenceList(for: group).primaries }
     package func otherOwners(of group: Group) -> [MemberNumber] { owners(of: group).filter { $0 != node.me } }
     package func owns(_ group: Group) -> Bool { layout.isOwner(node.me, of: group) }

@@ -34,6 +34,17 @@ extension Layout {
     /// The key's group; nil if its bucket type is unknown.
     package func group(of key: ObjectKey) -> Group? { typeIndex(of: key).map { group(for: key, n: bucketTypes[$0].n) } }
 
+    /// The key of the `OperationLedger` that has the same bucket type and partition as this key. O(partitions).
+    package func ledgerKey(for key: ObjectKey) -> ObjectKey {
+        let (type, wanted) = (key.type, partition(for: key))
+        var number: UInt32 = 0
+        while true {
+            let ledger = ObjectKey(reservedIn: type, number: number)
+            if partition(for: ledger) == wanted { return ledger }
+            number += 1
+        }
+    }
+
     /// Whether an operator has declared the member lost for good.
     package func isLost(_ member: MemberNumber) -> Bool { self.member(member)?.standing == .lost }
 }

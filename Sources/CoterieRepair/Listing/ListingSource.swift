@@ -157,6 +157,7 @@ final class ListingSource: RepairPart {
         walk.bytes += result.size
         let (local, rule) = (store.interpret(result, key, &effects), view.rule(of: key))
         if case .absent = local { return nil }
+        if key.isReserved { return nil }
         guard case .object(let object) = local else { return .corrupt }
         if !walk.isClockAgreed, rule.end(of: object) != nil { return .notInSync }
         guard rule.isThere(object, at: walk.asked.wall) else { return nil }

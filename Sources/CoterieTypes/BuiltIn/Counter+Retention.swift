@@ -10,7 +10,7 @@
 import CoterieCausality
 import CoteriePrimitives
 
-/// The time, where a counter is folded.
+/// The time, where ids expire.
 package struct IDRetention {
     /// By a clock that a majority has confirmed.
     let now: WallTime
@@ -27,11 +27,14 @@ package struct IDRetention {
 
     /// 24 hours, or 10 minutes while the object has more than a quarter of the bytes that it may have.
     package init(of object: CausalObject, maxObjectBytes: Int, now: WallTime, round: UInt64) {
-        let isCrowded = object.isLarger(than: maxObjectBytes / 4)
+        self.init(isCrowded: object.isLarger(than: maxObjectBytes / 4), now: now, round: round)
+    }
+
+    init(isCrowded: Bool, now: WallTime, round: UInt64) {
         self.init(now: now, round: round, milliseconds: isCrowded ? Self.shortened : Self.usual)
     }
 
-    fileprivate func hasPassed(since time: WallTime) -> Bool { time.milliseconds <= now.milliseconds - milliseconds }
+    func hasPassed(since time: WallTime) -> Bool { time.milliseconds <= now.milliseconds - milliseconds }
 
     /// Whether a stamp of this time is moved forward instead of getting a successor. That bounds the stamps of one incarnation.
     fileprivate func isCurrent(_ time: WallTime) -> Bool {
