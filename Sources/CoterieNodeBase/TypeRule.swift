@@ -101,9 +101,7 @@ package enum TypeRule: Sendable {
         if case .typed(let type) = self { return type.projecting?.omittingValues(of: object) ?? object }
         return object.keeping(
             object.siblings.map { sibling in
-                guard var content = try? Content(decoding: sibling.payload) else { return sibling }
-                content.value = ByteBuffer()
-                return Sibling(dot: sibling.dot, payload: content.encoded())
+                Sibling(dot: sibling.dot, payload: Content.omittingValue(of: sibling.payload) ?? sibling.payload)
             })
     }
 

@@ -221,6 +221,7 @@ package final class Minting: NodePart {
                 observed: asFallback ? observed : observed.map { stillLive($0, over: local, in: intent.group) },
                 now: now.wall, id: omits(.recognising) ? nil : id, hasReadMajority: intent.hasReadMajority,
                 maxObjectBytes: limits.maxObjectBytes)
+            occasion.ranksByClock = omits(.orderedRank)
             if id != nil {
                 occasion.hasRoomForID = ReplicatedCounter.hasRoomForID(local, maxObjectBytes: limits.maxObjectBytes)
             }
@@ -237,22 +238,19 @@ package final class Minting: NodePart {
     private func put(
         _ content: Content, observing context: VersionVector, _ draft: inout Draft, _ rule: TypeRule, _ now: Now
     ) {
-        var latest: HybridTime?
-        draft.object.siblings.visit {
-            let time = Content.written(in: $0.payload) ?? HybridTime(rawValue: 0)
-            latest = max(latest ?? time, time)
-        }
-        var content = content
-        content.written = .next(at: now.wall, after: latest)
-        var observed = context
+        var occasion = Occasion(minter: draft.run.replica, now: now.wall)
+        occasion.ranksByClock = omits(.orderedRank)
+        var (observed, isRanked) = (context, false)
         if case .lastWriterWins = rule {
+            isRanked = true
             // The put replaces all that is held, whether or not its client saw it.
             var unseen = 0
             draft.object.siblings.visit { if !context.covers($0.dot) { unseen += 1 } }
             draft.discarded = max(0, unseen - rule.hidden(in: draft.object))
             observed.merge(draft.object.context)
         }
-        draft.object.write(dot: draft.run.first, payload: content.encoded(), observed: observed)
+        let payload = content.stamped(on: draft.object, occasion, isRanked: isRanked)
+        draft.object.write(dot: draft.run.first, payload: payload, observed: observed)
     }
 
     private func update(

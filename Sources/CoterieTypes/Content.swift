@@ -250,6 +250,38 @@ extension Content {
             }
         }
     }
+
+    /// The payload without its value; nil if it is malformed.
+    package static func omittingValue(of payload: ByteBuffer) -> ByteBuffer? {
+        guard var content = try? Content(decoding: payload) else { return nil }
+        content.value = ByteBuffer()
+        return content.encoded(rank: storedRank(in: payload))
+    }
+
+    // MARK: Ranks
+
+    /// Field 9, a fixed64. It stands first, so that it is found without a search. A `Content` does not hold it, so no client can set it.
+    private static let rankTag: UInt8 = 9 << 3 | 1
+
+    /// What `LastWriterWins` compares: the rank of an ordered write, and the time of any other.
+    package static func rank(in payload: ByteBuffer) -> HybridTime? { storedRank(in: payload) ?? written(in: payload) }
+
+    private static func storedRank(in payload: ByteBuffer) -> HybridTime? {
+        guard payload.getInteger(at: payload.readerIndex + 1, as: UInt8.self) == rankTag else { return nil }
+        return payload.getInteger(at: payload.readerIndex + 2, endianness: .little, as: UInt64.self)
+            .map { HybridTime(rawValue: $0) }
+    }
+
+    /// The payload form, with a rank that differs from its time.
+    func encoded(rank: HybridTime?) -> ByteBuffer {
+        guard let rank else { return encoded() }
+        var out = ByteBuffer(capacity: expectedBytes + 29)
+        out.writeInteger(Self.formatVersion)
+        out.writeInteger(Self.rankTag)
+        out.writeInteger(rank.rawValue, endianness: .little)
+        encodeFields(into: &out)
+        return out
+    }
 }
 
 extension ByteBuffer {

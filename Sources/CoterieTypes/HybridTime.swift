@@ -29,6 +29,7 @@ public struct HybridTime: RawRepresentable, Hashable, Comparable, Sendable, Cust
     }
 
     /// The rank of an assignment. An ordered one takes the rank of what it replaces, so a plain write that it has missed wins.
+    /// Between equal ranks the plain write must win too.
     @inlinable public static func rank(of minter: ReplicaID, at now: WallTime, after seen: HybridTime?) -> HybridTime {
         minter.isOrdered ? seen ?? HybridTime(rawValue: 0) : next(at: now, after: seen)
     }

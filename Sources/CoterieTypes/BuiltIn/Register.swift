@@ -4,7 +4,7 @@ import CoterieCausality
 import CoteriePrimitives
 import NIOCore
 
-/// The value that was assigned last: by causality, among concurrent ones by hybrid time, ties broken by dot.
+/// The value that was assigned last: by causality, among concurrent ones by rank, as in `LastWriterWins`.
 ///
 /// An assignment replaces all that its minter holds. What lost stays live, unseen, until the next assignment, for the
 /// reason that `LastWriterWins` tells.
@@ -18,7 +18,7 @@ public enum ReplicatedRegister: ReplicatedType {
         let latest = object.siblings.lazy.compactMap { time(of: $0.payload) }.max()
         let payload = ByteBuffer(atMost: 9 + value.readableBytes) {
             $0.byte(1)
-            $0.integer(HybridTime.next(at: occasion.now, after: latest).rawValue)
+            $0.integer(occasion.rank(after: latest).rawValue)
             $0.raw(value)
         }
         return TypeChange(drops: object.liveDots, payloads: [payload])

@@ -14,8 +14,8 @@ public enum ReplicatedSiblings: ReplicatedType {
     ) throws(TypeFault) -> TypeChange {
         let observed = occasion.observed ?? VersionVector()
         return TypeChange(
-            drops: object.liveDots.filter { observed.covers($0) }, payloads: [content.stamped(on: object, occasion)],
-            joined: observed)
+            drops: object.liveDots.filter { observed.covers($0) },
+            payloads: [content.stamped(on: object, occasion, isRanked: false)], joined: observed)
     }
 
     /// The concurrent contents, ascending by dot.
@@ -26,7 +26,8 @@ public enum ReplicatedSiblings: ReplicatedType {
     }
 }
 
-/// A register of one value: of concurrent puts the one with the later hybrid time is shown, ties broken by dot.
+/// A register of one value: of concurrent puts the one with the greater rank is shown. A plain put's rank is its hybrid time. An ordered
+/// put takes the rank of what it replaces and loses ties to plain puts, so a put that it has missed wins. Other ties are broken by dot.
 ///
 /// A put replaces all that its minter holds, and is later than all of it whatever the clocks say (INV 10). What lost
 /// stays live, unseen, until the next put or the winner's delete. Only an event may drop it: dropped at a merge, it would be
@@ -38,7 +39,7 @@ public enum LastWriterWins: ReplicatedType {
         _ content: Content, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
         TypeChange(
-            drops: object.liveDots, payloads: [content.stamped(on: object, occasion)],
+            drops: object.liveDots, payloads: [content.stamped(on: object, occasion, isRanked: true)],
             joined: occasion.observed ?? VersionVector())
     }
 
@@ -50,7 +51,7 @@ public enum LastWriterWins: ReplicatedType {
 
     /// The sibling that is shown; nil where nothing is live.
     public static func latest(in object: CausalObject) -> Sibling? {
-        latest(in: object, time: { Content.written(in: $0) })
+        latest(in: object, time: { Content.rank(in: $0) })
     }
 
     /// How many live contents the value leaves out.
@@ -58,28 +59,27 @@ public enum LastWriterWins: ReplicatedType {
 
     /// The live dots that lose to a value which `observed` covers, ascending. A delete takes them too, or it would uncover them.
     package static func outranked(by observed: VersionVector, in object: CausalObject) -> [Dot] {
-        outranked(by: observed, in: object, time: { Content.written(in: $0) })
+        outranked(by: observed, in: object, time: { Content.rank(in: $0) })
     }
 
     static func outranked(
         by observed: VersionVector, in object: CausalObject, time: (ByteBuffer) -> HybridTime?
     ) -> [Dot] {
-        let ranks = object.siblings.map { (time: time($0.payload) ?? HybridTime(rawValue: 0), dot: $0.dot) }
+        let ranks = object.siblings.map { precedence(of: $0, time: time) }
         guard let seen = ranks.filter({ observed.covers($0.dot) }).max(by: { $0 < $1 }) else { return [] }
         return ranks.filter { $0 < seen }.map(\.dot)
     }
 
-    /// The sibling with the greatest time, then with the greatest dot.
+    /// The sibling with the greatest precedence.
     static func latest(in object: CausalObject, time: (ByteBuffer) -> HybridTime?) -> Sibling? {
         if object.siblings.count == 1 { return object.siblings[0] }
-        var latest: (time: HybridTime, sibling: Sibling)?
-        for sibling in object.siblings {
-            let time = time(sibling.payload) ?? HybridTime(rawValue: 0)
-            // Siblings ascend by dot.
-            if let best = latest, time < best.time { continue }
-            latest = (time, sibling)
-        }
-        return latest?.sibling
+        return object.siblings.max { precedence(of: $0, time: time) < precedence(of: $1, time: time) }
+    }
+
+    private static func precedence(of sibling: Sibling, time: (ByteBuffer) -> HybridTime?)
+        -> (rank: HybridTime, plain: Int, dot: Dot)
+    {
+        (time(sibling.payload) ?? HybridTime(rawValue: 0), sibling.dot.replica.isOrdered ? 0 : 1, sibling.dot)
     }
 }
 
@@ -92,15 +92,20 @@ extension Content {
         }
     }
 
-    /// The payload, written after all that the object holds.
-    fileprivate func stamped(on object: CausalObject, _ occasion: Occasion) -> ByteBuffer {
-        var content = self
-        var latest: HybridTime?
-        for sibling in object.siblings {
-            if let time = Content.written(in: sibling.payload), time > latest ?? time { latest = time }
-            latest = latest ?? Content.written(in: sibling.payload)
+    /// The payload, written after all that the object holds. No rank exceeds its payload's time, so a plain put ranks above them all.
+    ///
+    /// - Parameter isRanked: the object shows only the value with the greatest rank.
+    package func stamped(on object: CausalObject, _ occasion: Occasion, isRanked: Bool) -> ByteBuffer {
+        func greatest(_ time: (ByteBuffer) -> HybridTime?) -> HybridTime? {
+            var greatest: HybridTime?
+            object.siblings.visit {
+                if let time = time($0.payload) { greatest = max(greatest ?? time, time) }
+            }
+            return greatest
         }
-        content.written = .next(at: occasion.now, after: latest)
-        return content.encoded()
+        var content = self
+        content.written = .next(at: occasion.now, after: greatest(Content.written(in:)))
+        let hasRank = isRanked && occasion.minter.isOrdered
+        return content.encoded(rank: hasRank ? occasion.rank(after: greatest(Content.rank(in:))) : nil)
     }
 }

@@ -46,6 +46,12 @@ extension ReplicatedCounter {
     /// An addition that is there is recognised by its id, and counts once.
     public static func mayRepeat(_ operation: CounterOperation) -> Bool { operation != .reset }
     public static func needsOwner(_ operation: CounterOperation) -> Bool { operation == .reset }
+
+    public static func traits(of operation: CounterOperation) -> OperationTraits {
+        var traits = OperationTraits(mayRepeat: mayRepeat(operation), needsOwner: needsOwner(operation))
+        traits.keepsID = operation != .reset
+        return traits
+    }
 }
 
 extension ReplicatedSet {
@@ -90,11 +96,13 @@ extension MapOf {
 
     /// O(length of the operation): each nested operation is read once.
     private static func traits(of operation: MapOperation, at depth: Int) -> OperationTraits {
-        let parts = operation.updates.map { traits(of: $0, at: depth) }
-        return OperationTraits(
+        let parts = operation.updates.map { Self.traits(of: $0, at: depth) }
+        var traits = OperationTraits(
             mayRepeat: operation.removes.isEmpty && parts.allSatisfy { $0?.mayRepeat ?? false },
             needsOwner: !operation.removes.isEmpty || parts.contains { $0?.needsOwner ?? false },
             overwrites: parts.contains { $0?.overwrites ?? false })
+        traits.keepsID = operation.removes.isEmpty && !parts.isEmpty && parts.allSatisfy { $0?.keepsID ?? false }
+        return traits
     }
 
     /// Nil of what is no operation of the field's type, or too deep: it is refused where it is applied.
