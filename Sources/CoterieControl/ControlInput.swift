@@ -77,8 +77,6 @@ package enum ControlEvent {
     case layoutIsDurable(Layout)
     case fencesFell
     case attemptsAreVoid
-    /// The successor of this node's slot has everything.
-    case slotHandedOver(PartitionIndex)
     case roundReached
     /// A member's round proves that the store is an old copy.
     case storeIsOldCopy

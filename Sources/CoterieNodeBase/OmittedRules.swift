@@ -1,4 +1,5 @@
 // Design rules that tests switch off one at a time, to show that a schedule or a checker notices. Each comment describes the resulting bug.
+// A bug that a test can plant from outside the node gets no switch (docs/internals/simulator.md).
 
 import CoterieTypes
 
@@ -14,8 +15,6 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     public static let renewal = OmittedRules(rawValue: 1 << 9)
     /// Rule 2: a write uses what was read from disk, although the key was written meanwhile.
     public static let reloading = OmittedRules(rawValue: 1 << 10)
-    /// Rule 3: a write is taken although its minter has forgotten an event of its own.
-    public static let memory = OmittedRules(rawValue: 1 << 11)
     /// Rule 4: all events up to those that an object names are handled with it.
     public static let namedEvents = OmittedRules(rawValue: 1 << 12)
     /// Rule 5: an object is accepted although it shows that the local record has regressed.
@@ -34,18 +33,10 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     public static let exactState = OmittedRules(rawValue: 8)
     /// Rule 10: a tombstone is stored where nothing is left of its key.
     public static let absence = OmittedRules(rawValue: 16)
-    /// Rule 11: a store whose digest disagrees is believed.
-    public static let vouching = OmittedRules(rawValue: 1 << 16)
-    /// Rule 12: the scrub reads records, but does not compare them with another owner's.
-    public static let comparison = OmittedRules(rawValue: 1 << 17)
     /// Rule 13: a fallback goes on minting under an identity of which a hint was delivered.
     public static let fallbackIdentity = OmittedRules(rawValue: 1 << 18)
-    /// Rule 14: a read does not look at its floor.
-    public static let floors = OmittedRules(rawValue: 1 << 19)
     /// Rule 16: a rebuild keeps values that its source has handled and no longer has.
     public static let dropping = OmittedRules(rawValue: 32)
-    /// Section 7: a slot that is handed over acknowledges when its owner has a write.
-    public static let bothOfASlot = OmittedRules(rawValue: 1 << 23)
     /// Section 7, rule 3: reads ask a slot's successor before it has everything.
     public static let readsFromOwners = OmittedRules(rawValue: 1 << 24)
     /// Section 7, rule 5: a new owner acknowledges although the former one may not have learnt the version.
@@ -54,10 +45,6 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     public static let startClock = OmittedRules(rawValue: 1 << 26)
     /// Section 7, rule 3: a slot is said to be taken over, and recorded as such, before that is durable.
     public static let durableFlag = OmittedRules(rawValue: 1 << 27)
-    /// Section 7, rule 8: the slot of a lost owner is rebuilt from one of the others.
-    public static let allSurvivors = OmittedRules(rawValue: 1 << 28)
-    /// Section 7, rule 7: an owner removes its data as soon as its successor has a copy.
-    public static let keepingUntilDropped = OmittedRules(rawValue: 1 << 29)
     /// Section 7, rule 7: a listing continues at the node where it began, whatever that node owns by then.
     public static let listingsOfOwners = OmittedRules(rawValue: 1 << 31)
     /// Section 8: an owner ignores an update's operation id (INV 11).
@@ -80,8 +67,6 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     /// A move goes on copying from an owner that is declared lost.
     public static let sourcesAfterLoss = OmittedRules(rawValue: 1 << 60)
 
-    /// A node starts on the data directory of another member.
-    public static let storeOwner = OmittedRules(rawValue: 1 << 52)
     /// Each lost record costs a new identity.
     public static let oneIdentityPerLoss = OmittedRules(rawValue: 1 << 53)
     /// Lost records come back only with reads and the scrub.
@@ -100,8 +85,6 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     /// A node expires keys by its own clock before it has compared that with the others'.
     public static let agreeingOnTime = OmittedRules(rawValue: 1 << 42)
 
-    /// An assignment is minted over what its owner happens to hold, and claims to be ranked.
-    public static let ranks = OmittedRules(rawValue: 1 << 32)
     /// A delete leaves the values that the deleted one hid.
     public static let deletingHidden = OmittedRules(rawValue: 1 << 33)
     /// An index query finds the terms of hidden values.

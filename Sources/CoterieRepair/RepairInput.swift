@@ -33,7 +33,6 @@ package enum RepairInput {
     case peerCaughtUp(MemberNumber)
     case peerHeardFirst(MemberNumber)
     case attemptsAreVoid
-    case slotHandedOver(PartitionIndex)
     case roundReached
     /// Something that a rebuild may have waited for has happened.
     case mayRebuild

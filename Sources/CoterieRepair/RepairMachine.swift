@@ -105,7 +105,6 @@ package final class RepairMachine: NodePart {
             reclaimer.restorer.hurry()
         case .peerHeardFirst(let member): handover.heardFirst(member)
         case .attemptsAreVoid: handover.restartVoidAttempts()
-        case .slotHandedOver(let partition): handover.slotIsHandedOver(partition, now, &effects)
         case .roundReached:
             // That a clock has not grown is news too, for an owner that waits for an incarnation to be over (`FoldOccasion.isOver`).
             antiEntropy.advertiseAll(to: view.otherMembers, &effects)

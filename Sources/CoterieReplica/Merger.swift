@@ -176,7 +176,7 @@ package final class Merger: NodePart {
             store.renewIdentity("\(member) knows an event of it that it does not", &effects)
         }
         // Rule 3: the minter has forgotten an event of its own.
-        if let first, let live = own.liveDot(forgottenBy: first.dot, after: first.previous), !omits(.memory) {
+        if let first, let live = own.liveDot(forgottenBy: first.dot, after: first.previous) {
             answers.refuseFaulty(incoming, member, "it forgot \(live) when it wrote \(first.dot)", &effects)
             return false
         }

@@ -188,7 +188,7 @@ package final class ServiceState: NodePart {
     /// Rule 11: a store whose index of a group disagrees with its digest is quarantined. O(keys of the group).
     /// - Returns: whether the group is sound.
     package func audit(_ group: Group, _ effects: inout Effects) -> Bool {
-        guard !omits(.vouching), !store.engine.audit(group) else { return true }
+        guard !store.engine.audit(group) else { return true }
         counters.faults += 1
         effects.append(.note(.digestDisagrees(group)))
         quarantine(&effects)

@@ -30,7 +30,6 @@ package struct StoreOwner {
 
     /// The owner's name, if the store is not this member's.
     package var foreignName: String? {
-        guard !store.omits(.storeOwner) else { return nil }
         if var record = store.engine.metadata(MetadataName.member), let number: UInt32 = record.readInteger() {
             return MemberNumber(number) == store.me ? nil : String(buffer: record)
         }

@@ -223,7 +223,6 @@ public final class NodeMachine {
             tell(control: .reportRound(to: member), now, &effects)
         case .peerHeardFirst(let member): tell(repair: .peerHeardFirst(member), now, &effects)
         case .attemptsAreVoid: tell(repair: .attemptsAreVoid, now, &effects)
-        case .slotHandedOver(let partition): tell(repair: .slotHandedOver(partition), now, &effects)
         case .roundReached:
             tell(repair: .roundReached, now, &effects)
             tell(control: .reportRound(to: nil), now, &effects)

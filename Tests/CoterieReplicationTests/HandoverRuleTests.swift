@@ -13,21 +13,29 @@ import Testing
 
 @Suite struct HandoverRuleTests {
     /// INV 18: the owner has a write, its successor has not.
-    @Test(arguments: [OmittedRules(), .bothOfASlot]) func aSlotAcknowledgesWithItsOwnerAndItsSuccessor(
-        without omitted: OmittedRules
-    ) throws {
-        let handover = try Handover(without: omitted)
+    @Test(arguments: [true, false]) func aSlotAcknowledgesWithItsOwnerAndItsSuccessor(needsSuccessor: Bool) throws {
+        let handover = try Handover()
         let (cluster, successor, third) = (handover.cluster, handover.successor, handover.third)
         try handover.begin()
         cluster.pass(.seconds(3))
+        var invented: [Message] = []
         cluster.swallow { message, _, to in
-            (message.isStore && (to == successor || to == third)) || message.isOfAntiEntropy
+            if !needsSuccessor, to == successor, case .store(let store) = message {
+                let reply = StoreReply(exchange: store.exchange, epoch: store.epoch, status: .stored(durable: true))
+                invented.append(.storeReply(reply))
+            }
+            return (message.isStore && (to == successor || to == third)) || message.isOfAntiEntropy
         }
-        let write = handover.write(handover.owner, "v", w: 2)
+        let token = cluster.ask(
+            handover.owner, put("k", "v") { ($0.w, $0.sloppy, $0.timeout) = (.count(2), false, .seconds(1)) })
+        cluster.settle()
+        for reply in invented { cluster.deliver(reply, from: successor, to: handover.owner) }
+        cluster.pass(.seconds(1))
+        let write = try #require(cluster.reply(token))
         handover.finalise(at: handover.second)
         cluster.kill(handover.second)
         let read = handover.read(third, r: 2)
-        if omitted.isEmpty {
+        if needsSuccessor {
             #expect(!write.isStored)
         } else {
             #expect(write.isStored && read.values == [], "an acknowledged write is missed by a quorum")
@@ -359,43 +367,80 @@ import Testing
     }
 
     /// Rule 8: of a write that the lost owner acknowledged with one other, only that one knows.
-    @Test(arguments: [OmittedRules(), .allSurvivors]) func aLostOwnersSlotIsRebuiltFromAllOthers(
-        without omitted: OmittedRules
-    ) throws {
-        let handover = try Handover(without: omitted)
+    @Test(arguments: [true, false]) func aLostOwnersSlotIsRebuiltFromAllOthers(readsBoth: Bool) throws {
+        let handover = try Handover()
         let (cluster, second, third) = (handover.cluster, handover.second, handover.third)
         cluster.swallow { message, _, to in (message.isStore && to == second) || message.isOfAntiEntropy }
         #expect(handover.write(handover.owner, "v", w: 2).isStored)
-        cluster.kill(handover.owner)
-        var members = cluster.layout.members
-        let place = try #require(members.firstIndex { Int($0.number.rawValue) == handover.owner })
-        members[place].standing = .lost
-        let move = SlotMove(
-            partition: handover.partition, slot: 0, to: MemberNumber(UInt32(handover.successor)))
-        cluster.decide(try cluster.layout.beginning([move], members: members), at: second)
+        cluster.rewrite = { message, from, _ in
+            guard !readsBoth, from == third, case .scanReply(var reply) = message else { return }
+            reply.status = .batch([], next: nil, clock: PartitionClock())
+            message = .scanReply(reply)
+        }
+        try handover.beginWithoutOwner()
         cluster.pass(.seconds(3))
         handover.finalise(at: third)
         cluster.pass(.seconds(3))
         cluster.kill(third)
         let read = handover.read(second, r: 2)
-        #expect(read.values == (omitted.isEmpty ? ["v"] : []), "\(read.result)")
+        #expect(read.values == (readsBoth ? ["v"] : []), "\(read.result)")
         #expect(handover.write(second, "w", w: 2).isStored)
     }
 
+    /// The successor has copied a value and misses its delete, while rounds pass. With a lost owner, the other source is scanned after
+    /// that. If the tombstone were gone by then, nothing would ever tell the successor of the delete.
+    @Test(arguments: [false, true]) func aTombstoneStaysWhileASuccessorHoldsItsValue(isOwnerLost: Bool) throws {
+        let handover = try Handover { $0.roundInterval = .zero }
+        let (cluster, second, third, successor) = (
+            handover.cluster, handover.second, handover.third, handover.successor
+        )
+        let elsewhere = try #require(
+            (0 ..< 200).map { "o\($0)" }.first { !cluster.owners($0).contains(handover.owner) })
+        #expect(handover.write(second, "v", w: 3).isStored)
+        #expect(handover.write(second, "v", w: 3, elsewhere).isStored)
+        cluster.swallow { message, from, _ in message.isScanReply && from == third }
+        if isOwnerLost { try handover.beginWithoutOwner() } else { try handover.begin() }
+        cluster.pass(.seconds(3))
+        try #require(cluster.held(successor, "k")?.values == ["v"])
+
+        let group = cluster.layout.group(for: key("k"), n: 3)
+        func swallowRepairs(andScansOf source: Int?) {
+            cluster.swallow { message, from, to in
+                if case .store(let store) = message { return store.group == group && to == successor }
+                return message.isOfAntiEntropy || message.isScanReply && from == source
+            }
+        }
+        swallowRepairs(andScansOf: third)
+        #expect(cluster.call(second, delete("k") { ($0.w, $0.sloppy) = (.count(2), false) }).isStored)
+        #expect(cluster.call(second, delete(elsewhere)).isStored)
+        cluster.pass(.seconds(60))
+        #expect(cluster.copies(elsewhere) == 0, "rounds have passed")
+        try #require(cluster.held(successor, "k")?.values == ["v"])
+        for owner in [second, third] { #expect(cluster.held(owner, "k")?.isTombstone == true) }
+
+        swallowRepairs(andScansOf: nil)
+        cluster.pass(.seconds(30))
+        handover.finalise(at: second)
+        cluster.pass(.seconds(30))
+        cluster.onSend = nil
+        cluster.pass(.seconds(60))
+        #expect(cluster.copies("k") == 0)
+    }
+
     /// Rule 7: until the version that drops it, an owner is one.
-    @Test(arguments: [OmittedRules(), .keepingUntilDropped]) func anOwnerKeepsWhatItHasUntilItIsDropped(
-        without omitted: OmittedRules
-    ) throws {
-        let handover = try Handover(without: omitted)
+    @Test(arguments: [true, false]) func anOwnerKeepsWhatItHasUntilItIsDropped(keeps: Bool) throws {
+        let handover = try Handover()
         let (cluster, second) = (handover.cluster, handover.second)
         cluster.swallow { message, _, to in (message.isStore && to == second) || message.isOfAntiEntropy }
         #expect(handover.write(handover.owner, "v", w: 2).isStored)
         cluster.swallow { message, _, _ in message.isOfAntiEntropy }
         try handover.begin()
         cluster.pass(.seconds(3))
+        try #require(handover.status(handover.owner).mayBeFinalised)
+        if !keeps { cluster[handover.owner].engine.lose(cluster.layout.group(for: key("k"), n: 3), key("k").bytes) }
         cluster.kill(handover.third)
         let read = handover.read(second, r: 2)
-        #expect(read.values == (omitted.isEmpty ? ["v"] : []), "\(read.result)")
+        #expect(read.values == (keeps ? ["v"] : []), "\(read.result)")
     }
 
     /// Schedule 8: only the owner has a put; the successor must be able to offer it to the others.

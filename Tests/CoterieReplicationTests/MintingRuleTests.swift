@@ -1,5 +1,6 @@
 // What a write goes over (design, section 4, rules 2 and 3): each rule is played with it and without it.
 
+import CoterieCausality
 import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
@@ -28,17 +29,21 @@ import Testing
     }
 
     /// Rule 3: an owner loses a record without noticing, in the life in which it wrote it, and writes the key again.
-    @Test(arguments: [OmittedRules(), .memory]) func aWriteWhoseMinterForgotAnEventIsRefused(
-        without omitted: OmittedRules
-    ) throws {
-        let cluster = try TestCluster(settings: .fastRounds(without: omitted))
+    @Test(arguments: [true, false]) func aWriteWhoseMinterForgotAnEventIsRefused(namesPrevious: Bool) throws {
+        let cluster = try TestCluster(settings: .fastRounds())
+        cluster.rewrite = { message, _, _ in
+            // Nothing lies between a dot and the one before it.
+            guard !namesPrevious, case .store(var store) = message, let event = store.event else { return }
+            store.event?.previous = event.dot.counter - 1
+            message = .store(store)
+        }
         _ = cluster.call(1, put("k", "first") { $0.w = .all })
         cluster.settle()
         cluster[1].engine.lose(cluster.layout.group(for: key("k"), n: 3), key("k").bytes)
         let second = cluster.call(1, put("k", "second") { $0.w = .all })
         cluster.settle()
         let held = [2, 3].map { cluster.held($0, "k")?.values }
-        if omitted.isEmpty {
+        if namesPrevious {
             #expect(second.failure?.outcome == .unknown)
             #expect(held == [["first"], ["first"]])
             #expect(cluster[1].machine.counters.renewals >= 1)

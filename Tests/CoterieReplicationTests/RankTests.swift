@@ -77,8 +77,15 @@ import Testing
         cluster.onSend = nil
     }
 
-    private func winner(_ place: Place, ahead: Int64, without omitted: OmittedRules = []) throws -> Int? {
-        let cluster = try cluster(without: omitted)
+    private func winner(_ place: Place, ahead: Int64, tellsContexts: Bool = true) throws -> Int? {
+        let cluster = try cluster()
+        if !tellsContexts {
+            cluster.rewrite = { message, _, _ in
+                guard case .contextReply(var reply) = message else { return }
+                for index in reply.answers.indices { reply.answers[index].context = VersionVector() }
+                message = .contextReply(reply)
+            }
+        }
         cluster.skews[MemberNumber(1)] = .milliseconds(ahead)
         writeWithoutThird(place.write(1), cluster)
         let before = cluster[3].machine.ownWrites
@@ -94,7 +101,7 @@ import Testing
     }
 
     @Test(arguments: Place.allCases) func withoutTheRuleTheFasterClockWins(place: Place) throws {
-        #expect(try winner(place, ahead: 50, without: .ranks) == 1)
+        #expect(try winner(place, ahead: 50, tellsContexts: false) == 1)
     }
 
     @Test func aRecordOnDiskAtTheOtherOwnersIsReadForTheRank() throws {

@@ -7,9 +7,8 @@ import CoterieWire
 import Testing
 
 @Suite struct VouchingRuleTests {
-    private func cluster(without omitted: OmittedRules) throws -> TestCluster {
+    private func cluster() throws -> TestCluster {
         var settings = ReplicationSettings()
-        settings.omitted = omitted
         settings.repairTimeout = .milliseconds(500)
         let cluster = try TestCluster(settings: settings)
         for i in 0 ..< 20 { _ = cluster.call(1, put("k\(i)", "v\(i)") { $0.w = .all }) }
@@ -18,33 +17,30 @@ import Testing
     }
 
     /// Rule 11: a record is gone and the store's own digest says so. No other owner is asked.
-    @Test(arguments: [OmittedRules(), .vouching]) func aReplicaWhoseDigestDisagreesTakesEverythingFromTheOthers(
-        without omitted: OmittedRules
-    ) throws {
-        let cluster = try cluster(without: omitted)
-        cluster.swallow { message, _, _ in if case .compare = message { true } else { false } }
+    @Test(arguments: [true, false]) func aReplicaWhoseDigestDisagreesTakesEverythingFromTheOthers(audits: Bool) throws {
+        let cluster = try cluster()
+        cluster.swallow { message, _, _ in message.kind == .compare }
         let group = cluster.layout.group(for: key("k5"), n: 3)
         cluster[2].engine.lose(group, key("k5").bytes)
-        cluster[2].engine.disagreeing = [group]
+        if audits { cluster[2].engine.disagreeing = [group] }
         cluster.pass(.seconds(60))
         #expect(cluster[2].machine.isServing)
         let read = cluster.call(2, get("k5") { $0.r = .one })
-        if omitted.isEmpty {
+        if audits {
             #expect(read.values == ["v5"])
         } else {
-            #expect(read.values == [], "a replica serves that knows that it has lost an acknowledged write")
+            #expect(read.values == [], "a replica serves that has lost an acknowledged write")
         }
     }
 
     /// Rule 12: a record is gone, and nothing at its own replica tells.
-    @Test(arguments: [OmittedRules(), .comparison]) func aLossThatNothingTellsIsFoundByTheNextOwner(
-        without omitted: OmittedRules
-    ) throws {
-        let cluster = try cluster(without: omitted)
+    @Test(arguments: [true, false]) func aLossThatNothingTellsIsFoundByTheNextOwner(compares: Bool) throws {
+        let cluster = try cluster()
+        cluster.swallow { message, _, _ in !compares && message.kind == .compare }
         cluster[2].engine.lose(cluster.layout.group(for: key("k5"), n: 3), key("k5").bytes)
         cluster.pass(.seconds(60))
         let read = cluster.call(2, get("k5") { $0.r = .one })
-        if omitted.isEmpty {
+        if compares {
             #expect(read.values == ["v5"])
         } else {
             #expect(read.values == [], "an acknowledged write is missed for ever")
@@ -52,10 +48,8 @@ import Testing
     }
 
     /// Rule 14: who wrote at two owners reads at the third, which was away.
-    @Test(arguments: [OmittedRules(), .floors]) func aReadWithAFloorIsAnsweredFromWhatCoversIt(
-        without omitted: OmittedRules
-    ) throws {
-        let cluster = try TestCluster(settings: .fastRounds(without: omitted))
+    @Test(arguments: [true, false]) func aReadWithAFloorIsAnsweredFromWhatCoversIt(hasFloor: Bool) throws {
+        let cluster = try TestCluster(settings: .fastRounds())
         cluster.kill(3)
         let write = cluster.call(1, put("k", "mine"))
         let floor = try #require(write.context.map { write.receipt.floor($0) })
@@ -66,9 +60,9 @@ import Testing
             3,
             get("k") {
                 $0.r = .one
-                $0.floor = floor
+                $0.floor = hasFloor ? floor : nil
             })
-        if omitted.isEmpty {
+        if hasFloor {
             #expect(read.values == ["mine"])
         } else {
             #expect(read.values == [], "a session does not read its own write")

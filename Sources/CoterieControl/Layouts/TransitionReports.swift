@@ -221,7 +221,6 @@ final class TransitionReports: NodePart {
         guard done.epoch == layout.epoch, !view.transition.isComplete(done.partition) else { return }
         complete(done.partition, attempt: done.attempt, now, &effects)
         succession.moveCompleted(now, &effects)
-        events.append(.slotHandedOver(done.partition))
     }
 
     func complete(_ partition: PartitionIndex, attempt: UInt64, _ now: Now, _ effects: inout Effects) {

@@ -226,7 +226,7 @@ final class QuorumReads: NodePart {
             if purpose == .catchUp, machine.quorum.verdict != .waiting {
                 return handOver(coordination, machine, purpose)
             }
-            let floorIsMet = omits(.floors) || coordination.request.options.floor.map(machine.meets) ?? true
+            let floorIsMet = coordination.request.options.floor.map(machine.meets) ?? true
             if machine.missing > 0,
                 !ownersWillDo(coordination, machine, now) || machine.quorum.verdict == .enough && !floorIsMet
             {

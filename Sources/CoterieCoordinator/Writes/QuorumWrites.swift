@@ -50,7 +50,7 @@ final class QuorumWrites: NodePart {
         if write.digest != nil, peers.outbox.hasRead(of: coordination.key) { peers.sendAll(&effects) }
         let (options, underWay) = (coordination.plan.options, coordination.plan.underWay)
         let machine = WriteMachine(
-            owners: coordination.plan.owners, underWay: omits(.bothOfASlot) ? nil : underWay,
+            owners: coordination.plan.owners, underWay: underWay,
             fallbacks: coordination.plan.fallbacks, object: write.object,
             event: write.event, round: round ?? view.rounds.current,
             observed: coordination.request.operation.context ?? VersionVector(),

@@ -74,7 +74,7 @@ final class Ranker: NodePart {
         let owners = coordination.plan.owners
         begun += 1
         (coordination.asked, coordination.phase) = (now.monotonic, .ranking)
-        guard owners.count > 1, !omits(.ranks) else {
+        guard owners.count > 1 else {
             coordination.ranking.stage = .answered
             return markReady(coordination)
         }

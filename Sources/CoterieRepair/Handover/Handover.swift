@@ -148,10 +148,7 @@ final class Handover: RepairPart {
         let owner = layout.owner(of: move.partition, slot: move.slot)
         for group in layout.groups(of: move.partition) where move.slot < Int(group.n) {
             // The content of a lost owner's slot is at all other owners together (rule 8).
-            let survivors = layout.sources(of: group, besides: owner)
-            takeover.add(
-                group,
-                from: !layout.isLost(owner) ? [owner] : omits(.allSurvivors) ? Array(survivors.prefix(1)) : survivors)
+            takeover.add(group, from: layout.isLost(owner) ? layout.sources(of: group, besides: owner) : [owner])
         }
         takeovers[move.partition] = takeover
     }
@@ -224,13 +221,6 @@ final class Handover: RepairPart {
         for partition in leftovers.partitions where layout.slots(of: partition).contains(member) {
             takeovers[partition]?.awaitsVersion = true
         }
-    }
-
-    /// An owner keeps everything until a version has dropped it, unless a test says otherwise.
-    func slotIsHandedOver(_ partition: PartitionIndex, _ now: Now, _ effects: inout Effects) {
-        guard omits(.keepingUntilDropped) else { return }
-        leftovers.partitions.insert(partition)
-        schedule(now, &effects)
     }
 
     // MARK: Scans

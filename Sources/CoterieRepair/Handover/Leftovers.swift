@@ -39,10 +39,7 @@ final class Leftovers: RepairPart {
 
     /// The groups of a partition that this node does not own, whatever the bucket types are.
     private func foreignGroups(of partition: PartitionIndex) -> [Group] {
-        let givesUpEarly = omits(.keepingUntilDropped) && view.transition.isComplete(partition)
-        return (1 ... layout.replicas).map { Group(partition: partition, n: UInt8($0)) }.filter {
-            !view.owns($0) || givesUpEarly
-        }
+        (1 ... layout.replicas).map { Group(partition: partition, n: UInt8($0)) }.filter { !view.owns($0) }
     }
 
     /// Beside a slot that this node owns, such records are what rot has brought back by taking their removal.

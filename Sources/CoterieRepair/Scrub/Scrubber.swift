@@ -166,7 +166,7 @@ final class Scrubber: RepairPart {
     private func compare(_ range: RangeInProgress, _ now: Now, _ effects: inout Effects) {
         // A range that was interrupted meanwhile begins anew.
         guard case .reading = state.phase else { return }
-        guard let partner = partner(in: range.group), !omits(.comparison) else {
+        guard let partner = partner(in: range.group) else {
             return state.advance(to: range.end, at: now.monotonic)
         }
         let compare = Compare(

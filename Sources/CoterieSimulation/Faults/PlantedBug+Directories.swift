@@ -4,7 +4,11 @@ import CoterieReplication
 
 extension PlantedBug {
     static let ofDirectories = [
-        PlantedBug("foreignDirectory", .storeOwner, under: .swapped, within: 10),
+        PlantedBug("foreignDirectory", within: 10) { seed in
+            var run = DirectoryRun(.swapped, seed: seed)
+            run.refusesForeignStores = false
+            return try !run.run().isEmpty
+        },
         PlantedBug("identityPerLostRecord", .oneIdentityPerLoss, under: .lostSegments, within: 3),
         PlantedBug("slowRestoration", .restoringLostRecords, under: .lostSegments, within: 3),
         PlantedBug("rebuildInOldRound", .roundBeforeRebuild, under: .oldCopies, within: 20),

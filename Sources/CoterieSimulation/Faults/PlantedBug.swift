@@ -75,16 +75,32 @@ public struct PlantedBug: Sendable {
         }
     }
 
+    /// The runs of these plans with a canary; `checker` must be what tells.
+    init(
+        _ name: String, planting canary: Canary, _ checker: Checker, within seeds: UInt64,
+        in plans: @escaping @Sendable (UInt64) -> RunPlan
+    ) {
+        self.init(name, [], checker, within: seeds) { seed in
+            var plan = plans(seed)
+            plan.canary = canary
+            return plan
+        }
+    }
+
+    /// Runs that tell by themselves whether they have found the bug.
+    init(_ name: String, within seeds: UInt64, foundBy run: @escaping @Sendable (UInt64) throws -> Bool) {
+        self.init(name, [], .lostWrites, within: seeds) { RunPlan(seed: $0) }
+        ownRun = run
+    }
+
     /// Runs in which data directories meet this fault, without a rule.
     init(_ name: String, _ omitted: OmittedRules, under fault: DirectoryRun.Fault, within seeds: UInt64) {
-        self.init(name, omitted, .lostWrites, within: seeds) { RunPlan(seed: $0) }
-        ownRun = { seed in try !DirectoryRun(fault, seed: seed, without: omitted).run().isEmpty }
+        self.init(name, within: seeds) { try !DirectoryRun(fault, seed: $0, without: omitted).run().isEmpty }
     }
 
     /// Runs in which keys expire, without a rule.
     init(_ name: String, expiringWithout omitted: OmittedRules, within seeds: UInt64) {
-        self.init(name, omitted, .lostWrites, within: seeds) { RunPlan(seed: $0) }
-        ownRun = { seed in try !ExpiryRun(seed: seed, without: omitted).run().violations.isEmpty }
+        self.init(name, within: seeds) { try !ExpiryRun(seed: $0, without: omitted).run().violations.isEmpty }
     }
 
     public static let all =

@@ -21,6 +21,8 @@ public struct DirectoryRun: Sendable {
     public var fault: Fault
     public var seed: UInt64
     public var omitted: OmittedRules
+    /// Whether a node stops on the store of another member, as the server does.
+    var refusesForeignStores = true
 
     public init(_ fault: Fault, seed: UInt64, without omitted: OmittedRules = []) {
         (self.fault, self.seed, self.omitted) = (fault, seed, omitted)
@@ -78,8 +80,7 @@ public struct DirectoryRun: Sendable {
             (pair[0].disk, pair[1].disk) = (pair[1].disk, pair[0].disk)
             for node in pair {
                 cluster.world.start(node)
-                // As the server does.
-                if node.machine?.foreignStoreOwner != nil { cluster.world.end(node, hard: false) }
+                if refusesForeignStores, node.machine?.foreignStoreOwner != nil { cluster.world.end(node, hard: false) }
             }
         }
         exchangeDirectories()

@@ -51,6 +51,16 @@ struct Handover {
         cluster.decide(try cluster.layout.beginning([move], members: cluster.layout.members), at: number ?? second)
     }
 
+    /// The owner dies, and a version declares it lost and moves its slot. Nothing has followed from that yet.
+    func beginWithoutOwner() throws {
+        cluster.kill(owner)
+        var members = cluster.layout.members
+        let place = try #require(members.firstIndex { Int($0.number.rawValue) == owner })
+        members[place].standing = .lost
+        let move = SlotMove(partition: partition, slot: 0, to: MemberNumber(UInt32(successor)))
+        cluster.decide(try cluster.layout.beginning([move], members: members), at: second)
+    }
+
     /// The version in which the successor owns the slot; whoever proposes it must have seen that it may.
     func finalise(at number: Int) {
         #expect(status(number).mayBeFinalised, "\(status(number))")

@@ -75,7 +75,9 @@ final class TestCluster {
     var decidesByHand = false
     /// Each message arrives in a buffer of at least so many bytes, as it would from a socket.
     var socketBytes = 0
-    /// Lets a test look at, change or swallow what is sent.
+    /// Lets a test change what is sent. It sees the parts of a batch, which then travel one by one.
+    var rewrite: ((inout Message, _ from: Int, _ to: Int) -> Void)?
+    /// Lets a test look at or swallow what is sent.
     var onSend: ((Message, MemberNumber, MemberNumber) -> Bool)?
     /// Whether `onSend` sees batches and joined fetch replies whole. Otherwise it sees their parts one by one.
     var showsBatches = false
@@ -346,7 +348,10 @@ final class TestCluster {
             feed(.unsent(message, to: to), to: from)
             return
         }
-        wires[pair]![from < to ? 0 : 1] += (splitsBatches ? message.parts : [message]).map(coded)
+        for var part in splitsBatches || rewrite != nil ? message.parts : [message] {
+            rewrite?(&part, Int(from.rawValue), Int(to.rawValue))
+            wires[pair]![from < to ? 0 : 1].append(coded(part))
+        }
     }
 
     /// Through the production codec and back.
