@@ -120,7 +120,7 @@ let package = Package(
         module(
             "Coordinator",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
-            [nioCore, deque]),
+            [nioCore, deque, histogram]),
         module(
             "Repair",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],

@@ -69,13 +69,12 @@ struct ForegroundWatch: Equatable {
 
     /// Too few requests give no verdict. They carry over to the next window, unless this one has had the longest length.
     private static func judge(_ track: inout Track, _ span: TimeSpan, _ slowPercent: Int) -> ForegroundVerdict {
-        let histogram = track.histogram
-        guard histogram.count >= Self.leastRequests || (histogram.count > 0 && span >= Self.longestWindow) else {
+        guard track.histogram.count >= Self.leastRequests else {
+            if span >= Self.longestWindow { track.histogram.reset() }
             return .quiet
         }
-        track.histogram = LatencyHistogram()
-        guard histogram.count >= Self.leastRequests else { return .quiet }
-        let latency = histogram.percentile(Self.quantile)
+        let latency = track.histogram.percentile(Self.quantile)
+        track.histogram.reset()
         track.latency = latency
         let thousandths = latency * 1_000
         guard let calm = track.calmThousandths else {

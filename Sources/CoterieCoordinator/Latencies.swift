@@ -1,56 +1,41 @@
-// Request latencies, in a log-linear histogram (after HdrHistogram: Tene, 2013). Each doubling has 16 buckets, so a percentile is off by at
-// most one part in 16. Recording is cheap enough for every request.
+// Request latencies. Recording is cheap enough for every request.
 
 import CoteriePrimitives
 import CoterieWire
+import Histogram
 
-/// Durations in microseconds, counted in buckets.
+/// Durations in an HdrHistogram of microseconds. Each doubling has 16 buckets, so a percentile is off by at most one part in 16.
 public struct LatencyHistogram: Equatable, Sendable {
-    private static let steps = 16
-    private static let lastBucket = 40 * steps - 1
-
     /// Grows to the doubling that contains the longest duration.
-    private var buckets: [Int] = []
-    public private(set) var count = 0
-    /// The longest duration, in microseconds.
-    public private(set) var max = 0
+    private var counts = Histogram<UInt64>(numberOfSignificantValueDigits: .one)
 
     public init() {}
 
+    public var count: Int { Int(counts.totalCount) }
+    /// The longest duration, in microseconds.
+    public var max: Int { Int(counts.maxRecorded) }
+
     /// O(1).
-    public mutating func record(_ duration: TimeSpan) {
-        let microseconds = Int(Swift.max(0, duration.microseconds))
-        let bucket = Swift.min(Self.bucket(of: microseconds), Self.lastBucket)
-        if bucket >= buckets.count {
-            buckets += repeatElement(0, count: (bucket / Self.steps + 1) * Self.steps - buckets.count)
-        }
-        buckets[bucket] += 1
-        count += 1
-        max = Swift.max(max, microseconds)
-    }
+    public mutating func record(_ duration: TimeSpan) { counts.record(UInt64(clamping: duration.microseconds)) }
 
     /// The upper end of the bucket that contains the percentile, in microseconds; 0 if nothing was recorded.
-    public func percentile(_ percent: Double) -> Int {
-        guard count > 0 else { return 0 }
-        let wanted = Swift.max(1, Int((Double(count) * percent / 100).rounded(.up)))
-        var seen = 0
-        for index in buckets.indices {
-            seen += buckets[index]
-            if seen >= wanted { return Swift.min(Self.upperEnd(of: index), max) }
+    public func percentile(_ percent: Double) -> Int { Int(counts.valueAtPercentile(percent)) }
+
+    /// The middle of that bucket, which is not biased upwards.
+    func estimate(ofPercentile percent: Double) -> Int {
+        Int(counts.medianEquivalentForValue(counts.valueAtPercentile(percent)))
+    }
+
+    mutating func add(_ other: LatencyHistogram) { counts.add(other.counts) }
+    mutating func reset() { counts.reset() }
+
+    /// Halves each bucket, rounding down.
+    mutating func halve() {
+        let before = counts
+        counts.reset()
+        for bucket in before.recordedValues() where bucket.count > 1 {
+            counts.record(bucket.value, count: bucket.count / 2)
         }
-        return max
-    }
-
-    private static func bucket(of value: Int) -> Int {
-        guard value >= steps else { return value }
-        let exponent = Int.bitWidth - 1 - value.leadingZeroBitCount
-        return (exponent - 3) * steps + (value >> (exponent - 4)) - steps
-    }
-
-    private static func upperEnd(of index: Int) -> Int {
-        guard index >= steps else { return index }
-        let exponent = index / steps + 3
-        return ((index % steps + steps + 1) << (exponent - 4)) - 1
     }
 }
 

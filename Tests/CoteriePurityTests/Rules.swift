@@ -28,7 +28,7 @@ enum Rules {
     /// What a pure module may import besides our own modules: values and containers.
     private static let harmless: Set<String> = [
         "NIOCore", "CZlib", "CCoterieChecksum", "CCoteriePrefetch", "DequeModule", "BasicContainers",
-        "OrderedCollections", "HashTreeCollections", "HeapModule",
+        "OrderedCollections", "HashTreeCollections", "HeapModule", "Histogram",
     ]
 
     /// What single modules may import beyond that, and why.
