@@ -119,9 +119,7 @@ import CoterieTypes
     // MARK: Rounds and time
 
     /// Whether content that left a store in that round is refused. Anti-entropy brings what is still valid of it.
-    package func isTooOld(_ round: UInt64) -> Bool {
-        rounds.isTooOld(round) && !node.settings.omitted.contains(.rounds)
-    }
+    package func isTooOld(_ round: UInt64) -> Bool { rounds.isTooOld(round) }
 
     /// Whether this node can tell which content is too old. An old copy cannot before its jump is durable.
     package var knowsRound: Bool {

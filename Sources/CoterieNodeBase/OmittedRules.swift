@@ -25,8 +25,6 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     public static let provenEvents = OmittedRules(rawValue: 1 << 15)
     /// Rule 7: an event is forgotten, and taken to be everywhere, as soon as one other owner has it.
     public static let forgetting = OmittedRules(rawValue: 1)
-    /// Rule 8: objects of every age are taken.
-    public static let rounds = OmittedRules(rawValue: 2)
     /// Rule 9: a tombstone is removed as soon as all owners have its events.
     public static let rest = OmittedRules(rawValue: 4)
     /// Rule 9: a tombstone is removed although its key has changed (INV 14).
@@ -90,8 +88,6 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     /// An index query finds the terms of hidden values.
     public static let hidingTerms = OmittedRules(rawValue: 1 << 34)
 
-    /// An owner lists what it holds, although acknowledged writes are on their way to it.
-    public static let flushedListings = OmittedRules(rawValue: 1 << 35)
     /// A lost record is replaced under the same identity, although the other owners have lost records too.
     public static let renewalAfterSharedLoss = OmittedRules(rawValue: 1 << 61)
 }

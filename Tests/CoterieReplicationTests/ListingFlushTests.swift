@@ -22,11 +22,8 @@ import Testing
         return items.map { String(buffer: $0.name) }
     }
 
-    @Test(arguments: [[], OmittedRules.flushedListings])
-    func aWriteThatWaitsForTheNextMessageIsListed(omitted: OmittedRules) throws {
-        var settings = ReplicationSettings()
-        settings.omitted = omitted
-        let cluster = try TestCluster(settings: settings)
+    @Test(arguments: [true, false]) func aWriteThatWaitsForTheNextMessageIsListed(isFlushed: Bool) throws {
+        let cluster = try TestCluster()
         // As the transport does with what is in no hurry: the write leaves ahead of the next message.
         var waiting: Message?
         cluster.swallow { [unowned cluster] message, from, to in
@@ -35,13 +32,15 @@ import Testing
                 waiting = message
                 return true
             }
-            if let store = waiting.take() { cluster.feed(.peer(store, from: MemberNumber(1)), to: MemberNumber(3)) }
+            if isFlushed, let store = waiting.take() {
+                cluster.feed(.peer(store, from: MemberNumber(1)), to: MemberNumber(3))
+            }
             return false
         }
         #expect(cluster.call(1, put("k", "v")).isStored)
         cluster.feed(.list(token, page(cluster)), to: MemberNumber(3))
         cluster.settle()
-        #expect(names(cluster) == (omitted.isEmpty ? ["k"] : []))
+        #expect(names(cluster) == (isFlushed ? ["k"] : []))
     }
 
     @Test func laterPagesOfAListingAskNobody() throws {

@@ -222,8 +222,8 @@ import Testing
 
     /// Directed schedule 1: A takes e0; B, which has not seen it, deletes with that context; C gets the marker and reclaims
     /// it; the delayed e0 reaches C.
-    private func delayedPut(without omitted: OmittedRules) throws -> TestCluster {
-        let cluster = try TestCluster(settings: .fastRounds(without: omitted))
+    private func delayedPut(showsItsAge: Bool) throws -> TestCluster {
+        let cluster = try TestCluster(settings: .fastRounds())
         var delayed: Message?
         cluster.swallow { message, _, to in
             if message.isStore, to == 3 { delayed = message }
@@ -234,26 +234,33 @@ import Testing
         _ = cluster.call(2, delete("k", context: written.context) { $0.w = .count(1) })
         cluster.pass(.seconds(30))
         #expect(cluster.copies("k") == 0)
-        if let delayed { cluster.deliver(delayed, from: 1, to: 3) }
+        let message = try #require(delayed)
+        cluster.deliver(showsItsAge ? message : inPresentRound(message, of: cluster), from: 1, to: 3)
         return cluster
     }
 
+    private func inPresentRound(_ message: Message, of cluster: TestCluster) -> Message {
+        guard case .store(var store) = message else { return message }
+        store.round = cluster.reclaim(1).round
+        return .store(store)
+    }
+
     @Test func whatLeftAStoreTooManyRoundsAgoIsRefused() throws {
-        let cluster = try delayedPut(without: [])
+        let cluster = try delayedPut(showsItsAge: true)
         #expect(cluster[3].machine.counters.tooOld == 1)
         #expect(cluster[3].machine.counters.causalityFaults == 0, "its sender is not at fault")
         #expect(cluster.held(3, "k") == nil)
     }
 
     @Test func mutantWithoutRoundsAnOldMessageIsTakenForALoss() throws {
-        let cluster = try delayedPut(without: .rounds)
+        let cluster = try delayedPut(showsItsAge: false)
         #expect(cluster[3].machine.counters.causalityFaults == 1)
         #expect(cluster[3].notes.contains(.quarantined))
     }
 
     /// Directed schedule 11: the repair of a read that began long ago, on its way from a node that owns nothing.
-    @Test(arguments: [OmittedRules(), .rounds]) func aRelayThatIsOldIsRefused(without omitted: OmittedRules) throws {
-        let cluster = try TestCluster(nodes: 5, settings: .fastRounds(without: omitted))
+    @Test(arguments: [true, false]) func aRelayThatIsOldIsRefused(showsItsAge: Bool) throws {
+        let cluster = try TestCluster(nodes: 5, settings: .fastRounds())
         let (owners, stranger) = (cluster.owners("k"), cluster.stranger(to: "k"))
         cluster.swallow { message, _, to in message.isStore && to == owners[2] }
         _ = cluster.call(owners[0], put("k", "v") { $0.w = .count(2) })
@@ -269,8 +276,8 @@ import Testing
         cluster.pass(.seconds(30))
         #expect(cluster.copies("k") == 0)
         let message = try #require(delayed)
-        cluster.deliver(message, from: stranger, to: owners[2])
-        if omitted.isEmpty {
+        cluster.deliver(showsItsAge ? message : inPresentRound(message, of: cluster), from: stranger, to: owners[2])
+        if showsItsAge {
             #expect(cluster[owners[2]].machine.counters.tooOld == 1)
             #expect(cluster[owners[2]].machine.isServing)
         } else {

@@ -56,7 +56,7 @@ final class ListingSource: RepairPart {
             answer(page, .refused(code), member, &effects)
         } else if page.unlessInArrears, replica.state.lag.contains(page.group.partition, at: now.monotonic) {
             answer(page, .refused(.notInSync), member, &effects)
-        } else if isFlushed || flushed[member] == page.listing || omits(.flushedListings) {
+        } else if isFlushed || flushed[member] == page.listing {
             var walk = ListingWalk(page, from: member, asked: now)
             walk.isClockAgreed = view.isClockAgreed
             goOn(walk, now, &effects)
