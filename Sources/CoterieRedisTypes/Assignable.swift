@@ -6,7 +6,7 @@ import NIOCore
 
 /// A key while its minter assigns a string to it.
 protocol Assignable {
-    /// The time of the latest live assignment of a string.
+    /// The greatest rank of a live assignment of a string.
     var latestAssignment: HybridTime? { get }
     /// Writes what carries the key's TTL over to the next assignment, and returns the deadline.
     mutating func carryTTL() -> WallTime?
@@ -15,16 +15,16 @@ protocol Assignable {
 }
 
 extension Assignable {
-    /// The string replaces everything that its minter holds, and is later than every string that it replaces.
+    /// The string replaces everything that its minter holds, and ranks below none of the strings that it replaces.
     @inline(__always)
-    mutating func assign(_ value: ByteBuffer, _ lifetime: RedisOperation.Lifetime, at now: WallTime) {
+    mutating func assign(_ value: ByteBuffer, _ lifetime: RedisOperation.Lifetime, _ occasion: borrowing Occasion) {
         let until: WallTime? =
             switch lifetime {
             case .forEver: nil
             case .until(let end): end
             case .kept: carryTTL()
             }
-        let time = HybridTime.next(at: now, after: latestAssignment)
+        let time = occasion.rank(after: latestAssignment)
         takeAll()
         write(value, at: time, until: until)
     }

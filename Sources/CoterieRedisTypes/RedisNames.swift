@@ -27,6 +27,18 @@ package struct RedisNames: RandomAccessCollection {
     package var startIndex: Int { 0 }
     package var endIndex: Int { unique.count + others.count }
 
+    /// So many different ones, or all: the beginning of a Fisher-Yates shuffle. O(count log live dots).
+    /// - Parameter draw: a random number below the given one.
+    package func pick(_ count: Int, drawing draw: (Int) -> Int) -> [ByteBuffer] {
+        var moved: [Int: Int] = [:]
+        return indices.prefix(count).map { place in
+            let drawn = place + draw(endIndex - place)
+            let number = moved[drawn] ?? drawn
+            moved[drawn] = moved[place] ?? place
+            return self[number]
+        }
+    }
+
     /// O(log live dots).
     package subscript(number: Int) -> ByteBuffer {
         guard number < unique.count else { return others[number - unique.count] }

@@ -1,5 +1,4 @@
-// What the commands of Redis' clients ask of a key's owner. A command that first looks (NX, SPOP, the STORE forms) is made of
-// a read and one of these.
+// What Redis commands ask of a key's minter. An operation decides there, over the whole key, so a command needs no read before it.
 
 import CoteriePrimitives
 import CoterieTypes
@@ -22,26 +21,35 @@ public enum RedisOperation: Hashable, Sendable {
         case present = 2
     }
 
-    /// What must hold where the operation is performed.
+    /// What must hold where the operation is performed. If it does not, the operation is refused as `unmet`.
     public struct Guard: OptionSet, Hashable, Sendable {
         public let rawValue: UInt8
         public init(rawValue: UInt8) { self.rawValue = rawValue }
 
-        /// Of a field or a score: it is not there yet.
+        /// The field, the score or the TTL is not there yet.
         public static let absent = Guard(rawValue: 1)
-        /// It is there.
+        /// It is there. A removal finds something to remove.
         public static let present = Guard(rawValue: 2)
-        /// The new score is greater than the one that is there, if one is.
+        /// The new score is greater than the present one, if there is one; or the new deadline is later.
         public static let greater = Guard(rawValue: 4)
         public static let less = Guard(rawValue: 8)
-        /// Of the whole key: its client has seen all that its owner has. With `present`, for a removal from a set it is enough that
-        /// all its members are still there.
+        /// The request's context covers the key. For a removal of members it need cover only those.
         public static let unchanged = Guard(rawValue: 16)
+        /// The key is a string or absent, because the command returns the old value. For that reason an assignment with the condition
+        /// `absent` is not refused over a string: it writes nothing.
+        public static let string = Guard(rawValue: 32)
 
         /// Whether a score may be assigned over what is there.
         public func allows(_ score: Double, over known: Double?) -> Bool {
             guard let known else { return !contains(.present) }
             return !contains(.absent) && (!contains(.greater) || score > known) && (!contains(.less) || score < known)
+        }
+
+        /// Whether a deadline may replace the present one. Nil is later than any deadline.
+        func allows(deadline: WallTime?, over known: WallTime?) -> Bool {
+            if contains(known == nil ? .present : .absent) { return false }
+            let (new, old) = (deadline?.milliseconds ?? .max, known?.milliseconds ?? .max)
+            return (!contains(.greater) || new > old) && (!contains(.less) || known == nil || new < old)
         }
     }
 
@@ -53,6 +61,8 @@ public enum RedisOperation: Hashable, Sendable {
     case overwrite(at: Int, ByteBuffer)
     /// `isWhole`: what is there must be a whole number.
     case add(RedisNumber, to: RedisCell, isWhole: Bool)
+    /// Adds to a member's score, if the guard allows the sum.
+    case addToScore(of: ByteBuffer, Double, Guard)
     /// Fields of a hash, ascending by name, each once: see `fields(_:)`.
     case setFields([RedisPair])
     /// Scores of members of a sorted set, ascending by member, each once: see `scores(_:)`.
@@ -62,23 +72,25 @@ public enum RedisOperation: Hashable, Sendable {
     case count(DistinctSketch, replacing: Bool = false)
     /// Takes members or fields away.
     case take(ElementList, from: RedisFamily)
+    /// Removes up to `count` members of a set, drawn by the seed. It is refused as `unmet` if there are none.
+    case pop(count: Int, seed: UInt64)
     /// Takes all away.
     case remove
     /// Takes all away, if the key has ended.
     case end
-    /// Until when the key is there; nil: for ever.
+    /// Until when the key is there; nil: for ever. Under a guard, a deadline that has passed removes the key.
     case setLifetime(WallTime?)
     /// Another one, of which only that is done which is allowed; never one within another.
     indirect case guarded(Guard, RedisOperation)
 
-    /// Whether nothing is left of what was there, whatever it was.
+    /// Whether nothing is left of what was there, and nothing depends on it.
     var replacesAll: Bool {
         switch self {
         case .assign(_, let lifetime, let condition): lifetime != .kept && condition == .none
         case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
         case .remove: true
-        case .guarded(_, let operation): operation.replacesAll
-        case .append, .overwrite, .add, .setFields, .setScores, .take, .end, .setLifetime: false
+        case .append, .overwrite, .add, .addToScore, .setFields, .setScores, .take, .pop, .end, .setLifetime, .guarded:
+            false
         }
     }
 
@@ -169,6 +181,14 @@ extension RedisOperation: Canonical {
             begin(13)
             out.writeInteger(rule.rawValue)
             operation.append(to: &out)
+        case .addToScore(let member, let amount, let rule):
+            begin(14)
+            out.writeInteger(rule.rawValue)
+            RedisScore(member, amount).append(to: &out)
+        case .pop(let count, let seed):
+            begin(15)
+            out.writeVarint(UInt64(Swift.max(0, count)))
+            out.writeInteger(seed)
         }
     }
 
@@ -214,6 +234,12 @@ extension RedisOperation: Canonical {
         case 10: self = .remove
         case 11: self = .setLifetime(try reader.end())
         case 12: self = .end
+        case 14:
+            let (rule, amount) = (Guard(rawValue: try reader.byte("guard")), try RedisScore(from: &reader))
+            self = .addToScore(of: amount.member, amount.score, rule)
+        case 15:
+            guard let count = Int(exactly: try reader.varint("count")) else { throw reader.fault("no such count") }
+            self = .pop(count: count, seed: try reader.fixed64("seed"))
         case let other: throw reader.fault("there is no operation \(other)")
         }
     }

@@ -1,6 +1,7 @@
 // Most commands are about few of a key's fields or members. The others need neither be sent nor decoded.
 
 import CoterieCausality
+import CoteriePrimitives
 import CoterieTypes
 import NIOCore
 
@@ -112,6 +113,22 @@ extension RedisUnion: Projecting {
         return notes.isEmpty ? part : object.keeping((kept + notes).sorted { $0.dot < $1.dot })
     }
 
+    /// Without what has expired, and without the fields and members that the operation does not name. A pop names what it draws.
+    package static func entries(foundBy operation: ByteBuffer, in object: CausalObject, at now: WallTime)
+        -> CausalObject
+    {
+        guard isThere(object, at: now), let decoded = try? RedisOperation(decoding: operation, as: "an operation")
+        else { return object.keeping([]) }
+        let (operation, live) = (decoded.drawing(from: object, at: now), withoutExpiredAdditions(object, at: now))
+        guard let names = operation.selection.names.map({ NameTable($0) }) else { return live }
+        let found = live.keeping(
+            projection(of: live, named: names).siblings.filter { entry in
+                entry.payload.withUnsafeReadableBytes { family(in: $0, unlessIn: names) } == nil
+            })
+        if case .guarded(_, .take) = operation { return omittingValues(of: found) }
+        return found
+    }
+
     /// A merge decides on each dot by itself, so it is right about all that both would show. An entry that stands for its family may go
     /// only because the other has left it out; one that stays is there. And where a tally has gone on that one side has seen taken, that side has
     /// left the note out.
@@ -140,17 +157,26 @@ extension RedisUnion: Projecting {
 }
 
 extension RedisOperation {
+    /// A pop as the removal of the members that it draws from this object; any other operation as it is.
+    func drawing(from object: CausalObject, at now: WallTime) -> Self {
+        guard case .pop(let count, let seed) = self else { return self }
+        var random = SeededGenerator(seed: seed)
+        let members = RedisNames(of: .set, in: RedisUnion.withoutExpiredAdditions(object, at: now))
+        return .guarded(.present, .take(ElementList(members.pick(count) { random.below($0) }), from: .set))
+    }
+
     /// What it looks at, of a key that has not ended and hides nothing.
     package var selection: RedisSelection {
         switch self {
         case .add(_, let cell, _): cell.family == .string ? .all : .named(CollectionOfOne(cell.name))
+        case .addToScore(let member, _, _): .named(CollectionOfOne(member))
         case .setFields(let pairs), .setScores(let pairs): .named(pairs.lazy.map(\.name))
         case .addMembers(let members, let isReplacing): isReplacing ? .all : .named(members.elements)
         case .take(let names, _): .named(names.elements)
         case .setLifetime: .outline
         case .guarded(_, let operation): operation.selection
         case .count(let sketch, let isReplacing): isReplacing ? .all : RedisSelection(names: sketch.relatedNames)
-        case .assign, .append, .overwrite, .remove, .end: .all
+        case .assign, .append, .overwrite, .pop, .remove, .end: .all
         }
     }
 }

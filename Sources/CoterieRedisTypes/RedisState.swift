@@ -136,6 +136,17 @@ public struct RedisState: Sendable {
     }
 }
 
+/// Which of a cell's concurrent assignments is shown; among equal ones, that with the greatest dot. An ordered assignment has the rank of
+/// what it replaced, and loses a tie to a plain one that it has missed (design, section 10, rule 13).
+struct RedisPrecedence: Comparable {
+    private let rank: HybridTime
+    private let isPlain: Bool
+
+    init(_ rank: HybridTime, of dot: Dot) { (self.rank, isPlain) = (rank, !dot.replica.isOrdered) }
+
+    static func < (a: Self, b: Self) -> Bool { a.rank != b.rank ? a.rank < b.rank : b.isPlain && !a.isPlain }
+}
+
 /// What one cell holds: what was assigned last, and what was added to it.
 struct RedisReading {
     struct Assignment {
@@ -143,6 +154,8 @@ struct RedisReading {
         let value: ByteBuffer
         let time: HybridTime
         let until: WallTime?
+
+        var precedence: RedisPrecedence { RedisPrecedence(time, of: dot) }
     }
 
     private(set) var assignment: Assignment?
@@ -153,7 +166,7 @@ struct RedisReading {
     /// Assignments come in the order of their dots.
     fileprivate mutating func offer(_ assignment: Assignment) {
         isThere = true
-        if let known = self.assignment, assignment.time < known.time { return }
+        if let known = self.assignment, assignment.precedence < known.precedence { return }
         self.assignment = assignment
     }
 

@@ -44,16 +44,18 @@ struct RedisTTL {
     /// O(decoded entries).
     init(_ state: RedisState) {
         let shown = state.family == .string ? state.reading(of: .string).assignment : nil
+        // A string that an ordered command created has the rank 0, which tells no time. It counts from just before its first deadline.
+        let assigned = shown.map { $0.time.rawValue == 0 ? nil : $0.time.wall } ?? .immediately
         if let shown {
             string = Self.origin(of: shown.dot, in: state)
-            begin(at: shown.time.wall, before: shown.until)
+            begin(at: assigned, before: shown.until)
         }
         var (set, carried): (WallTime??, WallTime??) = (.none, .none)
         for each in state.live {
             switch each.entry {
             case .lifetime(let until, let of, let since) where of == string:
                 set = .some(Self.longer(set, until))
-                begin(at: since ?? shown?.time.wall ?? WallTime(milliseconds: 0), before: until)
+                begin(at: since ?? assigned, before: until)
             case .continuation(let origin, let until, let since) where origin == string:
                 carried = .some(Self.longer(carried, until))
                 begin(at: since, before: until)
@@ -73,9 +75,9 @@ struct RedisTTL {
     /// The stranded marks whose deadline has passed.
     func expiredMarks(at now: WallTime) -> [Mark] { stranded.filter { $0.until <= now } }
 
-    private mutating func begin(at time: WallTime, before until: WallTime?) {
-        let time = until.map { min(time, WallTime(milliseconds: $0.milliseconds - 1)) } ?? time
-        since = min(since ?? time, time)
+    private mutating func begin(at time: WallTime?, before until: WallTime?) {
+        if let time { since = min(since ?? time, time) }
+        if let last = until.map({ WallTime(milliseconds: $0.milliseconds - 1) }) { since = min(since ?? last, last) }
     }
 
     private static func longer(_ known: WallTime??, _ other: WallTime?) -> WallTime? {

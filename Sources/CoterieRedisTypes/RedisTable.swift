@@ -18,7 +18,14 @@ package struct RedisTable: Sendable {
     /// What is known of a field or a score while entries are read.
     private struct Cell {
         var added: Int128?
-        var assigned: HybridTime?
+        var assigned: RedisPrecedence?
+
+        /// Takes an assignment; false if an earlier one is shown instead.
+        mutating func offer(_ precedence: RedisPrecedence) -> Bool {
+            if let assigned, precedence < assigned { return false }
+            assigned = precedence
+            return true
+        }
     }
 
     /// O(live dots). Entries are read where they lie; it throws where one of this family makes no sense.
@@ -40,14 +47,11 @@ package struct RedisTable: Sendable {
                 switch holding {
                 case nil: throw .malformed("a payload of the type redis: that of \(dot) holds no value")
                 case .membership: break
-                case .text(_, let time) where cells[number].assigned ?? time > time: break
-                case .score(_, let time) where cells[number].assigned ?? time > time: break
                 case .text(let start, let time):
-                    cells[number].assigned = time
+                    guard cells[number].offer(RedisPrecedence(time, of: dot)) else { continue }
                     texts.put(page[slot].behind(head: start).payload, at: number)
                 case .score(let score, let time):
-                    cells[number].assigned = time
-                    scores.put(score, at: number)
+                    if cells[number].offer(RedisPrecedence(time, of: dot)) { scores.put(score, at: number) }
                 case .tally(let sum, let origin):
                     let added = sum.units - (taken[origin]?.number.units ?? 0)
                     cells[number].added = (cells[number].added ?? 0) &+ added

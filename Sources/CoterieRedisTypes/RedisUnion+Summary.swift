@@ -8,7 +8,8 @@ import NIOCore
 extension RedisUnion: Summarizing {
     package static func summary(of sibling: Sibling) -> PayloadSummary {
         let (text, written) = (try? RedisEntry(sibling)).map(describe) ?? (nil, nil)
-        return PayloadSummary(text: text, written: written)
+        // An ordered assignment's rank is no time of writing.
+        return PayloadSummary(text: text, written: sibling.dot.replica.isOrdered ? nil : written)
     }
 
     private static func describe(_ entry: RedisEntry) -> (String?, HybridTime?) {

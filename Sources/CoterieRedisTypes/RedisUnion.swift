@@ -7,6 +7,8 @@
 // own: where the replica meanwhile went on adding, its next number comes back less what was taken (INV 9). Nobody else
 // continues a tally; so the note may go as soon as that replica has it and the tally is gone (`fold`).
 //
+// An ordered command sees all earlier ones, so it needs no tally and no fold: it assigns the sum, and restates the ordered sketch.
+//
 // A key ends by itself at a time that its object says. Readers look at the time; who writes to a key that has ended
 // takes all that is left of it first (RedisTTL.swift).
 
@@ -25,10 +27,12 @@ public enum RedisUnion: ReplicatedType {
         public static let notWhole = "ERR value is not an integer or out of range"
         public static let notNumber = "ERR value is not a valid float"
         public static let overflow = "ERR increment or decrement would overflow"
+        public static let notScore = "ERR resulting score is not a number (NaN)"
         public static let tooLong = "ERR string exceeds maximum allowed size"
         /// A condition, or a lifetime of nothing.
         public static let present = "the key is there"
         public static let absent = "the key is not there"
+        public static let disallowed = "the command's options allow no change"
         public static let changed = "TRYAGAIN the key was written since: read it again with COTERIE.GET"
     }
 
@@ -39,12 +43,16 @@ public enum RedisUnion: ReplicatedType {
         _ operation: RedisOperation, to object: CausalObject, _ occasion: Occasion
     ) throws(TypeFault) -> TypeChange {
         if case .assign(let value, let lifetime, .none) = operation, var writer = SoleStringWriter(object, lifetime) {
-            writer.assign(value, lifetime, at: occasion.now)
+            writer.assign(value, lifetime, occasion)
             return writer.change
         }
-        var writer = try RedisWriter(object, operation.selection, occasion)
+        let (operation, isOrdered) = (operation.drawing(from: object, at: occasion.now), occasion.minter.isOrdered)
+        var selection = operation.selection
+        if isOrdered, case .count = operation { selection = .all }
+        var writer = try RedisWriter(object, selection, occasion)
         try writer.perform(operation)
-        if writer.removesSketch { try checkExclusions(of: occasion.minter.member, in: object) }
+        // An ordered removal has read a majority, so it has seen all that the other owners folded.
+        if writer.removesSketch, !isOrdered { try checkExclusions(of: occasion.minter.member, in: object) }
         return writer.change
     }
 
@@ -106,7 +114,7 @@ public enum RedisUnion: ReplicatedType {
         case .assign(_, let lifetime, let condition): lifetime == .kept || condition != .none
         case .setFields, .setScores: false
         case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
-        case .append, .overwrite, .add, .take, .remove, .end, .setLifetime, .guarded: true
+        case .append, .overwrite, .add, .addToScore, .take, .pop, .remove, .end, .setLifetime, .guarded: true
         }
     }
 
@@ -114,12 +122,14 @@ public enum RedisUnion: ReplicatedType {
         var traits = OperationTraits(
             mayRepeat: false, needsOwner: needsOwner(operation), overwrites: overwrites(operation))
         if case .assign(_, let lifetime, .none) = operation { traits.ignoresExpiry = lifetime != .kept }
+        // Only such an assignment depends on nothing that the key held (design, section 10, rule 1).
+        traits.ordering = traits.ignoresExpiry ? .ownersOnly : .ordered
         return traits
     }
 
     private static func overwrites(_ operation: RedisOperation) -> Bool {
         switch operation {
-        case .assign, .append, .overwrite, .setFields, .setScores, .guarded: true
+        case .assign, .append, .overwrite, .addToScore, .setFields, .setScores, .pop, .guarded: true
         case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
         default: false
         }

@@ -53,7 +53,9 @@ struct RedisWriter: Assignable {
         let until = try removeExpired()
         expiredDrops = drops.count
         try carryOut(operation)
-        if let until, operation.isAddition, !entries.isEmpty, occasion.expiry.marksAdditions { mark(until) }
+        if let until, !operation.replacesCollection, entries.last?.isAddition == true, occasion.expiry.marksAdditions {
+            mark(until)
+        }
     }
 
     private mutating func carryOut(_ operation: RedisOperation) throws(TypeFault) {
@@ -65,6 +67,7 @@ struct RedisWriter: Assignable {
             try assign(text, .kept, .none)
         case .overwrite(let offset, let value): try overwrite(at: offset, value)
         case .add(let number, let cell, let isWhole): try add(number, to: cell, isWhole)
+        case .addToScore(let member, let amount, let rule): try add(amount, toScoreOf: member, if: rule)
         case .setFields(let pairs): try set(pairs, in: .hash)
         case .setScores(let pairs): try set(pairs, in: .sortedSet)
         case .addMembers(let members, let isReplacing):
@@ -74,28 +77,50 @@ struct RedisWriter: Assignable {
             if isReplacing { takeAll() }
             try count(sketch)
         case .take(let names, let family): try take(names.elements, from: family)
+        case .pop: throw .malformed("a pop takes no guard")
         case .remove:
             takeAll()
             isRepeat = drops.isEmpty
         case .end: isRepeat = drops.isEmpty
         case .setLifetime(let until): try setLifetime(until)
-        case .guarded(let rule, let operation):
-            if rule.contains(.unchanged), let observed = occasion.observed, !observed.descends(context),
-                !(rule.contains(.present) && hasAll(takenBy: operation))
-            {
-                throw .unmet(.modified, RedisUnion.Refusal.changed)
-            }
-            switch operation {
-            case .setFields(let pairs): try set(try allowed(pairs, rule, in: .hash), in: .hash)
-            case .setScores(let pairs): try set(try allowed(pairs, rule, in: .sortedSet), in: .sortedSet)
-            default: try carryOut(operation)
-            }
+        case .guarded(let rule, let operation): try carryOut(operation, if: rule)
         }
     }
 
-    private func hasAll(takenBy operation: RedisOperation) -> Bool {
-        guard case .take(let names, .set) = operation else { return false }
-        return names.elements.allSatisfy(NameTable(state.members).has)
+    private mutating func carryOut(_ operation: RedisOperation, if rule: RedisOperation.Guard) throws(TypeFault) {
+        if rule.contains(.unchanged), !hasSeenAll(changedBy: operation) {
+            throw .unmet(.modified, RedisUnion.Refusal.changed)
+        }
+        if rule.contains(.string) { try expect(.string) }
+        switch operation {
+        case .setFields(let pairs): try set(try allowed(pairs, rule, in: .hash), in: .hash)
+        case .setScores(let pairs): try set(try allowed(pairs, rule, in: .sortedSet), in: .sortedSet)
+        case .assign(_, _, .absent) where rule.contains(.string) && state.family != nil: isRepeat = true
+        case .setLifetime(let until):
+            try expectKey()
+            guard rule.allows(deadline: until, over: state.until) else { throw Self.disallowed }
+            if let until, until <= occasion.now { takeAll() } else { try setLifetime(until) }
+        default:
+            if rule.contains(.present) { try expectKey() }
+            try carryOut(operation)
+            if rule.contains(.present), isRepeat { throw Self.disallowed }
+        }
+    }
+
+    private static let disallowed = TypeFault.unmet(.absent, RedisUnion.Refusal.disallowed)
+
+    private func expectKey() throws(TypeFault) {
+        guard state.family != nil else { throw .unmet(.absent, RedisUnion.Refusal.absent) }
+    }
+
+    /// The context of a key that was never written is empty, and may arrive as none.
+    private func hasSeenAll(changedBy operation: RedisOperation) -> Bool {
+        let observed = occasion.observed ?? VersionVector()
+        guard case .take(let names, .set) = operation else { return observed.descends(context) }
+        let named = NameTable(names.elements)
+        return state.live.allSatisfy {
+            if case .member(let member, _) = $0.entry, named.has(member) { observed.covers($0.dot) } else { true }
+        }
     }
 
     /// Those that may be assigned over what is there.
@@ -107,7 +132,7 @@ struct RedisWriter: Assignable {
         let known = state.readings(of: family) { names.has($0) }
         let scores = Dictionary(uniqueKeysWithValues: known.map { ($0.name, $0.reading.score ?? 0) })
         let allowed = pairs.filter { rule.allows($0.score, over: scores[$0.name]) }
-        if allowed.isEmpty { isRepeat = drops.count == expiredDrops }
+        if allowed.isEmpty { throw Self.disallowed }
         return allowed
     }
 
@@ -188,10 +213,10 @@ struct RedisWriter: Assignable {
     ) throws(TypeFault) {
         switch condition {
         case .absent where state.family != nil: throw .unmet(.present, RedisUnion.Refusal.present)
-        case .present where state.family == nil: throw .unmet(.absent, RedisUnion.Refusal.absent)
+        case .present: try expectKey()
         default: break
         }
-        assign(value, lifetime, at: occasion.now)
+        assign(value, lifetime, occasion)
     }
 
     var latestAssignment: HybridTime? {
@@ -233,12 +258,42 @@ struct RedisWriter: Assignable {
 
     private mutating func add(_ number: RedisNumber, to cell: RedisCell, _ isWhole: Bool) throws(TypeFault) {
         try expect(cell.family)
-        let reading = state.reading(of: cell)
-        if cell.family != .sortedSet, let text = reading.text {
+        guard cell.family != .sortedSet else {
+            if occasion.minter.isOrdered { return try add(number.double, toScoreOf: cell.name, if: []) }
+            return try tally(number, in: cell)
+        }
+        var sum = number
+        if let text = state.reading(of: cell).text {
             guard !isWhole || text.wholeNumber != nil else { throw .refused(RedisUnion.Refusal.notWhole) }
             guard let base = RedisNumber(text) else { throw .refused(RedisUnion.Refusal.notNumber) }
-            guard base.adding(number) != nil else { throw .refused(RedisUnion.Refusal.overflow) }
+            guard let total = base.adding(number) else { throw .refused(RedisUnion.Refusal.overflow) }
+            sum = total
         }
+        guard occasion.minter.isOrdered else { return try tally(number, in: cell) }
+        let text = ByteBuffer(string: sum.description)
+        if cell == .string { assign(text, .kept, occasion) } else { try set([RedisPair(cell.name, text)], in: .hash) }
+    }
+
+    /// A plain write without a guard is a tally, unless its amount is too great or too small for one.
+    private mutating func add(
+        _ amount: Double, toScoreOf member: ByteBuffer, if rule: RedisOperation.Guard
+    ) throws(TypeFault) {
+        try expect(.sortedSet)
+        if !occasion.minter.isOrdered, rule.isEmpty, let exact = RedisNumber(ByteBuffer(string: "\(amount)")),
+            exact != .zero || amount == 0
+        {
+            return try tally(exact, in: .score(member))
+        }
+        let known = state.score(of: member)
+        let sum = (known ?? 0) + amount
+        if known != nil, rule.contains(.absent) { throw Self.disallowed }
+        guard !sum.isNaN else { throw .refused(RedisUnion.Refusal.notScore) }
+        guard rule.allows(sum, over: known) else { throw Self.disallowed }
+        try carryOut(.scores([RedisScore(member, sum)]))
+    }
+
+    /// Restates this replica's tally of the cell.
+    private mutating func tally(_ number: RedisNumber, in cell: RedisCell) throws(TypeFault) {
         for each in state.live where each.dot.replica == occasion.minter {
             guard case .tally(cell, let known, let origin) = each.entry else { continue }
             guard let sum = known.adding(number) else { throw .refused(RedisUnion.Refusal.overflow) }
@@ -267,7 +322,7 @@ struct RedisWriter: Assignable {
         entries += zip(pairs, before).map { pair, before in
             .assigned(
                 RedisCell(family: family, name: pair.name), pair.value,
-                at: .next(at: occasion.now, after: before.latest), isNew: before.isNew)
+                at: occasion.rank(after: before.latest), isNew: before.isNew)
         }
     }
 
@@ -284,17 +339,30 @@ struct RedisWriter: Assignable {
         entries += zip(members, isNew).map(RedisEntry.member)
     }
 
-    /// Elements that were counted before are written too: a concurrent `DEL` may be removing the earlier entry.
+    /// A plain write offers also what was counted before: a concurrent `DEL` may be removing the earlier entry.
     private mutating func count(_ sketch: DistinctSketch) throws(TypeFault) {
         try expect(.sketch)
         let known = state.sketch
         var all = known
         all.merge(sketch)
-        entries.append(.sketch(sketch, isNew: state.family == nil || all != known))
+        let isNew = state.family == nil || all != known
+        guard occasion.minter.isOrdered else { return entries.append(.sketch(sketch, isNew: isNew)) }
+        if isNew { restateOrderedSketch(with: sketch) } else { isRepeat = true }
+    }
+
+    /// Plain offers stay as they are, because they may be the anchors of folds.
+    private mutating func restateOrderedSketch(with sketch: DistinctSketch) {
+        var all = sketch
+        take { each in
+            guard each.dot.replica.isOrdered, case .sketch(let earlier, _) = each.entry else { return false }
+            all.merge(earlier)
+            return true
+        }
+        entries.append(.sketch(all, isNew: true))
     }
 
     private mutating func setLifetime(_ until: WallTime?) throws(TypeFault) {
-        guard state.family != nil else { throw .unmet(.absent, RedisUnion.Refusal.absent) }
+        try expectKey()
         let ttl = RedisTTL(state)
         take {
             switch $0.entry {
@@ -309,13 +377,16 @@ struct RedisWriter: Assignable {
 }
 
 extension RedisOperation {
-    /// Whether what it writes joins the key's other entries. A string that is assigned carries its own deadline.
+    /// Whether the key's TTL goes with its old entries.
+    fileprivate var replacesCollection: Bool {
+        if case .guarded(_, let operation) = self { operation.replacesAll } else { false }
+    }
+}
+
+extension RedisEntry {
+    /// Whether it joins the key's other entries. A string that is assigned carries its own deadline.
     fileprivate var isAddition: Bool {
-        switch self {
-        case .add, .setFields, .setScores, .addMembers, .count: true
-        case .guarded(_, let operation): operation.isAddition
-        case .assign, .append, .overwrite, .take, .remove, .end, .setLifetime: false
-        }
+        if case .assigned(let cell, _, _, _, _) = self { cell.family != .string } else { family != nil }
     }
 }
 

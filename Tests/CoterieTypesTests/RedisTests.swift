@@ -31,7 +31,7 @@ import Testing
         }
         try a.perform(scores(5, .absent))
         let seen = a.object.context
-        try a.perform(scores(3, .greater))
+        #expect(throws: TypeFault.unmet(.absent, RedisUnion.Refusal.disallowed)) { try a.perform(scores(3, .greater)) }
         #expect(try content(a) == .sortedSet([RedisScore("n", 1), RedisScore("m", 5)]))
         try a.perform(scores(7, [.greater, .present]))
         #expect(try content(a) == .sortedSet([RedisScore("n", 1), RedisScore("m", 7)]))

@@ -45,5 +45,6 @@ import Testing
     func onlyAnAssignmentThatAsksNothingOfTheKeyIgnoresExpiry(operation: RedisOperation) {
         let expected = Self.assignments.dropLast().contains(operation)
         #expect(RedisUnion.traits(of: operation).ignoresExpiry == expected)
+        #expect(RedisUnion.traits(of: operation).ordering == (expected ? .ownersOnly : .ordered))
     }
 }

@@ -1,6 +1,7 @@
 // Types whose readers can do with a part of an object (docs/internals/types.md, "Projections").
 
 import CoterieCausality
+import CoteriePrimitives
 import NIOCore
 
 /// A type with named entries.
@@ -14,6 +15,10 @@ package protocol Projecting: Sendable {
     /// Of two projections onto these names one that tells of them what the settled merge of the objects does, and may be merged again.
     /// Nil where that depends on what they leave out.
     static func merge(_ part: CausalObject, _ other: CausalObject, onto names: [ByteBuffer]) -> CausalObject?
+
+    /// What an encoded operation found of the object when it was minted at `now`: enough for its client to compute the answer. It must
+    /// never be stored.
+    static func entries(foundBy operation: ByteBuffer, in object: CausalObject, at now: WallTime) -> CausalObject
 
     /// The object for a reader that needs no values. Apply it once only, and never store the result.
     static func omittingValues(of object: CausalObject) -> CausalObject
