@@ -135,6 +135,7 @@ struct CausalityLaw {
     private func isMissing(_ index: Int, _ siblings: [SeenValue], _ answer: Answer, _ shown: LastWriterOrder?) -> Bool {
         guard let dot = history.writes[index].dot, !siblings.contains(where: { $0.dot == dot }) else { return false }
         guard history.rule.kind == .lww else { return true }
+        if history.mayYieldToPlainPut(dot, before: answer.returned) { return false }
         let order = history.lanes.order(of: dot)
         if let shown, order < shown { return false }
         if shown != nil, history.lanes.times[dot] == nil { return false }

@@ -36,6 +36,8 @@ enum HiddenValuesLaw {
         guard isOutranked else { return nil }
         return history.writes.first { winner in
             guard isAtMajority(winner), let won = winner.dot, answer.context.covers(won),
+                // An ordered put does not rank by its time.
+                !won.replica.isOrdered,
                 rank < history.lanes.order(of: won),
                 // A write that has seen the other one replaces it, also with an earlier time.
                 loser.replaces?.covers(won) != true

@@ -76,6 +76,7 @@ struct LostWritesLaw {
 
     private func isDiscarded(_ dot: Dot) -> Bool {
         guard history.rule.kind == .lww else { return false }
+        if history.mayYieldToPlainPut(dot, before: .max) { return true }
         // What a value was discarded for, or what replaced that, is still there, and was shown at least in the end.
         if !mayHaveDeletes { return latestShown.map { history.lanes.order(of: dot) < $0 } ?? true }
         return history.discards.mayDiscard(history.lanes.order(of: dot), before: .max)

@@ -34,9 +34,13 @@ struct ReceiptLaw {
         for record in history.records {
             guard let receipt = record.receipt else { continue }
             law.judgeMembers(receipt, record)
-            law.judgeCounts(receipt, record)
-            law.judgeAsked(receipt, record)
-            law.judgeReply(receipt, record)
+            if receipt.isOrdered {
+                law.checkMajority(receipt, record)
+            } else {
+                law.judgeCounts(receipt, record)
+                law.judgeAsked(receipt, record)
+                law.judgeReply(receipt, record)
+            }
             if law.found.isFull { break }
         }
         return law.found.violations
@@ -65,6 +69,25 @@ struct ReceiptLaw {
                 record,
                 "names \(responder.member) as \(responder.role), and the owners in \(receipt.epoch) are "
                     + known.map(\.description).joined(separator: ", "))
+        }
+    }
+
+    /// An ordered command stands on a majority of the owners whatever its client asked, and on their disks if it wrote.
+    private mutating func checkMajority(_ receipt: Receipt, _ record: SharedRecord) {
+        let majority = history.rule.majority
+        let accepted = receipt.responders.filter { $0.role == .primary && $0.answer != .failed }
+        let durable = accepted.count { $0.answer == .durable }
+        if receipt.asked.quorum != majority || receipt.asked.primary != majority {
+            add(record, "is of an ordered command, and asks \(receipt.asked) instead of \(majority) owners")
+        }
+        if receipt.met != accepted.count || receipt.metPrimary != accepted.count || receipt.metDurable != durable {
+            add(
+                record,
+                "says met \(receipt.met), \(receipt.metPrimary) of owners, \(receipt.metDurable) durable: \(list(receipt))"
+            )
+        }
+        if accepted.count < majority || receipt.written != nil && durable < majority {
+            add(record, "is of an ordered command that no majority of the owners has accepted: \(list(receipt))")
         }
     }
 

@@ -116,6 +116,7 @@ extension JSONObject {
         field("met_durable", receipt.metDurable)
         field("duration", receipt.duration.nanoseconds)
         field("written", receipt.written?.word)
+        field("position", receipt.position)
         list("responders", receipt.responders) { responder, out in
             JSONObject.write(to: &out) {
                 $0.field("member", responder.member.rawValue)

@@ -275,7 +275,8 @@ extension Fields {
             coordinator: MemberNumber(try required("coordinator")), epoch: Epoch(try required("epoch")),
             met: try required("met"), metPrimary: try number("met_primary") ?? 0,
             metDurable: try number("met_durable") ?? 0,
-            duration: TimeSpan(nanoseconds: try number("duration") ?? 0), written: try dot("written"))
+            duration: TimeSpan(nanoseconds: try number("duration") ?? 0), written: try dot("written"),
+            position: try number("position"))
         if let asked = inner("asked") {
             receipt.asked = AskedQuorum(
                 n: try asked.number("n") ?? 0, quorum: try asked.number("quorum") ?? 0,

@@ -84,6 +84,8 @@ final class KeyHistory {
     init(key: ObjectKey, rule: BucketRule, promise: Promise, records: [SharedRecord], end: Reply?) {
         self.key = key
         self.rule = rule
+        var promise = promise
+        promise.hasOrderedWrites = records.contains { $0.action.isWrite && $0.value.isOrdered }
         self.promise = promise
         self.records = records
         hasEnd = end?.context != nil
@@ -98,6 +100,14 @@ final class KeyHistory {
     func overwrites(_ write: WriteEvent) -> Bool {
         write.value != nil && write.record.value.isRanked
             && (rule.kind == .lww || promise.overwriting.contains(String(buffer: key.type)))
+    }
+
+    /// Whether a value of the type `lww` may be hidden whatever its time: an ordered put loses to a plain one that it has missed.
+    func mayYieldToPlainPut(_ dot: Dot, before order: Int) -> Bool {
+        dot.replica.isOrdered
+            && writes.contains {
+                $0.value != nil && $0.record.called.order < order && $0.dot?.replica.isOrdered != true
+            }
     }
 
     private func collectAnswers(_ end: Reply?) {

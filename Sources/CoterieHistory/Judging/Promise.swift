@@ -43,6 +43,8 @@ public struct Promise: Hashable, Sendable {
     public var linearizabilitySteps = 2_000_000
     /// At most so many violations are reported by one checker for one key, at least 1.
     public var violationsPerKey = 3
+    /// Set for each key from its history. Then a read counts as one of a majority only if it has asked for one.
+    var hasOrderedWrites = false
 
     public init() {}
 }

@@ -17,8 +17,16 @@ extension Record {
         let owners = owners(promise, rule)
         // A member whose disk was lost serves again when it has been refilled from the others: then what one of them
         // had stands on as many owners as before, and what none of them had on none.
-        guard action.isWrite else { return owners }
-        return owners <= promise.lostDisks ? 0 : max(0, owners - promise.silentLosses)
+        guard action.isWrite else {
+            return promise.hasOrderedWrites && !asksMajority(rule) ? min(owners, rule.majority - 1) : owners
+        }
+        let strength = owners <= promise.lostDisks ? 0 : max(0, owners - promise.silentLosses)
+        // Owners acknowledge an ordered write before they apply it, and only a majority read waits for that.
+        return isOrdered ? min(strength, rule.n - rule.majority + 1) : strength
+    }
+
+    private func asksMajority(_ rule: BucketRule) -> Bool {
+        (receipt?.asked.most ?? (asked.quorum ?? rule.r).resolved(n: rule.n)) >= rule.majority
     }
 
     private func owners(_ promise: Promise, _ rule: BucketRule) -> Int {
@@ -77,6 +85,10 @@ extension Record {
         if let receipt { return !receipt.responders.contains { $0.role == .fallback } }
         return !(asked.sloppy ?? rule.sloppy)
     }
+}
+
+extension BucketRule {
+    var majority: Int { n / 2 + 1 }
 }
 
 extension Responder.Answer {

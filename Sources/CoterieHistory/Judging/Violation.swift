@@ -75,6 +75,7 @@ extension Record {
             words.append("met \(receipt.met)/\(receipt.asked.quorum) of \(receipt.asked.n), \(receipt.epoch)")
             words.append("by \(receipt.coordinator) [\(answers.joined(separator: " "))]")
             if let written = receipt.written { words.append("as \(written)") }
+            if let position = receipt.position { words.append("at position \(position)") }
         }
         return words.joined(separator: " ")
     }

@@ -156,6 +156,9 @@ public struct Record: Hashable, Sendable {
     /// Whether it is an acknowledged write that claims to have seen all that a majority held (`Receipt.isRanked`).
     var isRanked: Bool { outcome == .ok && receipt?.isRanked == true }
 
+    /// Whether it was answered as an ordered command.
+    var isOrdered: Bool { receipt?.isOrdered == true }
+
     /// When it was over, for the order of things: at the end of time where no answer came.
     var returnOrder: Int { returned?.order ?? .max }
 }
