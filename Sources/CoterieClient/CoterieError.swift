@@ -39,6 +39,8 @@ public struct CoterieError: Error, Hashable, Sendable, CustomStringConvertible {
         public static let shuttingDown = Code(.shuttingDown)
         /// The node that had the request was lost before it answered.
         public static let ownerLost = Code(.ownerLost)
+        /// A bounded counter has enough units, and the owners that may take them cannot be reached.
+        public static let rightsUnreachable = Code(.rightsUnreachable)
         // The client's own.
         /// No node of the cluster can be connected to.
         public static let unreachable = Code(rawValue: "unreachable")

@@ -97,7 +97,7 @@ extension ErrorCode {
     var mayPassElsewhere: Bool {
         switch self {
         case .overloaded, .notInSync, .wrongEpoch, .notOwner, .shuttingDown, .ownerLost, .readOnly, .diskFull,
-            .corrupt, .ioError, .internalError, .causalityFault, .insufficientReplicas:
+            .corrupt, .ioError, .internalError, .causalityFault, .insufficientReplicas, .rightsUnreachable:
             true
         case .badRequest, .unknownBucketType, .nMismatch, .badQuorum, .keyTooLarge, .valueTooLarge, .contextTooLarge,
             .preconditionFailed, .tooManySiblings, .badOperation, .wrongType, .operationRefused, .operationTooOld,

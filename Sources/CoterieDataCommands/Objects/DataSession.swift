@@ -96,7 +96,8 @@ extension CoterieError {
         if outcome == .unknown { return .unknownOutcome }
         switch code {
         case .unreachable: return .unreachable
-        case .insufficientReplicas, .timeout, .notInSync, .overloaded, .shuttingDown, .ownerLost: return .quorumNotMet
+        case .insufficientReplicas, .timeout, .notInSync, .overloaded, .shuttingDown, .ownerLost, .rightsUnreachable:
+            return .quorumNotMet
         case .preconditionFailed, .operationRefused, .operationTooOld: return .preconditionFailed
         case .badRequest, .unknownBucketType, .nMismatch, .badQuorum, .keyTooLarge, .valueTooLarge, .badOperation,
             .wrongType:

@@ -32,7 +32,7 @@ extension ErrorCode {
         case .preconditionFailed: .preconditionFailed
         case .tooManySiblings, .operationRefused, .operationTooOld: .conflict
         case .insufficientReplicas, .timeout, .overloaded, .notInSync, .wrongEpoch, .notOwner, .shuttingDown,
-            .ownerLost, .readOnly, .diskFull:
+            .ownerLost, .rightsUnreachable, .readOnly, .diskFull:
             .serviceUnavailable
         case .corrupt, .ioError, .causalityFault, .internalError: .internalServerError
         }

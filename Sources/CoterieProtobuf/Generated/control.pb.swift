@@ -55,6 +55,7 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
   case errorNotOwner // = 25
   case errorShuttingDown // = 26
   case errorOwnerLost // = 27
+  case errorRightsUnreachable // = 28
   case errorReadOnly // = 40
   case errorDiskFull // = 41
   case errorCorrupt // = 42
@@ -91,6 +92,7 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     case 25: self = .errorNotOwner
     case 26: self = .errorShuttingDown
     case 27: self = .errorOwnerLost
+    case 28: self = .errorRightsUnreachable
     case 40: self = .errorReadOnly
     case 41: self = .errorDiskFull
     case 42: self = .errorCorrupt
@@ -125,6 +127,7 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     case .errorNotOwner: return 25
     case .errorShuttingDown: return 26
     case .errorOwnerLost: return 27
+    case .errorRightsUnreachable: return 28
     case .errorReadOnly: return 40
     case .errorDiskFull: return 41
     case .errorCorrupt: return 42
@@ -159,6 +162,7 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     .errorNotOwner,
     .errorShuttingDown,
     .errorOwnerLost,
+    .errorRightsUnreachable,
     .errorReadOnly,
     .errorDiskFull,
     .errorCorrupt,
@@ -1448,7 +1452,7 @@ package nonisolated struct ProtoListPage: Sendable {
 fileprivate nonisolated let _protobuf_package = "coterie.v1"
 
 nonisolated extension ProtoErrorCode: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ERROR_UNSPECIFIED\0\u{1}ERROR_BAD_REQUEST\0\u{1}ERROR_UNKNOWN_BUCKET_TYPE\0\u{1}ERROR_N_MISMATCH\0\u{1}ERROR_BAD_QUORUM\0\u{1}ERROR_KEY_TOO_LARGE\0\u{1}ERROR_VALUE_TOO_LARGE\0\u{1}ERROR_CONTEXT_TOO_LARGE\0\u{1}ERROR_PRECONDITION_FAILED\0\u{1}ERROR_TOO_MANY_SIBLINGS\0\u{1}ERROR_BAD_OPERATION\0\u{1}ERROR_WRONG_TYPE\0\u{1}ERROR_OPERATION_REFUSED\0\u{1}ERROR_OPERATION_TOO_OLD\0\u{2}\u{7}ERROR_INSUFFICIENT_REPLICAS\0\u{1}ERROR_TIMEOUT\0\u{1}ERROR_OVERLOADED\0\u{1}ERROR_NOT_IN_SYNC\0\u{1}ERROR_WRONG_EPOCH\0\u{1}ERROR_NOT_OWNER\0\u{1}ERROR_SHUTTING_DOWN\0\u{1}ERROR_OWNER_LOST\0\u{2}\u{d}ERROR_READ_ONLY\0\u{1}ERROR_DISK_FULL\0\u{1}ERROR_CORRUPT\0\u{1}ERROR_IO_ERROR\0\u{2}\u{11}ERROR_CAUSALITY_FAULT\0\u{1}ERROR_INTERNAL_ERROR\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ERROR_UNSPECIFIED\0\u{1}ERROR_BAD_REQUEST\0\u{1}ERROR_UNKNOWN_BUCKET_TYPE\0\u{1}ERROR_N_MISMATCH\0\u{1}ERROR_BAD_QUORUM\0\u{1}ERROR_KEY_TOO_LARGE\0\u{1}ERROR_VALUE_TOO_LARGE\0\u{1}ERROR_CONTEXT_TOO_LARGE\0\u{1}ERROR_PRECONDITION_FAILED\0\u{1}ERROR_TOO_MANY_SIBLINGS\0\u{1}ERROR_BAD_OPERATION\0\u{1}ERROR_WRONG_TYPE\0\u{1}ERROR_OPERATION_REFUSED\0\u{1}ERROR_OPERATION_TOO_OLD\0\u{2}\u{7}ERROR_INSUFFICIENT_REPLICAS\0\u{1}ERROR_TIMEOUT\0\u{1}ERROR_OVERLOADED\0\u{1}ERROR_NOT_IN_SYNC\0\u{1}ERROR_WRONG_EPOCH\0\u{1}ERROR_NOT_OWNER\0\u{1}ERROR_SHUTTING_DOWN\0\u{1}ERROR_OWNER_LOST\0\u{1}ERROR_RIGHTS_UNREACHABLE\0\u{2}\u{c}ERROR_READ_ONLY\0\u{1}ERROR_DISK_FULL\0\u{1}ERROR_CORRUPT\0\u{1}ERROR_IO_ERROR\0\u{2}\u{11}ERROR_CAUSALITY_FAULT\0\u{1}ERROR_INTERNAL_ERROR\0")
 }
 
 nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
