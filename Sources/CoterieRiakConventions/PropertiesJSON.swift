@@ -48,6 +48,7 @@ package struct PropertiesJSON: Sendable {
         members["sloppy_quorum"] = all.sloppy.map { .bool($0) }
         members["returnbody"] = all.returnBody.map { .bool($0) }
         members["timeout"] = all.timeout.map { .integer(Int($0.milliseconds)) }
+        members["ordered"] = all.ordered.map { .string($0.rawValue) }
         if let bucket { members["name"] = JSONValue(bytes: bucket) }
         return members
     }
@@ -60,9 +61,10 @@ package struct PropertiesJSON: Sendable {
     // MARK: In
 
     private static let settable =
-        "r, w, pr, pw, dw, node_confirms, basic_quorum, notfound_ok, sloppy_quorum, returnbody, timeout"
+        "r, w, pr, pw, dw, node_confirms, basic_quorum, notfound_ok, sloppy_quorum, returnbody, timeout, ordered"
 
-    /// Sets what `members` says over `overrides`; `"default"` or null takes an override away.
+    /// Sets what `members` says over `overrides`; `"default"` or null takes an override away. For `ordered` only null
+    /// does, since `"default"` is one of its values.
     package func apply(_ members: [String: JSONValue], to overrides: BucketProperties) throws(Refusal)
         -> BucketProperties
     {
@@ -80,6 +82,7 @@ package struct PropertiesJSON: Sendable {
             case "sloppy_quorum": changed.sloppy = try boolean(name, value)
             case "returnbody": changed.returnBody = try boolean(name, value)
             case "timeout": changed.timeout = try timeout(name, value)
+            case "ordered": changed.ordered = try orderedMode(name, value)
             default: try checkFixed(name, value)
             }
         }
@@ -117,6 +120,14 @@ package struct PropertiesJSON: Sendable {
             throw wrong(name, value, "milliseconds from 1 to \(allowed.upperBound.milliseconds), or \"default\"")
         }
         return .milliseconds(Int64(count))
+    }
+
+    private func orderedMode(_ name: String, _ value: JSONValue) throws(Refusal) -> OrderedMode? {
+        if value == .null { return nil }
+        guard case .string(let text) = value, let mode = OrderedMode(rawValue: text) else {
+            throw wrong(name, value, "\(OrderedMode.allowed) (or null, which removes the override)")
+        }
+        return mode
     }
 
     /// What is fixed with the type, and what says nothing here.

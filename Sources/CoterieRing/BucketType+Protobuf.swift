@@ -45,7 +45,9 @@ extension BucketProperties: ProtobufConvertible {
             sloppy: proto.hasSloppy ? proto.sloppy : nil,
             returnBody: proto.hasReturnBody ? proto.returnBody : nil,
             timeout: proto.hasTimeoutNanoseconds
-                ? TimeSpan(nanoseconds: Int64(clamping: proto.timeoutNanoseconds)) : nil)
+                ? TimeSpan(nanoseconds: Int64(clamping: proto.timeoutNanoseconds)) : nil,
+            ordered: OrderedMode(number: proto.ordered))
+        guard ordered != nil || proto.ordered == 0 else { throw .valueOutOfRange(field: 12) }
     }
 
     package func fill(_ proto: inout ProtoProperties) {
@@ -60,6 +62,7 @@ extension BucketProperties: ProtobufConvertible {
         if let sloppy { proto.sloppy = sloppy }
         if let returnBody { proto.returnBody = returnBody }
         if let timeout { proto.timeoutNanoseconds = UInt64(clamping: timeout.nanoseconds) }
+        if let ordered { proto.ordered = ordered.number }
     }
 }
 

@@ -94,6 +94,15 @@ extension Layout.Content {
     }
 }
 
+extension Layout {
+    /// The digest that a client computes if it does not know the property `ordered`, and so drops it. O(size of the layout).
+    package var digestWithoutOrdered: UInt64 {
+        var known = parts.content.proto
+        for index in known.bucketTypes.indices { known.bucketTypes[index].properties.ordered = 0 }
+        return known.digest
+    }
+}
+
 extension ProtoLayout {
     /// The hash of the layout's bytes in the lowest format that has all its fields. Clients compute it too and send it in
     /// their hello, so this definition is part of the protocol, whichever format the layout came in.

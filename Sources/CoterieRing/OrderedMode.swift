@@ -9,6 +9,9 @@ public enum OrderedMode: String, Hashable, Sendable, CaseIterable {
     /// None. Such writes stay available without a majority, and two clients can both win a condition.
     case off
 
+    /// The values, for an error message.
+    package static let allowed = "all, default or off"
+
     /// In protocol buffers, where 0 says nothing.
     package var number: UInt64 {
         switch self {

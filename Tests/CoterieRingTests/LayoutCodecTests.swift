@@ -26,10 +26,20 @@ import Testing
                     properties: BucketProperties(
                         r: .one, w: .all, pr: .quorum, pw: .count(0), dw: .count(2), nodeConfirms: .count(1),
                         basicQuorum: true, notfoundOK: false, sloppy: false, returnBody: true,
-                        timeout: .milliseconds(1500))),
+                        timeout: .milliseconds(1500), ordered: .off)),
                 BucketType(name: "none", n: 1, kind: .siblings, properties: BucketProperties()),
             ])
         #expect(try Layout(decoding: layout.encoded()) == layout)
+    }
+
+    @Test func aClientThatDropsThePropertyOrderedHasAKnownDigest() throws {
+        func layout(_ ordered: OrderedMode?) throws -> Layout {
+            try Tiny.layout(types: [
+                BucketType(name: "t", n: 1, kind: .lww, properties: BucketProperties(r: .one, ordered: ordered))
+            ])
+        }
+        #expect(try layout(.all).digest != layout(nil).digest)
+        #expect(try layout(.all).digestWithoutOrdered == layout(nil).digest)
     }
 
     /// Stores of earlier releases hold these bytes, and clients of those releases send these digests in their hello.

@@ -60,7 +60,7 @@ import Testing
     @Test func everyPropertyCanBeOverridden() {
         let all = BucketProperties(
             r: .one, w: .one, pr: .one, pw: .one, dw: .one, nodeConfirms: .one, basicQuorum: true, notfoundOK: false,
-            sloppy: false, returnBody: true, timeout: .seconds(1))
+            sloppy: false, returnBody: true, timeout: .seconds(1), ordered: .all)
         #expect(BucketProperties.standard.merging(overrides: all) == all)
     }
 

@@ -21,7 +21,7 @@ import Testing
         let text = yaml().replacing(
             "  nodes:",
             with:
-                "  types:\n    - {name: carts, n: 2, type: lww, r: one, pw: quorum, notfoundOk: false, timeout: 3s}\n  nodes:"
+                "  types:\n    - {name: carts, n: 2, type: lww, r: one, pw: quorum, notfoundOk: false, timeout: 3s, ordered: off}\n  nodes:"
         )
         let cluster = try ClusterFile(parsing: text, path: "x").cluster
         for name in ["default", "siblings", "plain", "no_siblings", "lww", "n1", "n2", "n3", "lww_n3", "carts"] {
@@ -30,6 +30,7 @@ import Testing
         let carts = try #require(cluster.bucketTypes.first { $0.name == "carts" })
         #expect(carts.n == 2 && carts.kind == .lww && carts.properties.r == .one && carts.properties.w == .quorum)
         #expect(carts.properties.pw == .quorum && carts.properties.notfoundOK == false)
+        #expect(carts.properties.ordered == .off)
         #expect(try readBack(ClusterFile(cluster: cluster)).cluster == cluster)
     }
 

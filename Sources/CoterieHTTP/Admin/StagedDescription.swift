@@ -106,6 +106,8 @@ public struct BucketTypeDescription: Codable, Hashable, Sendable {
     public var type: String
     /// Absent: the cluster's replicas.
     public var n: Int?
+    /// The type's property `ordered`: all, default or off.
+    public var ordered: String?
 
     public init(name: String, type: String, n: Int? = nil) {
         self.name = name

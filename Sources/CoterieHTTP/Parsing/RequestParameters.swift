@@ -6,6 +6,15 @@ import CoterieRing
 import CoterieWire
 import HTTPTypes
 
+extension OrderedMode {
+    init(parameter text: String) throws(Problem) {
+        guard let mode = OrderedMode(rawValue: text) else {
+            throw .bad("ordered must be \(OrderedMode.allowed), not \"\(printable(text))\"")
+        }
+        self = mode
+    }
+}
+
 /// What a request on a key says in its query.
 struct RequestParameters: Sendable {
     var options = RequestOptions()
@@ -35,6 +44,7 @@ struct RequestParameters: Sendable {
         options.basicQuorum = try Self.boolean(query, "basic_quorum")
         options.notfoundOK = try Self.boolean(query, "notfound_ok")
         options.sloppy = try Self.boolean(query, "sloppy_quorum")
+        if let text = query["ordered"] { options.ordered = try OrderedMode(parameter: text) }
         returnBody = try Self.boolean(query, "returnbody")
         options.returnBody = returnBody ?? false
         wantsFreshness = try Self.boolean(query, "freshness") ?? false

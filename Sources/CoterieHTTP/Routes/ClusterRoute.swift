@@ -101,13 +101,21 @@ extension Routes {
                     + NearestName.suggestion(for: wanted.type, among: gateway.info.types.names)
                     + " (there are \(gateway.info.types.names.joined(separator: ", ")))")
         }
+        var properties = BucketProperties.standard
+        properties.ordered = try wanted.ordered.map { try OrderedMode(parameter: $0) }
         let layout = gateway.layout
         let type = BucketType(
-            name: wanted.name, n: wanted.n ?? layout.replicas, kind: TypeKind(rawValue: wanted.type))
+            name: wanted.name, n: wanted.n ?? layout.replicas, kind: TypeKind(rawValue: wanted.type),
+            properties: properties)
         if let known = layout.bucketType(named: type.name) {
             guard known.n == type.n, known.kind == type.kind else {
                 throw Self.conflict(
                     "there is a bucket type \(known.name) with n=\(known.n) and type \(known.kind), and both are fixed")
+            }
+            guard properties.ordered == nil || properties.ordered == known.properties.ordered ?? .default else {
+                throw Self.conflict(
+                    "the bucket type \(known.name) was created with another value of ordered: "
+                        + "change it with PUT /types/\(known.name)/props")
             }
             return Answer(.ok, json: DecidedDescription(version: layout.epoch.rawValue))
         }

@@ -79,6 +79,7 @@ struct TypeCommand: AsyncParsableCommand {
                 Examples:
                   coterie type create votes type=counter
                   coterie type create wishes type=map n=3
+                  coterie type create locks type=lww ordered=all
                 """)
 
         @OptionGroup var cluster: ClusterOptions
@@ -86,7 +87,8 @@ struct TypeCommand: AsyncParsableCommand {
         @Argument(
             help: ArgumentHelp(
                 "type: what concurrent writes become, such as siblings, lww, counter, set or map; n: how many replicas "
-                    + "(default: the cluster's).", valueName: "name=value"))
+                    + "(default: the cluster's); ordered: which requests are ordered commands (all, default or off).",
+                valueName: "name=value"))
         var properties: [String]
 
         func validate() throws { _ = try description() }
@@ -104,7 +106,9 @@ struct TypeCommand: AsyncParsableCommand {
         private func description() throws -> BucketTypeDescription {
             var wanted = BucketTypeDescription(name: name, type: "siblings")
             let names = properties.map { $0.prefix { $0 != "=" } }
-            guard Set(names).count == names.count else { throw ValidationError("each of type and n is given once") }
+            guard Set(names).count == names.count else {
+                throw ValidationError("each of type, n and ordered is given once")
+            }
             for property in properties {
                 let parts = property.split(separator: "=", maxSplits: 1).map(String.init)
                 switch (parts.first, parts.count) {
@@ -113,7 +117,8 @@ struct TypeCommand: AsyncParsableCommand {
                 case ("n", 2):
                     guard let n = Int(parts[1]) else { throw ValidationError("\(property): n is a number of replicas") }
                     wanted.n = n
-                default: throw ValidationError("\(property): give type=TYPE and n=COUNT")
+                case ("ordered", 2): wanted.ordered = parts[1]
+                default: throw ValidationError("\(property): give type=TYPE, n=COUNT or ordered=MODE")
                 }
             }
             return wanted

@@ -371,6 +371,9 @@ package nonisolated struct ProtoProperties: Sendable {
   /// Clears the value of `timeoutNanoseconds`. Subsequent reads from it will return its default value.
   package mutating func clearTimeoutNanoseconds() {self._timeoutNanoseconds = nil}
 
+  /// 1: all, 2: default, 3: off; 0 says nothing
+  package var ordered: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -654,7 +657,7 @@ nonisolated extension ProtoBucketType: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Properties"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{3}node_confirms\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{1}sloppy\0\u{3}return_body\0\u{3}timeout_nanoseconds\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{3}node_confirms\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{1}sloppy\0\u{3}return_body\0\u{3}timeout_nanoseconds\0\u{1}ordered\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -673,6 +676,7 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 9: try { try decoder.decodeSingularBoolField(value: &self._sloppy) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self._returnBody) }()
       case 11: try { try decoder.decodeSingularUInt64Field(value: &self._timeoutNanoseconds) }()
+      case 12: try { try decoder.decodeSingularUInt64Field(value: &self.ordered) }()
       default: break
       }
     }
@@ -716,6 +720,9 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try { if let v = self._timeoutNanoseconds {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 11)
     } }()
+    if self.ordered != 0 {
+      try visitor.visitSingularUInt64Field(value: self.ordered, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -731,6 +738,7 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs._sloppy != rhs._sloppy {return false}
     if lhs._returnBody != rhs._returnBody {return false}
     if lhs._timeoutNanoseconds != rhs._timeoutNanoseconds {return false}
+    if lhs.ordered != rhs.ordered {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

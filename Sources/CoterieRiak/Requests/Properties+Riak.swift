@@ -22,6 +22,8 @@ enum RiakProperties {
         (23, "search", .flag), (24, "repl", .flag), (25, "search_index", .text),
         (26, "datatype", .text), (27, "consistent", .flag), (28, "write_once", .flag), (29, "hll_precision", .number),
         (30, "ttl", .number),
+        // Coterie's own fields begin at 100.
+        (100, "ordered", .text),
     ]
 
     /// Hooks: there are none here, and none can be set. That there are none is said by the field behind each.

@@ -82,6 +82,7 @@ extension ClusterFile {
         add("notfoundOk", \.notfoundOK)
         add("sloppy", \.sloppy)
         add("returnBody", \.returnBody)
+        add("ordered", \.ordered?.rawValue)
         if let timeout = type.properties.timeout { fields.append(("timeout", Node(SettingText.text(of: timeout)))) }
         return mapping(fields, .flow)
     }

@@ -15,7 +15,7 @@ struct ClusterSection {
     private static let nodeKeys = ["name", "number", "peer", "http", "zone", "weight"]
     private static let typeKeys = [
         "name", "n", "type", "r", "w", "pr", "pw", "dw", "nodeConfirms", "basicQuorum", "notfoundOk", "sloppy",
-        "returnBody", "timeout",
+        "returnBody", "timeout", "ordered",
     ]
 
     /// The definition in `node`, checked as a whole: a layout can be made of it.
@@ -71,7 +71,7 @@ struct ClusterSection {
             pw: try fields.quorum("pw"), dw: try fields.quorum("dw"), nodeConfirms: try fields.quorum("nodeConfirms"),
             basicQuorum: try fields.flag("basicQuorum"), notfoundOK: try fields.flag("notfoundOk"),
             sloppy: try fields.flag("sloppy"), returnBody: try fields.flag("returnBody"),
-            timeout: try fields.span("timeout"))
+            timeout: try fields.span("timeout"), ordered: try fields.orderedMode("ordered"))
         return BucketType(
             name: try fields.required("name"), n: try fields.count("n", 1 ... replicas) ?? replicas,
             kind: try fields.kind("type", of: types) ?? .siblings,
@@ -168,6 +168,15 @@ private struct Fields {
                         + "\(LayoutLimits.replicas.upperBound)")
             }
             return quorum
+        }
+    }
+
+    func orderedMode(_ key: String) throws(SettingsError) -> OrderedMode? {
+        try value(key) { text throws(RejectedText) in
+            guard let mode = OrderedMode(rawValue: text) else {
+                throw RejectedText("is not allowed: give \(OrderedMode.allowed)")
+            }
+            return mode
         }
     }
 
