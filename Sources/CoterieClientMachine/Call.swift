@@ -9,8 +9,8 @@ struct Call: Equatable, Sendable {
     let id: CallID
     let request: ClientRequest
     let isWrite: Bool
-    /// A write that may be made again through any node, whatever became of it: an update with an operation's id counts
-    /// once, wherever it is performed.
+    /// A write that may be made again through any node, whatever became of it: a write with an operation id counts once,
+    /// wherever it is performed.
     let isRepeatable: Bool
     /// Counted against `maxPendingBytes`.
     let bytes: Int
@@ -40,7 +40,7 @@ struct Call: Equatable, Sendable {
         self.id = id
         self.request = request
         isWrite = request.operation.isWrite
-        isRepeatable = if case .update(_, context: _, id: _?) = request.operation { true } else { false }
+        isRepeatable = isWrite && request.countsOnce
         self.bytes = bytes
         self.started = started
         self.nodeDeadline = nodeDeadline
@@ -62,6 +62,12 @@ struct Call: Equatable, Sendable {
     /// Whether the id names the present attempt.
     func isNamed(by id: RequestID) -> Bool { id.sequence & Self.maxRefusals == refusals }
 
+    /// Whether this refusal holds for all attempts: an ordered command's answer is remembered under its id.
+    func isSettled(by failure: Failure, _ receipt: Receipt) -> Bool {
+        request.options.operationID != nil && receipt.isOrdered && !failure.code.mayPassElsewhere
+            && failure.code != .timeout && failure.code != .operationTooOld
+    }
+
     /// Whether nothing of it can have changed or will change anything.
     var isSurelyNotApplied: Bool {
         guard isWrite else { return true }
@@ -69,6 +75,14 @@ struct Call: Equatable, Sendable {
         case .waiting, .queued, .awaitingLayout: return !inDoubt
         case .sent, .hedged, .lost: return false
         }
+    }
+}
+
+extension ClientRequest {
+    /// With `ordered` off, nobody remembers the id of the options.
+    fileprivate var countsOnce: Bool {
+        if case .update(_, context: _, id: _?) = operation { return true }
+        return options.operationID != nil && options.ordered != .off
     }
 }
 

@@ -59,12 +59,15 @@ extension ClientMachine {
         effects.append(.complete(call.id, .unanswered(Unanswered(reason, message, outcome: outcome))))
     }
 
-    /// Ends a call with a node's answer. A refusal of a repeat says nothing about what was sent before it.
+    /// Ends a call with a node's answer. A refusal of a repeat says nothing about what was sent before it, unless the
+    /// cluster remembers the refusal.
     mutating func finish(
         _ sequence: UInt64, with reply: consuming ClientReply, over link: LinkID, into effects: inout [ClientEffect]
     ) {
         guard let call = leave(sequence) else { return }
-        if call.inDoubt, var failure = reply.result.failure, failure.outcome == .notApplied {
+        if call.inDoubt, var failure = reply.result.failure, failure.outcome == .notApplied,
+            !call.isSettled(by: failure, reply.receipt)
+        {
             failure.outcome = .unknown
             failure.message += " (and the answer to the first attempt was lost)"
             reply.result = .failed(failure)

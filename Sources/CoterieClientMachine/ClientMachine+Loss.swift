@@ -1,6 +1,6 @@
 // What becomes of the calls of a connection that is lost. Reads are asked elsewhere, within the budget. A write may
 // have been applied: it waits for the one attempt to reach its node again, is repeated under its id if that node is
-// still in the same life, and is told as unknown otherwise (INV 5, directed schedule 6). An update with an operation's id
+// still in the same life, and is told as unknown otherwise (INV 5, directed schedule 6). A write with an operation id
 // counts once, whoever performs it (INV 11): it is asked elsewhere, as a read is.
 
 import CoteriePrimitives

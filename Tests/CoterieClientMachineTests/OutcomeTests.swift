@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
+import CoterieTypes
 import CoterieWire
 import NIOCore
 import Testing
@@ -60,6 +61,43 @@ import Testing
         _ = rig.addition()
         _ = rig.down(owners[0])
         #expect(rig.refuses(owners[1], 1, .overloaded) == ["1 overloaded unknown by \(owners[1])"])
+    }
+
+    @Test func aNamedPutWhoseConnectionIsLostIsMadeAgainThroughAnotherNode() {
+        var rig = Rig.connected()
+        #expect(rig.namedPut() == ["put #1 → \(owners[0])"])
+        #expect(rig.down(owners[0]) == ["put #1 → \(owners[1])"])
+        #expect(rig.lastRequest?.request.options.operationID?.number == 1)
+        #expect(rig.stored(owners[1], 1) == ["1 stored by \(owners[1])"])
+    }
+
+    @Test func aNamedPutThatIsNotOrderedStaysWithItsNode() {
+        var rig = Rig.connected()
+        _ = rig.namedPut(ordered: .off)
+        _ = rig.down(owners[0])
+        #expect(rig.refuse(owners[0]) == ["1 lost unknown"])
+    }
+
+    @Test(arguments: [ErrorCode.timeout, .ownerLost, .insufficientReplicas])
+    func aNamedPutOfUnknownOutcomeIsAskedAgainOfTheOnlyNode(code: ErrorCode) {
+        var rig = Rig { $0.routing = .seeds }
+        _ = rig.start()
+        _ = rig.up(1)
+        _ = rig.namedPut()
+        #expect(rig.refuses(1, 1, code, .unknown).last == "put #1 → 1")
+        #expect(rig.stored(1, 1) == ["1 stored by 1"])
+    }
+
+    @Test(arguments: [
+        (ErrorCode.preconditionFailed, UInt64?(7), "notApplied"), (.preconditionFailed, nil, "unknown"),
+        (.operationTooOld, 7, "unknown"),
+    ])
+    func onlyARememberedRefusalOfARepeatSettlesTheFirstAttempt(code: ErrorCode, position: UInt64?, outcome: String) {
+        var rig = Rig.connected()
+        _ = rig.namedPut()
+        _ = rig.down(owners[0])
+        let lines = rig.answer(owners[1], 1, .failed(Failure(code, "no")), position: position)
+        #expect(lines == ["1 \(code) \(outcome) by \(owners[1])"])
     }
 
     @Test func anUpdateWithoutAnIdIsAsAWrite() {

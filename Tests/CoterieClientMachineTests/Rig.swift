@@ -99,9 +99,19 @@ struct Rig {
         return call("k", .update(CounterOperation.add(1).canonicalBytes(), context: nil, id: name), nil)
     }
 
-    mutating func call(_ name: String, _ operation: CoterieWire.Operation, _ timeout: Int64?) -> [String] {
+    /// A conditional put with an operation id.
+    mutating func namedPut(ordered: OrderedMode? = nil) -> [String] {
+        var options = RequestOptions()
+        (options.operationID, options.ordered) = (OperationID(client: 1, number: 1), ordered)
+        return call("k", .put(Content(ByteBuffer(string: "v")), context: nil, condition: .absent), nil, options)
+    }
+
+    mutating func call(
+        _ name: String, _ operation: CoterieWire.Operation, _ timeout: Int64?,
+        _ options: RequestOptions = RequestOptions()
+    ) -> [String] {
         calls += 1
-        var request = ClientRequest(key: Self.key(name), operation: operation)
+        var request = ClientRequest(key: Self.key(name), operation: operation, options: options)
         request.options.timeout = timeout.map { .milliseconds($0) }
         return feed(.call(CallID(calls), request))
     }
@@ -129,9 +139,11 @@ struct Rig {
     mutating func refuse(_ node: Int) -> [String] { down(node, .notConnected("refused")) }
 
     /// Node `node` answers request number `request`.
-    mutating func answer(_ node: Int, _ request: UInt64, _ result: ClientResult, epoch: UInt64 = 1) -> [String] {
+    mutating func answer(
+        _ node: Int, _ request: UInt64, _ result: ClientResult, epoch: UInt64 = 1, position: UInt64? = nil
+    ) -> [String] {
         guard let link = links[node] else { return ["no link to \(node)"] }
-        let receipt = Receipt(coordinator: MemberNumber(UInt32(node)), epoch: Epoch(epoch))
+        let receipt = Receipt(coordinator: MemberNumber(UInt32(node)), epoch: Epoch(epoch), position: position)
         let response = Response(
             id: machine.calls[request]?.requestID(from: 77) ?? RequestID(origin: 77, sequence: request << 3),
             reply: ClientReply(result: result, receipt: receipt))
