@@ -39,6 +39,21 @@ import Testing
     }
 
     @Test(arguments: [
+        ("id: 1", "{position: as first}", true), ("id: 1", "{position: above first}", false),
+        ("id: 2", "{position: above first}", true), ("id: 2", "{position: as first}", false),
+        ("ordered: all", "{ordered: true}", true), ("w: 2", "{ordered: true}", false),
+    ])
+    func positionsAreCompared(_ option: String, _ expected: String, _ holds: Bool) throws {
+        let text = """
+            timeline:
+              - {put: k, value: x, id: 1, name: first}
+              - {put: k, value: \(option == "id: 1" ? "x" : "y"), \(option), expect: \(expected)}
+
+            """
+        #expect(try unmet(text).isEmpty == holds)
+    }
+
+    @Test(arguments: [
         "ok", "ok or unknown", "[x]", "{values: [x]}", "{among: [x, y]}", "{including: [x]}", "{siblings: 1}",
         "{met: 2 to 3}", "{outcome: ok, siblings: at most 1}",
     ])

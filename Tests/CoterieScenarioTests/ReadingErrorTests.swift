@@ -102,6 +102,10 @@ import Testing
         ("client restart: n1", "s.yaml:5:21: client restart: names a node; clients are called c1, c2, …"),
         ("await: n1 server", "s.yaml:5:12: await: \"n1 server\" is nothing to wait for; did you mean \"n1 serves\"?"),
         ("await: the workload is done", "s.yaml:5:5: await: there is no workload to wait for"),
+        ("{delete: k, if: unchanged}", "s.yaml:5:21: if: unchanged needs \"context\""),
+        ("{delete: k, expect: {position: 3}}", "s.yaml:5:36: position: \"3\" is no position"),
+        ("{delete: k, expect: {position: as x}}", "s.yaml:5:5: position: no earlier request is called \"x\""),
+        ("{delete: k, id: 1}\n  - {delete: other, id: 1}", "s.yaml:6:5: id: an earlier step has this id"),
         ("await: x is answered", "s.yaml:5:5: await: no earlier request is called \"x\""),
     ])
     func aStepIsWrong(_ step: String, _ message: String) {

@@ -30,10 +30,7 @@ final class ProcessPlay: Sendable {
     struct State {
         /// Draws which bits rot.
         var generator: SeededGenerator
-        /// By the names of their steps.
-        var answers: [String: StepAnswer] = [:]
-        /// What steps have written, by the names they gave it.
-        var values: [ValueID: String] = [:]
+        var requests = StepRequests()
         /// By name, under which number each session is recorded.
         var processes: [String: ProcessNumber] = [:]
         /// Requests that are under way, by session.
@@ -211,7 +208,7 @@ final class ProcessPlay: Sendable {
         case .noHints: return await noHintsAreLeft()
         case .workloadDone: return loadIsDone
         case .requests(let count): return recorder.tally.requests >= count
-        case .answer(let name): return state.withLock { $0.answers[name] != nil }
+        case .answer(let name): return state.withLock { $0.requests.isAnswered(name) }
         }
     }
 
@@ -286,12 +283,9 @@ final class ProcessPlay: Sendable {
 
     /// What the scenario expected and did not find.
     func unmet(_ final: FinalState) -> [UnmetExpectation] {
-        let (steps, missed, values) = state.withLock { (Set($0.processes.values), $0.unmet, $0.values) }
+        let (steps, missed, requests) = state.withLock { (Set($0.processes.values), $0.unmet, $0.requests) }
         let unmet = scenario.expectations.unmet(by: recorder.history, except: steps, probes: nil) { key in
-            final[key.objectKey].map { reply in
-                let names = (reply.siblings ?? []).map { $0.value.flatMap { values[$0] } ?? "?" }
-                return ObservedAnswer(names.isEmpty ? .notFound : .ok, values: names)
-            }
+            final[key.objectKey].map { requests.observe($0.siblings ?? []) }
         }
         return (missed + unmet).sorted { $0.place < $1.place }
     }

@@ -55,8 +55,8 @@ public enum ActionName: String, Hashable, Sendable, CaseIterable {
         }
     }
 
-    private static let ofRequests = ["as", "on", "timeout", "sloppy", "wait", "expect"]
-    private static let ofWrites = ["w", "pw", "dw", "context", "if"]
+    private static let ofRequests = ["as", "on", "timeout", "sloppy", "ordered", "wait", "expect"]
+    private static let ofWrites = ["w", "pw", "dw", "context", "if", "id"]
 
     /// The parameters of every step.
     public static let common = ["at", "after", "name"]

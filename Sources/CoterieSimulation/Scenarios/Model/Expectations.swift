@@ -56,6 +56,23 @@ public struct ExpectedAnswer: Hashable, Sendable {
     public var siblings: Bound?
     /// How many replicas counted.
     public var met: Bound?
+    /// Whether the receipt says that it was an ordered command.
+    public var isOrdered: Bool?
+    public var position: Position?
+
+    /// An ordered command's position, beside that of a named step.
+    public enum Position: Hashable, Sendable, CustomStringConvertible {
+        case above(String)
+        case same(String)
+
+        var step: String {
+            switch self {
+            case .above(let name), .same(let name): name
+            }
+        }
+
+        public var description: String { "\(self == .above(step) ? "above" : "as") \(step)" }
+    }
 
     public init(at place: Place) { self.place = place }
 }
@@ -67,8 +84,14 @@ public struct ObservedAnswer: Hashable, Sendable {
     /// What a read found, by the names that steps gave them; `?` for a value of the workload.
     public var values: [String]?
     public var met: Int?
+    /// Of an ordered command that succeeded.
+    public var position: UInt64?
 
-    public init(_ outcome: AnswerOutcome, code: ErrorCode? = nil, values: [String]? = nil, met: Int? = nil) {
+    public init(
+        _ outcome: AnswerOutcome, code: ErrorCode? = nil, values: [String]? = nil, met: Int? = nil,
+        position: UInt64? = nil
+    ) {
+        self.position = position
         self.outcome = outcome
         self.code = code
         self.values = values
@@ -80,6 +103,7 @@ public struct ObservedAnswer: Hashable, Sendable {
         if let code { words += " (\(code))" }
         if let values, !values.isEmpty { words += " [\(values.sorted().joined(separator: ", "))]" }
         if let met { words += ", met \(met)" }
+        if let position { words += ", ordered at \(position)" }
         return words
     }
 }

@@ -4,11 +4,13 @@ import CoterieWire
 
 extension ExpectedAnswer {
     /// What does not hold; nil where all does.
-    public func problem(with answer: ObservedAnswer) -> String? {
-        holds(for: answer) ? nil : "expected \(self), but it was \(answer.description)"
+    ///
+    /// - Parameter positions: tells the position of a named step.
+    public func problem(with answer: ObservedAnswer, positions: (String) -> UInt64? = { _ in nil }) -> String? {
+        holds(for: answer, positions) ? nil : "expected \(self), but it was \(answer.description)"
     }
 
-    private func holds(for answer: ObservedAnswer) -> Bool {
+    private func holds(for answer: ObservedAnswer, _ positions: (String) -> UInt64?) -> Bool {
         switch answer.outcome {
         case .refused: return outcomes.contains(.refused) || answer.code.map(codes.contains) ?? false
         case .unknown: return outcomes.contains(.unknown)
@@ -21,7 +23,10 @@ extension ExpectedAnswer {
         if let including, !including.allSatisfy(found.contains) { return false }
         if let siblings, !siblings.allows(found.count) { return false }
         if let met, !met.allows(answer.met ?? 0) { return false }
-        return true
+        if let isOrdered, isOrdered != (answer.position != nil) { return false }
+        guard let position else { return true }
+        guard let own = answer.position, let other = positions(position.step) else { return false }
+        return position == .above(position.step) ? own > other : own == other
     }
 }
 
@@ -37,6 +42,8 @@ extension ExpectedAnswer: CustomStringConvertible {
         if let including { parts.append("[\(including.joined(separator: ", "))], perhaps with others") }
         if let siblings { parts.append("siblings: \(siblings)") }
         if let met { parts.append("met: \(met)") }
+        if let isOrdered { parts.append(isOrdered ? "ordered" : "not ordered") }
+        if let position { parts.append("a position \(position)") }
         return parts.isEmpty ? "anything" : parts.joined(separator: ", ")
     }
 }

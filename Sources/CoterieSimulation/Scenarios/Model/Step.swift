@@ -71,6 +71,8 @@ public struct DirectedRequest: Hashable, Sendable {
     public enum Condition: String, Hashable, Sendable, CaseIterable {
         case absent
         case present
+        /// The key is as the step that `context` names has found it.
+        case unchanged
     }
 
     public var verb: Verb
@@ -87,6 +89,9 @@ public struct DirectedRequest: Hashable, Sendable {
     /// The step whose answer a read must not fall behind.
     public var floor: String?
     public var condition: Condition?
+    public var ordered: OrderedMode?
+    /// An operation id. A later step with the same one is a retry.
+    public var id: Int?
     /// Size of the value in bytes, at least.
     public var bytes: Int
     /// Whether the timeline goes on only when the answer is there.

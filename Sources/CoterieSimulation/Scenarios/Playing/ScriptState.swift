@@ -1,6 +1,5 @@
 // How far a scenario's timeline has been played, and what came of its requests.
 
-import CoterieCausality
 import CoterieClientMachine
 import CoterieHistory
 import CoteriePrimitives
@@ -13,15 +12,6 @@ struct ScriptState {
         let session: String
         /// The client process that it was handed to; nil: a node's own door.
         let client: Int?
-    }
-
-    /// What a named request was answered.
-    struct Answer {
-        let observed: ObservedAnswer
-        /// What a later write may bring.
-        let context: VersionVector?
-        /// What a later read may demand.
-        let floor: VersionVector?
     }
 
     /// The step that is next, or that is being waited for.
@@ -40,14 +30,11 @@ struct ScriptState {
     var isDone = true
     /// By the places of their steps.
     var calls: [Int: Call] = [:]
-    /// By the names of their steps.
-    var answers: [String: Answer] = [:]
+    var requests = StepRequests()
     /// Sessions that are waiting for an answer.
     var busy: Set<String> = []
     /// By name, under which number each session is recorded.
     var processes: [String: ProcessNumber] = [:]
-    /// What steps have written, by the names they gave it.
-    var values: [ValueID: String] = [:]
     var unmet: [UnmetExpectation] = []
 
     private static let mark: UInt64 = 1 << 62

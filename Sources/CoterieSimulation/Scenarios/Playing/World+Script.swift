@@ -114,7 +114,7 @@ extension World {
         case .noHints: hintsAreGone
         case .workloadDone: workloadIsDone
         case .requests(let count): statistics.operations >= count
-        case .answer(let name): script.answers[name] != nil
+        case .answer(let name): script.requests.isAnswered(name)
         }
     }
 

@@ -25,9 +25,15 @@ extension World {
 
     /// Asks it in the name of its session.
     func ask(_ request: DirectedRequest, step: Int) {
-        guard let asked = clientRequest(request, step) else { return }
         let process = process(of: request.session)
-        let record = history.call(asked, by: process, at: Instant(nanoseconds: now))
+        let (asked, record): (ClientRequest, RecordID)
+        do throws(StepRequests.MissingContext) {
+            (asked, record) = try script.requests.call(
+                request, fresh: { history.freshValue() },
+                record: { history.call($0, by: process, at: Instant(nanoseconds: now)) })
+        } catch {
+            return giveUpScript(error.text)
+        }
         script.busy.insert(request.session)
         switch request.door {
         case .client(let number):
@@ -50,55 +56,6 @@ extension World {
         let process = nextProcess()
         script.processes[session] = process
         return process
-    }
-
-    /// Nil where it refers to a step that was not answered as it had to be.
-    private func clientRequest(_ request: DirectedRequest, _ step: Int) -> ClientRequest? {
-        var context: VersionVector?
-        var floor: VersionVector?
-        if let name = request.context {
-            context = script.answers[name]?.context
-            if context == nil {
-                giveUpScript("context: \(name) was answered \(answerText(name)), without a context")
-                return nil
-            }
-        }
-        if let name = request.floor {
-            floor = script.answers[name]?.floor
-            if floor == nil {
-                giveUpScript("floor: \(name) was answered \(answerText(name)), without a context")
-                return nil
-            }
-        }
-        let operation = operation(request, context)
-        var asked = ClientRequest(key: request.key.objectKey, operation: operation)
-        asked.options.timeout = request.timeout
-        asked.options.floor = floor
-        asked.options.r = request.quorums.r
-        asked.options.w = request.quorums.w
-        asked.options.pr = request.quorums.pr
-        asked.options.pw = request.quorums.pw
-        asked.options.dw = request.quorums.dw
-        asked.options.notfoundOK = request.quorums.notfoundOK
-        asked.options.basicQuorum = request.quorums.basicQuorum
-        asked.options.sloppy = request.quorums.sloppy
-        return asked
-    }
-
-    private func answerText(_ name: String) -> String {
-        script.answers[name]?.observed.description ?? "nothing yet"
-    }
-
-    private func operation(_ request: DirectedRequest, _ context: VersionVector?) -> CoterieWire.Operation {
-        let condition: Condition? = request.condition.map { $0 == .absent ? .absent : .present }
-        switch request.verb {
-        case .get: return .get
-        case .delete: return .delete(context: context, condition: condition)
-        case .put(let name):
-            let value = history.freshValue()
-            script.values[value] = name
-            return .put(Content(value.payload(bytes: request.bytes)), context: context, condition: condition)
-        }
     }
 
     // MARK: Answers
@@ -126,50 +83,21 @@ extension World {
         else { preconditionFailure("step \(step) is answered a request that it does not wait for") }
         script.busy.remove(call.session)
         let at = Instant(nanoseconds: now)
-        switch answer {
-        case .reply(let reply): history.complete(call.record, with: reply, at: at)
-        case .failure(let failure): history.complete(call.record, failure: failure, at: at)
-        case nil: break
-        }
-        let found = scriptAnswer(answer)
-        if trace.isOn { trace.add(now, "--", "answer", "\(call.record) \(found.observed.description)") }
-        if let name = plan.timeline[step].name { script.answers[name] = found }
-        if let expected = request.expected, let problem = expected.problem(with: found.observed) {
-            script.unmet.append(UnmetExpectation(problem, at: expected.place))
-        }
-        wakeScript(at: now)
-    }
-
-    private func scriptAnswer(_ answer: Answer?) -> ScriptState.Answer {
+        let (observed, unmet): (ObservedAnswer, UnmetExpectation?)
         switch answer {
         case .reply(let reply):
-            switch reply.result {
-            case .object(let object):
-                return ScriptState.Answer(
-                    observed: observed(object, met: reply.receipt.met), context: object.context,
-                    floor: object.context)
-            case .stored(let context, _):
-                return ScriptState.Answer(
-                    observed: ObservedAnswer(.ok, met: reply.receipt.met), context: context,
-                    floor: reply.receipt.floor(context))
-            case .failed(let failure): return Self.failed(failure)
+            if reply.result.failure.map({ request.ends(with: $0.code) }) ?? true {
+                history.complete(call.record, with: reply, at: at)
             }
-        case .failure(let failure): return Self.failed(failure)
-        case nil: return ScriptState.Answer(observed: ObservedAnswer(.unknown), context: nil, floor: nil)
+            (observed, unmet) = script.requests.complete(plan.timeline[step], with: reply)
+        case .failure(let failure):
+            if request.ends(with: failure.code) { history.complete(call.record, failure: failure, at: at) }
+            (observed, unmet) = script.requests.complete(plan.timeline[step], failing: ObservedAnswer(failure))
+        case nil: (observed, unmet) = script.requests.complete(plan.timeline[step], failing: ObservedAnswer(.unknown))
         }
-    }
-
-    private static func failed(_ failure: Failure) -> ScriptState.Answer {
-        let outcome: AnswerOutcome = failure.outcome == .unknown ? .unknown : .refused
-        return ScriptState.Answer(
-            observed: ObservedAnswer(outcome, code: failure.code), context: nil, floor: nil)
-    }
-
-    private func observed(_ object: CausalObject, met: Int?) -> ObservedAnswer {
-        let names = object.siblings.map { sibling in
-            SeenValue(sibling).value.flatMap { script.values[$0] } ?? "?"
-        }
-        return ObservedAnswer(names.isEmpty ? .notFound : .ok, values: names, met: met)
+        if trace.isOn { trace.add(now, "--", "answer", "\(call.record) \(observed.description)") }
+        if let unmet { script.unmet.append(unmet) }
+        wakeScript(at: now)
     }
 
     // MARK: The end
@@ -181,7 +109,7 @@ extension World {
             guard let place = keys.firstIndex(of: key.objectKey), let object = convergence?.found[place] else {
                 return nil
             }
-            return observed(object, met: nil)
+            return script.requests.observe(object)
         }
         return (script.unmet + unmet).sorted { $0.place < $1.place }
     }

@@ -8,7 +8,7 @@ import CoterieWire
 extension ScenarioCluster {
     static let names = ["nodes", "replicas", "partitions", "types", "durability", "zones", "settings"]
     static let typeNames = [
-        "name", "n", "kind", "r", "w", "pr", "pw", "dw", "basic quorum", "notfound ok", "timeout",
+        "name", "n", "kind", "r", "w", "pr", "pw", "dw", "basic quorum", "notfound ok", "timeout", "ordered",
     ]
     static let environmentNames = ["network", "disk", "clocks"]
     static let networkNames = ["delay", "spread", "bytes per second"]
@@ -67,7 +67,8 @@ extension BucketType {
         let overrides = BucketProperties(
             r: try fields.quorum("r"), w: try fields.quorum("w"), pr: try fields.quorum("pr"),
             pw: try fields.quorum("pw"), dw: try fields.quorum("dw"), basicQuorum: try fields.flag("basic quorum"),
-            notfoundOK: try fields.flag("notfound ok"), timeout: try fields.span("timeout"))
+            notfoundOK: try fields.flag("notfound ok"), timeout: try fields.span("timeout"),
+            ordered: try fields.choice("ordered", OrderedMode.self))
         self.init(
             name: try fields.required("name").text("name"), n: try fields.count("n", 1 ... replicas) ?? replicas,
             kind: try fields.kind("kind") ?? .siblings,

@@ -4,7 +4,7 @@ import CoteriePrimitives
 import CoterieWire
 
 extension ExpectedAnswer {
-    static let names = ["outcome", "values", "among", "including", "siblings", "met"]
+    static let names = ["outcome", "values", "among", "including", "siblings", "met", "ordered", "position"]
 
     /// `ok`, `refused or unknown`, `insufficient_replicas`, `[milk, eggs]`, or a mapping of the names above.
     init(reading outline: Outline) throws(ScenarioError) {
@@ -26,6 +26,15 @@ extension ExpectedAnswer {
         siblings = try fields.value("siblings", Bound.init(parsing:))
 
         met = try fields.value("met", Bound.init(parsing:))
+        isOrdered = try fields.flag("ordered")
+        position = try fields.value("position") { text throws(RejectedText) in
+            let words = text.split(separator: " ", maxSplits: 1).map(String.init)
+            switch words.count == 2 ? words[0] : "" {
+            case "above": return .above(words[1])
+            case "as": return .same(words[1])
+            default: throw RejectedText("is no position: give \"above NAME\" or \"as NAME\", with the name of a step")
+            }
+        }
     }
 
     private mutating func readOutcome(_ outline: Outline) throws(ScenarioError) {

@@ -15,6 +15,11 @@ extension ActionReader {
         request.context = try fields.text("context")
         request.floor = try fields.text("floor")
         request.condition = try fields.choice("if", DirectedRequest.Condition.self)
+        if request.condition == .unchanged, request.context == nil {
+            throw fields.wrong("if", "unchanged needs \"context\", the step since which nothing may have changed")
+        }
+        request.ordered = try fields.choice("ordered", OrderedMode.self)
+        request.id = try fields.count("id", 1 ... 1_000_000)
         request.bytes = try fields.valueSize("bytes") ?? request.bytes
         request.waits = try fields.flag("wait") ?? true
         request.expected = try fields["expect"].map { (outline) throws(ScenarioError) in

@@ -9,6 +9,7 @@ extension Scenario {
         var answered: [String: DirectedRequest] = [:]
         var names: Set<String> = []
         var values: Set<String> = []
+        var identified: [Int: DirectedRequest] = [:]
         var last = TimeSpan.zero
         for step in timeline {
             if case .at(let time) = step.time {
@@ -25,7 +26,9 @@ extension Scenario {
             switch step.action {
             case .request(let request):
                 try check(request, step.place, answered)
-                if case .put(let value) = request.verb, !values.insert(value).inserted {
+                let first = request.id.flatMap { identified.updateValue(request, forKey: $0) }
+                if let first { try check(retry: request, of: first, step.place) }
+                if case .put(let value) = request.verb, first == nil, !values.insert(value).inserted {
                     throw ScenarioError(
                         "value: \"\(value)\" is written by another step too; each value is written once, so that a read "
                             + "tells which write it shows", at: step.place)
@@ -53,6 +56,7 @@ extension Scenario {
                         + "to its key", at: place)
             }
         }
+        if let name = request.expected?.position?.step { try refer(to: name, in: earlier, "position", place) }
         if request.isWrite, let expected = request.expected,
             expected.values != nil || expected.among != nil || expected.including != nil
                 || expected.siblings != nil
@@ -61,6 +65,16 @@ extension Scenario {
             throw ScenarioError(
                 "expect: a write is answered without values: read the key in a step of its own", at: expected.place)
         }
+    }
+
+    private func check(retry: DirectedRequest, of first: DirectedRequest, _ place: Place) throws(ScenarioError) {
+        guard
+            (retry.verb, retry.key, retry.context, retry.condition) != (
+                first.verb, first.key, first.context, first.condition
+            )
+        else { return }
+        throw ScenarioError(
+            "id: an earlier step has this id, so this one must repeat its key, value, context and condition", at: place)
     }
 
     @discardableResult
