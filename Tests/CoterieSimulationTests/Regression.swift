@@ -1,5 +1,6 @@
 // A seed that once found a bug, with the rare paths that led there.
 
+import CoterieRing
 import Testing
 
 @testable import CoterieSimulation
@@ -25,6 +26,8 @@ struct Regression: Sendable, CustomTestStringConvertible {
         var options = SimulationRun.Options()
         choose(&options)
         var plan = RunPlan(seed: seed, options: options)
+        // These bugs were in plain requests, unless `changes` or the options say otherwise.
+        plan.workload.ordered = .off
         if !changes.isEmpty { plan = plan.changed(by: try PlanChanges(parsing: changes)) }
         let report = try SimulationRun(plan: plan, options: options).run()
         expectOK(report)

@@ -35,23 +35,36 @@ struct SimCommand: AsyncParsableCommand {
 
 extension Canary: ExpressibleByArgument {}
 
+extension OrderingRule: ExpressibleByArgument {
+    public init?(argument: String) {
+        guard let rule = Self.all.first(where: { $0.name == argument }) else { return nil }
+        self = rule
+    }
+
+    public static var allValueStrings: [String] { all.map(\.name) }
+}
+
 /// What changes a run besides its seed.
 struct SimFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Requests in all, instead of the drawn number.", valueName: "count"))
     var operations: Int?
     @Option(help: "Plant a bug, to see the checkers find it.") var canary: Canary?
+    @Option(help: ArgumentHelp("Leave out a rule of ordered commands, to see the checkers notice.", valueName: "rule"))
+    var omit: OrderingRule?
     @Flag(help: "Slots are handed over all the time, whatever the seed says.") var layouts = false
     @Flag(help: "With --layouts: members join, leave, are lost and change their weight, too.") var members = false
     @Flag(help: "Two members' disks rot, instead of one at most.") var twoBadDisks = false
     @Flag(help: "Disks are so small that the run writes them over several times.") var smallDisks = false
     @Flag(help: "Use only Redis keys or maps, and check a value, a counter or a set inside them.")
     var embedded = false
+    @Flag(help: "Make short runs of ordered commands, and check them for linearizability.") var ordered = false
     /// The process that simulates this seed traps: how a crash is told can be tested so.
     @Option(help: .hidden) var trapAt: UInt64?
 
     func validate() throws {
         try require("operations", operations, in: 1 ... 10_000_000)
         if members, !layouts { throw ValidationError("--members goes with --layouts") }
+        if ordered, embedded { throw ValidationError("--ordered does not go with --embedded: each chooses the keys") }
         if members, twoBadDisks {
             throw ValidationError("--two-bad-disks does not go with --members: the two might become most of the voters")
         }
@@ -61,11 +74,13 @@ struct SimFlags: ParsableArguments {
         var options = SimulationRun.Options()
         options.operations = operations
         options.canary = canary
+        options.omitted = omit
         options.changesLayouts = layouts
         options.changesMembers = members
         options.hasTwoBadDisks = twoBadDisks
         options.hasSmallDisks = smallDisks
         options.isEmbedded = embedded
+        options.isOrdered = ordered
         return options
     }
 
@@ -74,11 +89,13 @@ struct SimFlags: ParsableArguments {
         var words: [String] = []
         if let operations { words += ["--operations", "\(operations)"] }
         if let canary { words += ["--canary", canary.rawValue] }
+        if let omit { words += ["--omit", omit.name] }
         if layouts { words.append("--layouts") }
         if members { words.append("--members") }
         if twoBadDisks { words.append("--two-bad-disks") }
         if smallDisks { words.append("--small-disks") }
         if embedded { words.append("--embedded") }
+        if ordered { words.append("--ordered") }
         if let trapAt { words += ["--trap-at", "\(trapAt)"] }
         return words
     }
@@ -92,7 +109,8 @@ enum ChangesHelp {
             Words NAME=VALUE: nodes, replicas, partitions, operations, clients, sessions, keys, doors, faults (only \
             the first so many), wake (microseconds until a node begins a tick, which inputs then share), without \
             (numbers of faults that do not happen: 0-2,5), kinds (of fault), mix (kinds \
-            of operation), types (bucket types), usual (parts that are as in production: \
+            of operation), types (bucket types), ordered (all, default or off for every request), \
+            usual (parts that are as in production: \
             \(PlanChanges.Part.allCases.map(\.rawValue).joined(separator: ","))).
             """,
         valueName: "changes")

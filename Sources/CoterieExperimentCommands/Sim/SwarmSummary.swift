@@ -53,6 +53,11 @@ struct SwarmSummary {
         lines.append(row("seeds", range, output))
         lines.append(row("outcomes", outcomes(on: output), output))
         if !tally.waiting.isEmpty { lines.append(row("", waiting, output)) }
+        if tally.statistics.exempt > 0 {
+            let text =
+                "\(grouped(tally.statistics.exempt)) runs violated the order of commands within its stated limits"
+            lines.append(row("exempt", text, output))
+        }
         lines.append(row("twice", "\(grouped(tally.ranTwice)) seeds ran twice and were compared", output))
         lines.append(
             row(

@@ -14,6 +14,8 @@ struct FaultDriver {
     /// Going on, by number.
     private(set) var active: [Int: Fault] = [:]
     private var begun = 0
+    /// The fault that waits for a message. One at a time does.
+    var ambush: Ambush?
 
     init(_ plan: FaultPlan, _ generator: SeededGenerator) {
         self.plan = plan
@@ -27,7 +29,7 @@ struct FaultDriver {
         queue.push(.fault, 0, at: now + 1 + Int64(generator.below(Int(2 * mean))))
     }
 
-    /// The next fault, with its number; nil where it is left out.
+    /// The next fault, with its number; nil where it is left out, or waits in ambush.
     mutating func draw(members: [MemberNumber], clients: Int) -> Fault? {
         let number = drawn
         drawn += 1
@@ -35,7 +37,10 @@ struct FaultDriver {
         var own = generator.split()
         guard let kind = own.pick(plan.kinds) else { return nil }
         let fault = Draft(plan: plan, members: members, clients: clients).fault(kind, &own)
-        return number < plan.atMost && !plan.without.contains(number) ? fault : nil
+        guard let fault, number < plan.atMost, !plan.without.contains(number) else { return nil }
+        guard ambush == nil, own.chance(plan.aimed, in: 1000) else { return fault }
+        ambush = Ambush(fault: fault, passing: own.below(8), delay: own.chance(1, in: 2) ? 0 : 1_000 << own.below(14))
+        return nil
     }
 
     /// Notes a fault that goes on; gives its number.

@@ -24,6 +24,8 @@ public struct FaultPlan: Hashable, Sendable {
     public var losses = Losses.none
     /// Faults begin before the cluster has served for the first time.
     public var fromTheStart = false
+    /// Of 1000 faults so many wait for a message of the ordering protocol, and strike its sender.
+    public var aimed = 0
     /// Only the first so many faults happen (for shrinking).
     public var atMost = Int.max
     /// These do not happen, by their number from 0 on (for shrinking): the others are drawn as if they did.

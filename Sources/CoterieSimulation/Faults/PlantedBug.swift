@@ -22,7 +22,10 @@ public struct PlantedBug: Sendable {
                 if try ownRun(seed) { return seed }
                 continue
             }
-            let report = try SimulationRun(plan: plan(seed)).run()
+            var plan = plan(seed)
+            // The bugs in plain requests would hide behind ordered ones. Runs of ordered commands choose for each request.
+            plan.workload.ordered = .off
+            let report = try SimulationRun(plan: plan).run()
             if shows(report) { return seed }
         }
         return nil
@@ -100,7 +103,9 @@ public struct PlantedBug: Sendable {
 
     /// Runs in which keys expire, without a rule.
     init(_ name: String, expiringWithout omitted: OmittedRules, within seeds: UInt64) {
-        self.init(name, within: seeds) { try !ExpiryRun(seed: $0, without: omitted).run().violations.isEmpty }
+        self.init(name, within: seeds) {
+            try !ExpiryRun(seed: $0, ordered: .off, without: omitted).run().violations.isEmpty
+        }
     }
 
     public static let all =

@@ -15,7 +15,7 @@ extension World {
     }
 
     /// Whether the store has promised to bear this now.
-    private func isBearable(_ fault: Fault) -> Bool {
+    func isBearable(_ fault: Fault) -> Bool {
         switch fault {
         case .wipe(let member, _):
             switch plan.faults.losses {
@@ -166,7 +166,9 @@ extension World {
     private func rot(_ member: MemberNumber, _ file: Int) {
         guard let disk = node(member)?.disk, let files = try? disk.list(), !files.isEmpty else { return }
         let name = files[file % files.count]
-        if let place = disk.rot(name) { note("rot", RunPlan.index(of: member), "\(name) at \(place)") }
+        guard let place = disk.rot(name) else { return }
+        node(member)?.hasRotted = true
+        note("rot", RunPlan.index(of: member), "\(name) at \(place)")
     }
 
     // MARK: Links

@@ -51,7 +51,7 @@ extension World {
             if (workloadIsDone && script.isDone) || now > stageBegan + plan.bounds.safety.nanoseconds { beginHealing() }
         case .healing:
             if members.allSatisfy(\.isServing), allMembersAreConnected, allMembersAreAlive,
-                layoutIsAtRest || votersWaitForEachOther, outsiders.isEmpty
+                layoutIsAtRest || votersWaitForEachOther, outsiders.isEmpty, closeCommands()
             {
                 beginConverging()
             } else if livenessIsOverdue || waitsForRefillInVain {
@@ -111,11 +111,11 @@ extension World {
             convergence = state
             if !state.lost.isEmpty { probes.reach(.keyLost) }
             let areHandedOver = hintsAreGone || (!state.lost.isEmpty && hintsAreRefused)
-            if state.pending.isEmpty, areHandedOver, isListed() { return awaitRest() }
+            if state.pending.isEmpty, areHandedOver, orderingIsAtRest, isListed() { return awaitRest() }
             if livenessIsOverdue { return finish(stuck: true) }
             state.unrest = []
             // A hint that stays, of a key whose only record is lost, holds up all rounds, and with them every marker.
-            let markersGo = hintsAreGone
+            let markersGo = hintsAreGone && !hasOrderingWork
             let isExchanged =
                 areHandedOver && there.allSatisfy { isTheSameEverywhere($0) && !(markersGo && isMarkedSomewhere($0)) }
             if !isExchanged { state.lookAgainAt = now + plan.replication.exchangeInterval.nanoseconds / 4 }
@@ -185,6 +185,11 @@ extension World {
         guard let anybody = object.siblings.first?.dot.replica else { return false }
         return (try? RedisUnion.fold(object, .inTheEnd(minter: anybody) { _ in true })) != nil
     }
+
+    private var hasOrderingWork: Bool { members.contains { $0.machine?.hasOrderingWork == true } }
+
+    /// Whether every batch is settled and every acceptor restored, unless that needs an operator.
+    var orderingIsAtRest: Bool { !hasOrderingWork || votersWaitForEachOther || convergence?.lost.isEmpty == false }
 
     /// Whether nobody keeps anything for others any more (INV 29).
     var hintsAreGone: Bool { members.allSatisfy { $0.machine?.hintsWaiting == 0 } }
@@ -262,7 +267,10 @@ extension World {
         }
         if !allMembersAreConnected { lines.append("not all members are connected") }
         if let unlisted { lines.append("the bucket \(unlisted) cannot be listed") }
-        lines += convergence?.unrest ?? []
+        lines += unansweredCommands + (convergence?.unrest ?? [])
+        for node in members where node.machine?.hasOrderingWork == true {
+            lines.append("\(node.member.number) has an unsettled batch, a waiting command or an acceptor to restore")
+        }
         if !layoutIsAtRest { lines += describeTransition() }
         if !outsiders.isEmpty { lines.append("somebody is up who is no member any more") }
         for node in members {

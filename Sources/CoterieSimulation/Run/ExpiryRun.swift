@@ -25,11 +25,15 @@ public struct ExpiryRun: Sendable {
     }
 
     public var seed: UInt64
+    public var ordered: OrderedMode
     public var omitted: OmittedRules
 
     fileprivate static let bucketType = "expiring"
 
-    public init(seed: UInt64, without omitted: OmittedRules = []) { (self.seed, self.omitted) = (seed, omitted) }
+    /// - Parameter ordered: the property of the keys' bucket type.
+    public init(seed: UInt64, ordered: OrderedMode, without omitted: OmittedRules = []) {
+        (self.seed, self.ordered, self.omitted) = (seed, ordered, omitted)
+    }
 
     public func run() throws(LayoutError) -> Result {
         var draws = SeededGenerator(seed: seed ^ 0x5454_4c73)
@@ -47,7 +51,9 @@ public struct ExpiryRun: Sendable {
         plan.nodes = draws.weighted([3: 2, 5: 1])
         plan.bucketTypes = [
             BucketType(name: BucketType.defaultName, n: plan.replicas, kind: .siblings),
-            BucketType(name: Self.bucketType, n: plan.replicas, kind: .redis),
+            BucketType(
+                name: Self.bucketType, n: plan.replicas, kind: .redis,
+                properties: BucketProperties.standard.merging(overrides: BucketProperties(ordered: ordered))),
         ]
         // A request that nobody makes keeps the faults going until the stories are over.
         (plan.workload.clients, plan.workload.operations) = (0, 1)

@@ -31,6 +31,9 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     case updateRepeated, updateBehind, updateCatchesUp, updateElsewhere, operationRefused
     case eventTaken, eventLacking, folded
     case operationTooOld, sumOutlivedRemoval
+    // Ordered commands.
+    case orderedCommand, commandRetried, commandRepeated, ambush, orderUndecided
+    case rottenTailCut, majorityForgot, adoptedBlindly
     // Handovers.
     case slotTakenOver, layoutFinalised, layoutAborted, typeCreated
     case memberJoined, memberLeft, memberDestroyed, majorityLost, disksLost

@@ -20,6 +20,8 @@ public enum RunOutcome: Hashable, Sendable, CustomStringConvertible {
         case unserving
         /// Members are not connected, or take each other for dead.
         case unconnected
+        /// A key answers no ordered command, or a batch is never settled.
+        case unordered
         /// A key's owners do not hold the same.
         case unequal
         /// All owners hold the same, and a bucket cannot be listed.
@@ -62,6 +64,8 @@ extension World {
         let silent = members.filter { !$0.isServing }
         if silent.isEmpty {
             if !allMembersAreConnected || !allMembersAreAlive { return .liveness(.unconnected) }
+            let isUnanswered = commands?.unanswered.isEmpty == false && layoutIsAtRest
+            if isUnanswered || !orderingIsAtRest { return .liveness(.unordered) }
             if convergence?.unrest.isEmpty == false { return .liveness(.restless) }
             return .liveness(unlisted == nil ? .unequal : .unlisted)
         }

@@ -27,7 +27,13 @@ extension RunPlan {
         drawWorkload(&load)
         drawFaults(&trouble)
         var types = draws.split()
-        if options.isEmbedded { drawEmbedding(&types) } else { drawReplicatedTypes(&types) }
+        var ordering = SeededGenerator(seed: seed ^ 0x4f72_6465_7221_0000)
+        if options.isOrdered {
+            drawOrderedRun(&ordering)
+        } else {
+            if options.isEmbedded { drawEmbedding(&types) } else { drawReplicatedTypes(&types) }
+            drawOrderedMode(&ordering)
+        }
         var rings = draws.split()
         if options.changesLayouts { drawTransitions(&rings) }
         var listings = draws.split()
@@ -63,6 +69,7 @@ extension RunPlan {
         workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)
         checkEvery = options.checkEvery
         canary = options.canary
+        replication.omitted = options.omitted?.rule ?? []
     }
 
     /// A probe that cannot be answered in time by anybody tells nothing: at least twice the round trip of a link as it is

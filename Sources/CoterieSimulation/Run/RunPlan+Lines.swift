@@ -18,6 +18,13 @@ extension RunPlan {
                 + (transitions.hasDisasters ? "; many are lost at once" : "")
             lines.append(("layout", text))
         }
+        if let commands = workload.commands {
+            let text =
+                "\(commands.identified) of 1000 writes have an id, \(commands.orderedReads) of 1000 reads are ordered, "
+                + "\(faults.aimed) of 1000 faults are aimed"
+                + (commands.hasMixedKeys ? "; every second key is mixed" : "")
+            lines.append(("ordered", text))
+        }
         if let canary { lines.append(("canary", canary.rawValue)) }
         return lines
     }
@@ -41,7 +48,7 @@ extension RunPlan {
         return "\(load.operations) operations, \(load.clients) clients of \(load.sessionsPerClient) sessions, "
             + "\(load.doorSessions) of 1000 at a node's door; \(load.keysPerType) keys of each of "
             + load.bucketTypes.joined(separator: ", ") + "; pause up to \(load.thinkTime), timeout \(load.timeout)"
-            + embedded
+            + embedded + (load.ordered.map { "; ordered=\($0.rawValue)" } ?? "")
             + (load.listingInterval > .zero ? "; a part of a bucket is listed each \(load.listingInterval)" : "")
     }
 

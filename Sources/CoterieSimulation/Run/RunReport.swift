@@ -22,6 +22,8 @@ public struct RunStatistics: Hashable, Sendable, Codable {
     public var disksLost = 0
     /// How often the planted bug struck.
     public var canaries = 0
+    /// 1 if the order of commands was violated within a stated limit (`OrderingLimits.swift`).
+    public var exempt = 0
     /// By kind.
     public var faults: [String: Int] = [:]
     /// Virtual nanoseconds until the faults were over, and in all.
@@ -33,7 +35,7 @@ public struct RunStatistics: Hashable, Sendable, Codable {
     /// All that counts something, but for the faults.
     public static let counters: [any WritableKeyPath<Self, Int> & Sendable] = [
         \.operations, \.succeeded, \.failed, \.unknown, \.events, \.messages, \.bytes, \.ticks, \.diskWork,
-        \.diskFailures, \.connections, \.breaks, \.starts, \.disksLost, \.canaries,
+        \.diskFailures, \.connections, \.breaks, \.starts, \.disksLost, \.canaries, \.exempt,
     ]
 
     public static func += (a: inout Self, b: Self) {

@@ -29,6 +29,10 @@ public struct SimulationRun: Sendable {
         public var hasSmallDisks = false
         /// All keys are those of Redis or maps, and are judged by what they keep inside (``Embedding``).
         public var isEmbedded = false
+        /// A short run of ordered commands, which are checked for linearizability.
+        public var isOrdered = false
+        /// The nodes go without this rule.
+        public var omitted: OrderingRule?
         /// Whether somebody lists buckets meanwhile, where the seed says so. Seeds that were kept before anybody did go without.
         public var lists = true
         /// Whether bucket types are created while the layout changes, where the seed says so. Seeds that were kept before go without.
@@ -91,7 +95,8 @@ extension World {
         }
         let cluster = KnownCluster(epochs: Set(versions.map(\.epoch)), owners: owners)
         let judge = Judge(promise: plan.promise, cluster: cluster)
-        var violations = judge.judge(history, final: isEqual ? finalState : nil)
+        let found = judge.judge(history, final: isEqual ? finalState : nil).map { (violation: $0, isMixed: false) }
+        var violations = withoutExempt(checkCommands() + found)
         if isEqual {
             violations += Convergence.check(replicaStates) { owners($0, versions[versions.count - 1].epoch) ?? [] }
         }

@@ -1,6 +1,7 @@
 // Changes of a plan as text, and back: words of the form `name=value` with spaces between them.
 
 import CoteriePrimitives
+import CoterieRing
 
 /// Why a text says no changes: which word, and what is allowed there.
 public struct PlanChangesError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -24,6 +25,7 @@ extension PlanChanges: CustomStringConvertible {
         list("kinds", kinds)
         list("mix", mix)
         if let types { words.append("types=\(types.sorted().joined(separator: ","))") }
+        if let ordered { words.append("ordered=\(ordered.rawValue)") }
         if !usual.isEmpty { list("usual", usual) }
         return words.joined(separator: " ")
     }
@@ -56,9 +58,12 @@ extension PlanChanges: CustomStringConvertible {
         case "kinds": kinds = try Self.names(value, of: name)
         case "mix": mix = try Self.names(value, of: name)
         case "types": types = Set(value.split(separator: ",").map(String.init))
+        case "ordered":
+            ordered = OrderedMode(rawValue: String(value))
+            if ordered == nil { throw PlanChangesError(description: "ordered=\(value): all, default or off") }
         case "usual": usual = try Self.names(value, of: name)
         default:
-            let known = Self.numbers.map(\.name) + ["without", "kinds", "mix", "types", "usual"]
+            let known = Self.numbers.map(\.name) + ["without", "kinds", "mix", "types", "ordered", "usual"]
             throw PlanChangesError(description: "\(name): no such change; there are \(known.joined(separator: ", "))")
         }
     }

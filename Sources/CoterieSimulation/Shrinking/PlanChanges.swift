@@ -58,6 +58,8 @@ public struct PlanChanges: Hashable, Sendable {
     public var mix: Set<OperationKind>?
     /// Only these of the bucket types that the plan uses.
     public var types: Set<String>?
+    /// What every request says.
+    public var ordered: OrderedMode?
     public var usual: Set<Part> = []
 
     public init() {}
@@ -86,6 +88,7 @@ extension RunPlan {
         if let mix = changes.mix { plan.workload.mix.keep(mix) }
         if let types = changes.types { plan.workload.bucketTypes.removeAll { !types.contains($0) } }
         for part in PlanChanges.Part.allCases where changes.usual.contains(part) { plan.makeUsual(part) }
+        if let ordered = changes.ordered { plan.workload.ordered = ordered }
         if let wake = changes.wake { plan.process.wake = .microseconds(Int64(wake)) }
         plan.fitTypes()
         plan.fitLosses()

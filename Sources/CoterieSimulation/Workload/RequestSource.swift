@@ -113,7 +113,11 @@ public struct RequestSource: Sendable {
         return 0
     }
 
-    private func drawKey(_ draws: inout SeededGenerator) -> Int {
+    func drawOperationKind(_ draws: inout SeededGenerator) -> PlanChanges.OperationKind {
+        PlanChanges.OperationKind.allCases[drawKind(&draws)]
+    }
+
+    func drawKey(_ draws: inout SeededGenerator) -> Int {
         let type = draws.below(plan.bucketTypes.count)
         var number = draws.below(plan.keysPerType)
         for _ in 0 ..< plan.skewness { number = draws.below(number + 1) }
@@ -154,6 +158,7 @@ public struct RequestSource: Sendable {
     private func options(isWrite: Bool, _ draws: inout SeededGenerator) -> RequestOptions {
         var options = RequestOptions()
         options.timeout = plan.timeout
+        options.ordered = plan.ordered
         guard let quorums = draws.pick(plan.quorums) else { return options }
         options.sloppy = quorums.sloppy
         if isWrite {

@@ -11,6 +11,8 @@ struct Session {
         case nothing
         /// A put over what the read finds.
         case put(Int)
+        /// Another attempt, if the ordered command needs one.
+        case command(CommandAttempts)
     }
 
     struct Call {
@@ -40,6 +42,8 @@ struct Session {
 enum DoorCaller {
     case session(Int, call: UInt64, node: Int)
     case convergence(key: Int, node: Int)
+    /// The ordered command that a key must answer after the faults.
+    case closing(key: Int, node: Int)
     /// A request of a scenario's timeline, by its step's place.
     case step(Int, node: Int)
     /// An operator's proposal of a layout.
@@ -51,7 +55,8 @@ enum DoorCaller {
 
     var node: Int {
         switch self {
-        case .session(_, _, let node), .convergence(_, let node), .step(_, let node), .layout(let node),
+        case .session(_, _, let node), .convergence(_, let node), .closing(_, let node), .step(_, let node),
+            .layout(let node),
             .writeOff(let node), .aside(let node):
             node
         }

@@ -59,6 +59,10 @@ public struct WorkloadPlan: Hashable, Sendable {
     public var bucketTypes = [BucketType.defaultName]
     /// All keys are of its stored type, and are used and judged as its plain one; nil: each as what it is.
     public var embedding: Embedding?
+    /// What every request says; nil leaves it to the bucket type.
+    public var ordered: OrderedMode?
+    /// If set, the sessions make ordered commands, which are checked for linearizability.
+    public var commands: CommandPlan?
     public var keysPerType = 4
     /// 0: all keys are as likely; 1, 2, …: the first ones more and more.
     public var skewness = 1

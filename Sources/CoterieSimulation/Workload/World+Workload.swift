@@ -43,7 +43,7 @@ extension World {
         loseSteps(of: client)
     }
 
-    private func think(_ index: Int, atLeast least: Int64 = 1_000) {
+    func think(_ index: Int, atLeast least: Int64 = 1_000) {
         let most = Int(plan.workload.thinkTime.nanoseconds)
         let pause = least + (most > 0 ? Int64(workloadDraws.below(most)) : 0)
         let life = sessions[index].client.map { Int(clients[$0].life) } ?? 0
@@ -66,6 +66,7 @@ extension World {
         guard sessions[index].call == nil, life == current else { return }
         guard stage == .bootstrap || stage == .safety, operationsLeft > 0 else { return }
         if stage == .bootstrap, !plan.workload.fromTheStart { return think(index, atLeast: 5_000_000) }
+        if commands != nil { return askCommand(session: index) }
         let (request, key, next) = drawRequest(for: index)
         // Few are in such a hurry that they ask before the key's type was created.
         if isOfTypeToCome(key), !workloadDraws.chance(1, in: 20) { return think(index, atLeast: 5_000_000) }
@@ -90,15 +91,19 @@ extension World {
     }
 
     private func ask(_ request: ClientRequest, key: Int, _ next: Session.Next, session index: Int) {
-        sessions[index].calls += 1
-        let number = sessions[index].calls
         let embedding = plan.workload.embedding
         let record = history.call(
             request, by: sessions[index].process, replacesHeld: embedding == .string, at: Instant(nanoseconds: now))
-        let request = embedding?.translated(request) ?? request
+        statistics.operations += 1
+        send(embedding?.translated(request) ?? request, key: key, record, next, session: index)
+    }
+
+    /// Hands a recorded request to the session's client, or to some node.
+    func send(_ request: ClientRequest, key: Int, _ record: RecordID, _ next: Session.Next, session index: Int) {
+        sessions[index].calls += 1
+        let number = sessions[index].calls
         sessions[index].call = Session.Call(
             number: number, record: record, key: key, isWrite: request.operation.isWrite, next: next)
-        statistics.operations += 1
         if let client = sessions[index].client {
             note("ask", clients[client].index, "\(sessions[index].process) \(record) \(request.line)")
             handle(clients[client], .call(CallID(UInt64(index) << 40 | number), request))
@@ -159,6 +164,7 @@ extension World {
         switch caller {
         case .session(let index, let call, _): answered(index, call: call, .reply(reply))
         case .convergence(let key, _): converged(key, reply)
+        case .closing(let key, _): closingAnswered(key, .reply(reply))
         case .layout: note("proposed", caller.node, reply.result.line)
         case .writeOff: note("writeOff", caller.node, reply.result.line)
         case .aside:
@@ -178,6 +184,8 @@ extension World {
             case .session(let index, let call, _):
                 answered(index, call: call, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
             case .convergence(let key, _): convergence?.asked.remove(key)
+            case .closing(let key, _):
+                closingAnswered(key, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
             case .layout, .writeOff, .aside: break
             case .step(let step, _):
                 stepAnswered(step, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
@@ -190,22 +198,32 @@ extension World {
             preconditionFailure("session \(index) is answered request \(number), which it does not wait for")
         }
         sessions[index].call = nil
-        let at = Instant(nanoseconds: now)
-        switch answer {
-        case .reply(let reply):
-            history.complete(call.record, with: reply, at: at, shown: plan.workload.embedding?.shown)
-            learn(reply, call, index)
-        case .failure(let failure):
-            history.complete(call.record, failure: failure, at: at)
-            count(failure)
-        }
         note("answer", plan.machines + (sessions[index].client ?? 0), "\(call.record) \(answer.line)")
+        if case .command(let attempts) = call.next { return commandAnswered(answer, call, attempts, session: index) }
+        complete(call.record, with: answer)
+        if case .reply(let reply) = answer { learn(reply, call, index) }
         if workloadDraws.chance(plan.workload.forgetting, in: 1000) { sessions[index].memory.forget() }
         if case .put(let key) = call.next, case .reply(let reply) = answer, case .object = reply.result {
             operationsLeft -= 1
             return ask(drawPut(over: key, for: index), key: key, .nothing, session: index)
         }
         think(index)
+    }
+
+    /// Records an operation's answer, and counts it.
+    func complete(_ record: RecordID, with answer: Answer) {
+        let at = Instant(nanoseconds: now)
+        switch answer {
+        case .reply(let reply):
+            history.complete(record, with: reply, at: at, shown: plan.workload.embedding?.shown)
+            if reply.receipt.isOrdered { probes.reach(.orderedCommand) }
+            guard let failure = reply.result.failure else { return statistics.succeeded += 1 }
+            count(failure)
+            probes.reach(failure: failure.code)
+        case .failure(let failure):
+            history.complete(record, failure: failure, at: at)
+            count(failure)
+        }
     }
 
     private func count(_ failure: Failure) {
@@ -218,16 +236,9 @@ extension World {
         if plan.workload.reusesWriteContexts, case .stored(let context, _) = reply.result {
             sessions[index].memory.contexts[call.key] = context
         }
-        switch reply.result {
-        case .object(let object):
-            statistics.succeeded += 1
-            if object.siblings.count > 1 { probes.reach(.siblings) }
-            if plan.workload.embedding?.isProjected != true { watchSums(in: object, of: keys[call.key]) }
-            if object.isTombstone { probes.reach(.markerRead) }
-        case .stored: statistics.succeeded += 1
-        case .failed(let failure):
-            count(failure)
-            probes.reach(failure: failure.code)
-        }
+        guard case .object(let object) = reply.result else { return }
+        if object.siblings.count > 1 { probes.reach(.siblings) }
+        if plan.workload.embedding?.isProjected != true { watchSums(in: object, of: keys[call.key]) }
+        if object.isTombstone { probes.reach(.markerRead) }
     }
 }

@@ -44,6 +44,8 @@ struct Event {
         case layout
         /// Somebody lists a part of a bucket.
         case listing
+        /// A fault that has waited for a message happens.
+        case ambush
     }
 
     let time: Int64

@@ -86,6 +86,10 @@ final class SimulatedNode {
     @exclusivity(unchecked) var diskEnlargedAt: Int64?
     /// Whether its disk was lost or doubted and it does not serve again yet.
     @exclusivity(unchecked) var isIncomplete = false
+    /// Whether it has lost state, and was not seen to take part in ordered commands again.
+    @exclusivity(unchecked) var mayLackAcceptors = false
+    /// Whether a bit has flipped since its store was opened.
+    @exclusivity(unchecked) var hasRotted = false
     /// Whether its machine is gone for ever.
     @exclusivity(unchecked) var isDestroyed = false
     /// Whether its operator takes it for gone; some come back.

@@ -88,7 +88,7 @@ extension World {
     func replaceDisk(of node: SimulatedNode) {
         node.disk = newDisk()
         node.takenOver = [:]
-        node.isIncomplete = true
+        losesState(node)
         statistics.disksLost += 1
         digest.mix(UInt64(bitPattern: now) ^ UInt64(node.index) << 56 ^ 0x6c)
         note("wipe", node.index, "the disk is lost, an empty one takes its place")

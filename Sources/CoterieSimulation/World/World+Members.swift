@@ -23,6 +23,7 @@ extension World {
         else { return false }
         end(node, hard: true)
         node.isGivenUp = true
+        countForgetfulOwners()
         node.isDestroyed = newest.epoch.rawValue.isMultiple(of: 2)
         if node.isDestroyed {
             probes.reach(.memberDestroyed)
@@ -50,6 +51,7 @@ extension World {
             (node.isGivenUp, node.isDestroyed) = (true, true)
             note("lost", node.index, "for ever, with a majority")
         }
+        countForgetfulOwners()
         survivingEpoch = members.compactMap { $0.machine?.layout.epoch }.max() ?? Epoch(0)
         return true
     }
@@ -162,7 +164,7 @@ extension World {
 
     /// Whether all that the disks held that were lost is back in its place, so that the next one may be.
     var canLoseADisk: Bool {
-        members.allSatisfy { $0.hasServed && !$0.isIncomplete && !$0.isGivenUp } && transitionIsWhole
+        members.allSatisfy { $0.hasServed && !$0.isIncomplete && remembers($0) } && transitionIsWhole
     }
 
     /// Whether the layout is known when one more disk is lost: to another member, or from the configuration. Who loses the last one

@@ -76,8 +76,9 @@ extension World {
         if report.cutBytes > 0 { probes.reach(.tornTailCut) }
         if report.hasUnknownLosses {
             probes.reach(.doubtfulStore)
-            node.isIncomplete = true
+            losesState(node)
         }
+        opened(node, report)
         node.engine = engine
         node.epoch = known.epoch
         node.machine = NodeMachine(
@@ -119,6 +120,8 @@ extension World {
     func end(_ node: SimulatedNode, hard: Bool) {
         guard node.state != .down else { return }
         collectCounters(of: node)
+        // Nobody can ask a process that has ended.
+        _ = remembers(node)
         interruptDisk(of: node)
         if hard { node.disk.crash() }
         node.state = .down
@@ -281,7 +284,7 @@ extension World {
             node.hasServed = true
         case .quarantined:
             refillNews = now
-            node.isIncomplete = true
+            losesState(node)
         case .rebuildProgress: refillNews = now
         case .slotTakenOver(let move, _, _): node.takenOver[move.partition] = node.epoch
         case .layoutLearnt(let epoch): node.epoch = epoch

@@ -65,6 +65,8 @@ public final class World {
     @exclusivity(unchecked) var faults: FaultDriver
 
     let requests: RequestSource
+    /// Nil unless the workload makes ordered commands.
+    var commands: Commands?
     /// Every key of the run: those of `requests`, then those that only steps name.
     var keys: [ObjectKey]
     @exclusivity(unchecked) var operationsLeft: Int
@@ -142,6 +144,7 @@ public final class World {
         for (key, kind) in zip(keys, requests.kinds) where plan.workload.embedding?.stored ?? kind == .redis {
             removedSums[key] = RemovedSums()
         }
+        commands = plan.workload.commands.map { Commands($0, requests) }
         makeNodes()
         makeClients()
         begin()
@@ -186,6 +189,7 @@ public final class World {
         case .dial: dial(nodes[subject], Int(event.detail))
         case .start: startIsDue(nodes[subject], afterLife: event.detail)
         case .fault: drawFault()
+        case .ambush: strike()
         case .faultEnds: endFault(Int(event.detail))
         case .operatorRestart: operatorRestarts(nodes[subject], life: event.detail)
         case .phase: lookAtPhase()
