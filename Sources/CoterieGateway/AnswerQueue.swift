@@ -11,6 +11,8 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
         /// Of the request, and once that is answered of the answer.
         @usableFromInline var bytes: Int
         @usableFromInline var answer: Answer?
+        /// The key of an unanswered write that only ordered commands still wait for.
+        @usableFromInline var releasedKey: KeyMark?
 
         @inlinable init(state: State, bytes: Int) {
             self.state = state
@@ -25,6 +27,8 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
     @usableFromInline var places = UniqueDeque<Place>()
     @usableFromInline var first: Ticket = 0
     @usableFromInline var keys = KeyHolds()
+    /// How many places have a `releasedKey`.
+    @usableFromInline var releasedKeys = 0
     @usableFromInline var window: PipelineWindow
     /// Answers taken since the window was last resized.
     @usableFromInline var taken = (count: 0, bytes: 0)
@@ -49,6 +53,16 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
     /// Whether a request may begin now, as far as its keys go.
     @inlinable public func admits(_ reach: Reach) -> Bool { keys.admits(reach) }
 
+    /// The same for an ordered command. It may run at another node, so it finds a plain write only once that is acknowledged (design,
+    /// section 10, rule 18). O(requests in progress).
+    @inlinable public func admitsOrdered(_ reach: Reach) -> Bool {
+        guard keys.admits(reach) else { return false }
+        guard releasedKeys > 0 else { return true }
+        let touches = reach.keyTest
+        for place in 0 ..< places.count where places[place].releasedKey.map(touches) == true { return false }
+        return true
+    }
+
     /// - Parameter bytes: what the request holds until it is answered.
     @inlinable public mutating func begin(_ reach: Reach, _ state: State, bytes: Int = 0) -> Ticket {
         let ticket = first + Ticket(places.count)
@@ -66,6 +80,12 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
     /// Later requests need not wait for this one, though it is not answered yet.
     @inlinable public mutating func release(_ ticket: Ticket) { keys.release(ticket) }
 
+    /// Later plain requests need not wait for this write of one key. Ordered commands still do.
+    @inlinable public mutating func releaseToPlain(_ ticket: Ticket) {
+        guard let key = keys.release(ticket) else { return }
+        if exchange(&places[Int(ticket - first)].releasedKey, with: key) == nil { releasedKeys += 1 }
+    }
+
     /// - Returns: false if the connections hold too much together: this one is to be closed.
     @inlinable public mutating func answer(_ ticket: Ticket, _ answer: consuming Answer, bytes: Int) -> Bool {
         precondition(ticket >= first && !places[Int(ticket - first)].isAnswered, "\(ticket) was answered before")
@@ -73,6 +93,7 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
         hold.addRequests(-places[place].bytes)
         places[place].bytes = bytes
         places[place].answer = answer
+        if places[place].releasedKey.take() != nil { releasedKeys -= 1 }
         keys.end(ticket)
         return hold.addResults(bytes)
     }

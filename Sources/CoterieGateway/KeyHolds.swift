@@ -15,6 +15,16 @@ public enum Reach: Sendable {
     case key(KeyMark, isWrite: Bool)
     case keys([KeyMark], isWrite: Bool)
     case everything
+
+    /// Tells whether it touches a key.
+    @usableFromInline var keyTest: (KeyMark) -> Bool {
+        switch self {
+        case .nothing: { _ in false }
+        case .key(let key, _): { $0 == key }
+        case .keys(let keys, _): Set(keys).contains
+        case .everything: { _ in true }
+        }
+    }
 }
 
 /// A hash of a key. A collision only makes a request wait needlessly.
@@ -85,17 +95,21 @@ public struct KeyMark: Hashable, Sendable {
         if isWrite { heldWrites += 1 }
     }
 
-    /// Frees the request's keys. O(log holds).
-    @usableFromInline mutating func release(_ ticket: Ticket) {
+    /// Frees the request's keys, and returns the last of them. O(log holds).
+    @discardableResult
+    @usableFromInline mutating func release(_ ticket: Ticket) -> KeyMark? {
+        var last: KeyMark?
         var place = (0 ..< holds.count).partitionPoint { holds[$0].ticket < ticket }
         while place < holds.count, holds[place].ticket == ticket {
             if holds[place].isWrite, !holds[place].isReleased { heldWrites -= 1 }
             holds[place].isReleased = true
+            last = holds[place].key
             place += 1
         }
         // Mostly it was the oldest, which is answered, or the newest, which the node has written itself.
         while !holds.isEmpty, holds[0].isReleased { _ = holds.removeFirst() }
         while !holds.isEmpty, holds[holds.count - 1].isReleased { _ = holds.removeLast() }
+        return last
     }
 
     /// The request is answered.

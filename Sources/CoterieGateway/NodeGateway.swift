@@ -22,7 +22,8 @@ public protocol NodeGateway: AnyObject, Sendable {
 
     /// Carries one request to its reply. A failure is a reply; the request's timeout bounds the wait.
     /// - Parameter client: nil for a client that has a single request at a time.
-    /// - Returns: whether it is known to be a write that this node has made itself, so that every later request comes after it.
+    /// - Returns: whether it is known to be a write that this node has made itself, so that every later plain request comes after
+    ///   it. An ordered command does not, and is itself never such a write.
     @discardableResult
     func perform(
         _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void

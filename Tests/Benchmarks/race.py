@@ -1,7 +1,7 @@
-"""Clients that give the same command at the same moment, all at one node: what they are told must fit what one of them after the
-other would have been told.
+"""Clients that give the same command at the same moment, spread over the nodes: what they are told must fit what one
+of them after the other would have been told.
 
-    race.py PORT [ROUNDS]
+    race.py PORT[,PORT...] [ROUNDS]
 """
 
 import sys
@@ -30,6 +30,9 @@ RACES = [
     ("GETDEL", [("SET", "k", "old")], lambda i: ("GETDEL", "k"), lambda a, c: once(a)),
     ("DEL", [("SET", "k", "old")], lambda i: ("DEL", "k"), lambda a, c: once(a)),
     ("INCR", [], lambda i: ("INCR", "k"), lambda a, c: sorted(a) == list(range(1, CLIENTS + 1))),
+    ("APPEND", [], lambda i: ("APPEND", "k", i), lambda a, c: all_differ(a) and c("STRLEN", "k") == CLIENTS),
+    ("EXPIRE NX", [("SET", "k", "v")], lambda i: ("EXPIRE", "k", 100, "NX"), lambda a, c: once(a)),
+    ("SADD", [], lambda i: ("SADD", "k", "m"), lambda a, c: once(a)),
     ("HSETNX", [], lambda i: ("HSETNX", "k", "f", i), lambda a, c: once(a)),
     ("SREM", [("SADD", "k", "a", "b")], lambda i: ("SREM", "k", "a"), lambda a, c: once(a)),
     ("SPOP", [("SADD", "k", *range(24))], lambda i: ("SPOP", "k"), lambda a, c: all_differ(a) and c("SCARD", "k") == 16),
@@ -61,13 +64,14 @@ def race(clients, before, says, fits):
 
 
 def main():
-    clients = [Client(int(sys.argv[1])) for _ in range(CLIENTS)]
+    ports = [int(port) for port in sys.argv[1].split(",")]
+    clients = [Client(ports[place % len(ports)]) for place in range(CLIENTS)]
     rounds = int(sys.argv[2]) if len(sys.argv) > 2 else 30
     failed = False
     for name, before, says, fits in RACES:
         wrong = [found for found in (race(clients, before, says, fits) for _ in range(rounds)) if found]
         failed = failed or bool(wrong)
-        print(f"{name:<8} {len(wrong)} of {rounds} rounds wrong" + (f", such as {wrong[0]}" if wrong else ""))
+        print(f"{name:<9} {len(wrong)} of {rounds} rounds wrong" + (f", such as {wrong[0]}" if wrong else ""))
     sys.exit(1 if failed else 0)
 
 

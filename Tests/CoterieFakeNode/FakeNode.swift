@@ -21,6 +21,8 @@ package final class FakeNode: AdminGateway {
         /// Milliseconds; each write is a second and a quarter later than the one before it.
         package var clock: Int64 = 1_767_322_800_000
         package var reachable = 3
+        /// Of the last ordered command.
+        package var position: UInt64 = 0
         /// Answered instead of the next request's own result.
         package var nextFailure: Failure?
         package var requests: [ClientRequest] = []
@@ -284,6 +286,7 @@ extension FakeNode {
                         outcome: unknown ? .unknown : .notApplied)), receipt: receipt)
         }
         var object = state.objects[request.key] ?? CausalObject()
+        var previous: CausalObject?
         switch request.operation {
         case .get:
             let answer: Responder.Answer = object.siblings.isEmpty ? .notFound : .value
@@ -297,25 +300,43 @@ extension FakeNode {
                 return failed(.tooManySiblings, "the key has \(limits.maxSiblings) siblings; resolve them first")
             }
         case .update(let operation, let context, let id):
-            switch update(&object, type, operation, context, id, &state) {
+            let (isOrdered, replicated) = (isOrdered(operation, request.options, type), try? types[type.kind.rawValue])
+            if request.options.returnsPrevious {
+                let now = WallTime(milliseconds: state.clock)
+                previous = replicated?.projecting?.entries(foundBy: operation, in: object, at: now) ?? object
+            }
+            if isOrdered { (state.position, receipt.position) = (state.position + 1, state.position + 1) }
+            switch update(&object, type, operation, context, id, isOrdered: isOrdered, &state) {
             case .success(let last): receipt.written = last
-            case .failure(let refusal): return refusal.reply
+            case .failure(let refusal):
+                var reply = refusal.reply
+                reply.receipt.position = receipt.position
+                return reply
             }
         case .delete(let context, let condition):
             if let condition, !Self.holds(condition, object) { return failed(.preconditionFailed, "not as expected") }
             Self.write(nil, context: context ?? object.context, to: &object, &state)
         }
         state.objects[request.key] = object
-        let shown = request.options.returnBody ? object : nil
+        let shown = request.options.returnBody ? previous ?? object : nil
         return ClientReply(result: .stored(context: object.context, object: shown), receipt: receipt)
+    }
+
+    private func isOrdered(_ operation: ByteBuffer, _ options: RequestOptions, _ type: BucketType) -> Bool {
+        switch options.ordered ?? .default {
+        case .all: true
+        case .default: (try? types[type.kind.rawValue].traits(of: operation))?.ordering == .ordered
+        case .off: false
+        }
     }
 
     /// As an owner does it that has all there is: the last dot of what it wrote, if anything.
     private func update(
         _ object: inout CausalObject, _ type: BucketType, _ operation: ByteBuffer, _ context: VersionVector?,
-        _ id: OperationID?, _ state: inout State
+        _ id: OperationID?, isOrdered: Bool, _ state: inout State
     ) -> Result<Dot?, Refusal> {
-        let replica = ReplicaID(member: MemberNumber(1), incarnation: Self.incarnation)
+        let plain = ReplicaID(member: MemberNumber(1), incarnation: Self.incarnation)
+        let replica = isOrdered ? plain.ordered : plain
         let occasion = Occasion(
             minter: replica, observed: context, now: WallTime(milliseconds: state.clock), id: id)
         state.clock += 1250

@@ -16,6 +16,7 @@ import Testing
         let isWrite: Bool
         var isAnswered = false
         var isReleased = false
+        var holdsUpOrdered = false
     }
 
     private let budget = ByteBudget(limit: 1 << 20)
@@ -64,12 +65,17 @@ import Testing
                 !other.isReleased && (other.isWrite || isWrite) && other.keys.contains(where: chosen.contains)
             }
             #expect(queue.admits(reach) == isFree, "step \(step)")
+            let isBehindPlain = commands.contains { $0.holdsUpOrdered && !$0.isAnswered && chosen.contains($0.keys[0]) }
+            #expect(queue.admitsOrdered(reach) == (isFree && !isBehindPlain), "step \(step)")
             if isFree, commands.count < 12 {
                 commands.append(Command(ticket: queue.begin(reach, ()), keys: chosen, isWrite: isWrite))
             }
             let open = commands.indices.filter { !commands[$0].isAnswered }
             if let place = draws.pick(open) {
-                if draws.chance(1, in: 3) {
+                if commands[place].keys.count == 1, !commands[place].isReleased, draws.chance(1, in: 3) {
+                    queue.releaseToPlain(commands[place].ticket)
+                    commands[place].holdsUpOrdered = true
+                } else if draws.chance(1, in: 3) {
                     queue.release(commands[place].ticket)
                 } else {
                     _ = queue.answer(commands[place].ticket, commands[place].ticket, bytes: 1)

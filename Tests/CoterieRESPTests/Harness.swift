@@ -1,5 +1,6 @@
 // A client's connection, without sockets: bytes in, bytes out.
 
+import CoterieCausality
 import CoterieFakeNode
 import CoterieGateway
 import CoteriePrimitives
@@ -30,6 +31,10 @@ final class ScriptedGateway: NodeGateway {
         var time: Int64 = 1_767_322_800_000
         /// Whether writes are made by the node itself.
         var isOwner = true
+        /// How far the clock of the node that mints writes is ahead, in milliseconds.
+        var minterAhead: Int64 = 0
+        /// The bytes of the objects that replies have brought.
+        var returnedBytes = 0
         /// Of each announcement: how many requests had come before it, and which of its keys were to be written.
         var announced: [(after: Int, writes: [Bool])] = []
         var expected: [Bool] = []
@@ -37,7 +42,8 @@ final class ScriptedGateway: NodeGateway {
         var duration: TimeSpan?
     }
 
-    init(limits: Limits = Limits()) { fake = FakeNode(limits: limits) }
+    init(_ fake: FakeNode) { self.fake = fake }
+    convenience init(limits: Limits = Limits()) { self.init(FakeNode(limits: limits)) }
 
     var info: NodeInfo { fake.info }
     var layout: Layout { fake.layout }
@@ -47,13 +53,18 @@ final class ScriptedGateway: NodeGateway {
     func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void)
         -> Bool
     {
-        fake.state.withLock { $0.clock = now.milliseconds }
+        let clock = state.withLock { $0.time + $0.minterAhead }
+        fake.state.withLock { $0.clock = clock }
         var reply = Self.least(of: performInTime(request), for: request)
         if request.options.head, case .object(let object) = reply.result {
             reply.result = .object(RedisUnion.omittingValues(of: object))
         }
+        switch reply.result {
+        case .object(let object), .stored(_, let object?): change { $0.returnedBytes += object.encodedSize }
+        case .stored, .failed: break
+        }
         waiting.withLock { [reply] in $0.append { done(reply) } }
-        return request.operation.isWrite && state.withLock { $0.isOwner }
+        return request.operation.isWrite && !reply.receipt.isOrdered && state.withLock { $0.isOwner }
     }
 
     /// As a node does, it begins nothing that has no time left, and gives up when the time is over.
@@ -87,6 +98,7 @@ final class ScriptedGateway: NodeGateway {
     func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { change { $0.expected.append(isWrite) } }
     func prefetch() { change { $0.announced.append((fake.requests.count, exchange(&$0.expected, with: []))) } }
 
+    var returnedBytes: Int { state.withLock { $0.returnedBytes } }
     var announced: [(after: Int, writes: [Bool])] { state.withLock { $0.announced } }
 
     func list(

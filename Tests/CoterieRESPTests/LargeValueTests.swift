@@ -19,9 +19,9 @@ import Testing
         let client = try Conversation()
         _ = try client.say(Conversation.command(["SET", "a", value]))
         _ = try client.say(Conversation.command(["HSET", "h", "f", value]))
+        let before = client.node.returnedBytes
         #expect(try client.say(command + "\r\n") == answer + "\r\n")
-        let reads = client.node.fake.requests.filter { !$0.operation.isWrite }
-        #expect(!reads.isEmpty && reads.allSatisfy { $0.options.head })
+        #expect(client.node.returnedBytes - before < 1_000)
     }
 
     @Test func aLengthIsRightForValuesThatResembleAPlaceholderOrAreNumbers() throws {

@@ -24,6 +24,7 @@ import Testing
     /// What the node has written itself is there for whatever follows.
     @Test func writesOfOneKeyAreUnderWayTogetherWhereTheNodeOwnsIt() throws {
         let client = try Conversation()
+        _ = try client.say("COTERIE.OPT ORDERED off\r\n")
         client.node.change { $0.isHeld = true }
         _ = try client.say("INCR n\r\nINCR n\r\nGET n\r\n")
         #expect(client.node.fake.requests.count == 3)
@@ -187,6 +188,7 @@ import Testing
             Failure(.insufficientReplicas, "1 of 2", outcome: .unknown),
             "-NOREPLICAS 1 of 2 (the write may have been applied)"
         ),
+        (Failure(.insufficientReplicas, "1 of 2"), "-NOREPLICAS 1 of 2 (the write was not applied)"),
         (Failure(.overloaded, "busy"), "-TRYAGAIN busy"), (Failure(.diskFull, "full"), "-MISCONF full"),
         (Failure(.ioError, "fsync failed"), "-MISCONF fsync failed"),
         (Failure(.valueTooLarge, "two\r\nlines"), "-ERR two lines"),

@@ -27,13 +27,42 @@ import Testing
         #expect(try talk.say(command + "\r\n").hasPrefix(answer))
     }
 
-    /// Else an owner that is behind would leave members in it.
-    @Test func whatIsStoredReplacesAllThatTheQuorumHad() throws {
+    /// Runs `command` up to its first answer from the node, then `other` on another connection, and then the rest.
+    private func interrupt(_ command: String, of talk: Conversation, by other: String) throws -> String {
+        talk.node.change { $0.isHeld = true }
+        _ = try talk.say(command + "\r\n")
+        let second = try Conversation(ScriptedGateway(talk.node.fake))
+        #expect(try !second.say(other + "\r\n").contains("-"))
+        talk.node.change { $0.isHeld = false }
+        return try talk.heard()
+    }
+
+    @Test func aStoreIntoOneOfItsSourcesLosesNoConcurrentWrite() throws {
         let talk = try Conversation()
-        _ = try talk.say("SADD target old\r\nSADD source new\r\nSUNIONSTORE target source\r\n")
-        guard case .update(_, let seen?, _)? = talk.node.fake.requests.last?.operation, !seen.isEmpty else {
-            Issue.record("the write does not tell what was read")
-            return
-        }
+        _ = try talk.say("SADD target old\r\nSADD source new\r\n")
+        #expect(try interrupt("SUNIONSTORE target target source", of: talk, by: "SADD target late") == ":3\r\n")
+        #expect(try talk.say("SISMEMBER target late\r\n") == ":1\r\n")
+    }
+
+    @Test(arguments: [
+        ("SMOVE from theirs m", ":0"), ("SMOVE from mine m", ":1"), ("SREM from m\r\nSADD mine m", ":1"),
+    ]) func aMoveThatLosesLeavesTheTargetAsOthersMadeIt(other: String, isInTarget: String) throws {
+        let talk = try Conversation()
+        _ = try talk.say("SADD from m n\r\n")
+        #expect(try interrupt("SMOVE from mine m", of: talk, by: other) == ":0\r\n")
+        #expect(try talk.say("SISMEMBER mine m\r\n") == isInTarget + "\r\n")
+    }
+
+    /// The loser has added the member first, and the winner then moves it to the same set.
+    @Test func aMoveThatLosesDoesNotUndoTheWinnersAddition() throws {
+        let talk = try Conversation()
+        _ = try talk.say("SADD from m\r\n")
+        talk.node.change { $0.isHeld = true }
+        _ = try talk.say("SMOVE from to m\r\n")
+        talk.node.change { $0.isHeld = false }
+        #expect(talk.node.answer())
+        #expect(try Conversation(ScriptedGateway(talk.node.fake)).say("SMOVE from to m\r\n") == ":1\r\n")
+        #expect(try talk.heard() == ":0\r\n")
+        #expect(try talk.say("SISMEMBER to m\r\n") == ":1\r\n")
     }
 }

@@ -19,9 +19,9 @@ import Testing
         #expect(limits(of: client) == [2_500, 9_000, 2_500])
     }
 
-    @Test(arguments: ["DEL a", "EXPIRE a 9", "GETSET a 2"]) func theStepsOfACommandShareIt(command: String) throws {
+    @Test(arguments: ["SUNIONSTORE b a", "PFMERGE b"]) func theStepsOfACommandShareIt(command: String) throws {
         let client = try Conversation()
-        _ = try client.say("SET a 1\r\n")
+        _ = try client.say("SADD a 1\r\n")
         client.node.change { $0.duration = .seconds(2) }
         #expect(try client.say(command + "\r\n").hasPrefix("-NOREPLICAS"))
         #expect(limits(of: client) == [2_500, 2_500, 500])

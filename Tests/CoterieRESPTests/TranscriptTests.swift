@@ -11,15 +11,18 @@ import Testing
 @Suite struct TranscriptTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Transcripts")
 
-    @Test(arguments: [
-        "connection", "strings", "numbers", "keys", "lifetimes", "sets", "hashes", "sorted-sets", "sketches",
-        "version-3",
-        "own",
-    ])
-    func theAnswersAreThese(_ name: String) throws {
+    /// One client gets the same answers from ordered commands and from plain writes.
+    @Test(
+        arguments: [
+            "connection", "strings", "numbers", "keys", "lifetimes", "sets", "hashes", "sorted-sets", "sketches",
+            "version-3",
+            "own",
+        ], [true, false])
+    func theAnswersAreThese(_ name: String, isOrdered: Bool) throws {
         let file = Self.folder.appending(path: "\(name).txt")
         let expected = try String(contentsOf: file, encoding: .utf8)
         let client = try Conversation()
+        if !isOrdered, name != "own" { _ = try client.say("COTERIE.OPT ORDERED off\r\n") }
         var played = ""
         for line in expected.split(separator: "\n", omittingEmptySubsequences: false) {
             if line.hasPrefix("//") { played += line + "\n" }
@@ -32,7 +35,7 @@ import Testing
             #expect(answer.hasSuffix("\r\n"), "\(line) was not answered")
             played += line + "\n" + answer.replacingOccurrences(of: "\r\n", with: "\n")
         }
-        if ProcessInfo.processInfo.environment["COTERIE_UPDATE"] != nil {
+        if isOrdered, ProcessInfo.processInfo.environment["COTERIE_UPDATE"] != nil {
             try played.write(to: file, atomically: true, encoding: .utf8)
         }
         #expect(played == expected)

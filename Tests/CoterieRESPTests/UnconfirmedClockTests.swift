@@ -8,8 +8,8 @@ import Testing
 @Suite struct UnconfirmedClockTests {
     @Test(arguments: [
         "SET k v EX 5", "SETEX k 5 v", "PSETEX k 5 v", "EXPIRE k 5", "PEXPIREAT k 5", "GETEX k EX 5", "GET timed",
-        "MGET k timed", "TTL timed", "EXISTS timed", "PERSIST timed", "SET k v NX pxat 5", "PEXPIRE k 5",
-        "EXPIREAT k 5", "GETEX timed PERSIST",
+        "MGET k timed", "TTL timed", "EXISTS timed", "SET k v NX pxat 5", "PEXPIRE k 5",
+        "EXPIREAT k 5", "GETEX timed",
     ])
     func aCommandThatInvolvesATTLIsRefused(_ command: String) throws {
         let talk = try Conversation()

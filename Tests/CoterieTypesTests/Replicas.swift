@@ -17,8 +17,9 @@ struct Keeper<T: ReplicatedType> {
     private(set) var object = CausalObject()
     private var counter: UInt64 = 0
 
-    init(_ member: UInt32, _ type: T.Type, life: UInt64 = 1) {
-        identity = ReplicaID(member: MemberNumber(member), incarnation: Incarnation(nonce: life))
+    init(_ member: UInt32, _ type: T.Type, life: UInt64 = 1, isOrdered: Bool = false) {
+        let plain = ReplicaID(member: MemberNumber(member), incarnation: Incarnation(nonce: life))
+        identity = isOrdered ? plain.ordered : plain
     }
 
     /// The next life of the same member, with what was left of this one.

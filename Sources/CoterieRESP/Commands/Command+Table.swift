@@ -7,14 +7,17 @@ extension Command {
         .init("GET", "key", .string, "The value of a string", RESPClient.get),
         .init(
             "SET", "key value [NX|XX] [GET] [EX seconds|PX milliseconds|EXAT time|PXAT time|KEEPTTL]", .string,
-            writes: true, setsTTL: { SetOptions.giveTime($0, from: 3) }, "Assigns a string, whatever the key was",
+            writes: true, setsTTL: { SetOptions.giveTime($0, from: 3) }, isPlainWrite: SetOptions.arePlain,
+            "Assigns a string, whatever the key was",
             RESPClient.set),
         .init("SETNX", "key value", .string, writes: true, "Assigns a string where there is no key", RESPClient.setnx),
         .init(
-            "SETEX", "key seconds value", .string, writes: true, setsTTL: { _ in true }, "Assigns a string that ends",
+            "SETEX", "key seconds value", .string, writes: true, setsTTL: { _ in true }, isPlainWrite: { _ in true },
+            "Assigns a string that ends",
             RESPClient.setex),
         .init(
             "PSETEX", "key milliseconds value", .string, writes: true, setsTTL: { _ in true },
+            isPlainWrite: { _ in true },
             "Assigns a string that ends", RESPClient.psetex),
         .init(
             "GETSET", "key value", .string, writes: true, "Assigns a string and tells the old one", RESPClient.getset),
@@ -24,7 +27,7 @@ extension Command {
             setsTTL: { SetOptions.giveTime($0, from: 2) }, "Tells a string and sets when it ends", RESPClient.getex),
         .init("MGET", "key ...", .string, keys: .all, "The values of several strings", RESPClient.mget),
         .init(
-            "MSET", "key value ...", .string, keys: .everyOther, writes: true,
+            "MSET", "key value ...", .string, keys: .everyOther, writes: true, isPlainWrite: { _ in true },
             "Assigns several strings, each by itself",
             RESPClient.mset),
         .init("STRLEN", "key", .string, "The length of a string", RESPClient.strlen),
@@ -178,7 +181,10 @@ extension Command {
             "CLIENT", "ID|GETNAME|SETNAME|SETINFO|INFO [value ...]", .connection, keys: .none, "Of this connection",
             RESPClient.client),
         .init("QUIT", "", .connection, keys: .none, "Ends the connection", RESPClient.quit),
-        .init("RESET", "", .connection, keys: .none, "Leaves the connection as it was when it began", RESPClient.reset),
+        // It may change `ordered`, as COTERIE.OPT does, so both wait for the writes that began under the old mode.
+        .init(
+            "RESET", "", .connection, keys: .everything, "Leaves the connection as it was when it began",
+            RESPClient.reset),
     ]
 
     static let server: [Command] = [
@@ -191,11 +197,11 @@ extension Command {
 
     static let own: [Command] = [
         .init(
-            "COTERIE.OPT", "[R|W|PR|PW|DW quorum] [TIMEOUT milliseconds] [DEFAULT]", .coterie, keys: .none,
-            "Chooses quorums for this connection", RESPClient.choose),
+            "COTERIE.OPT", "[R|W|PR|PW|DW quorum] [TIMEOUT milliseconds] [ORDERED all|default|off] [DEFAULT]", .coterie,
+            keys: .everything, "Chooses quorums and ordering for this connection", RESPClient.choose),
         .init("COTERIE.GET", "key", .coterie, "A string and its context", RESPClient.getWithContext),
         .init(
-            "COTERIE.PUT", "key value [CONTEXT context]", .coterie, writes: true,
+            "COTERIE.PUT", "key value [CONTEXT context]", .coterie, writes: true, isPlainWrite: { $0.count == 3 },
             "Assigns a string, with a context only over what was read", RESPClient.putWithContext),
         .init(
             "COTERIE.RECEIPT", "", .coterie, keys: .everything, "What the answer to the last command was worth",

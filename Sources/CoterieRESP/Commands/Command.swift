@@ -37,13 +37,16 @@ final class Command: Sendable {
     let isWrite: Bool
     /// Whether these arguments make it set a TTL; nil for a command that never does.
     let setsTTL: (@Sendable (Arguments) -> Bool)?
+    /// Whether these arguments make it a write that depends on nothing that the key held; nil for a command that never is one.
+    private let isPlainWrite: (@Sendable (Arguments) -> Bool)?
     let summary: String
     let perform: Perform
 
     /// Words outside of brackets in `syntax` are required; `...` stands for more of them.
     init(
         _ name: String, _ syntax: String, _ group: Group, keys: Keys = .first, writes: Bool = false,
-        setsTTL: (@Sendable (Arguments) -> Bool)? = nil, _ summary: String, _ perform: @escaping Perform
+        setsTTL: (@Sendable (Arguments) -> Bool)? = nil, isPlainWrite: (@Sendable (Arguments) -> Bool)? = nil,
+        _ summary: String, _ perform: @escaping Perform
     ) {
         self.name = name
         self.syntax = syntax
@@ -51,6 +54,7 @@ final class Command: Sendable {
         self.keys = keys
         isWrite = writes
         self.setsTTL = setsTTL
+        self.isPlainWrite = isPlainWrite
         self.summary = summary
         self.perform = perform
         let least = 1 + Self.required(syntax)
@@ -67,6 +71,9 @@ final class Command: Sendable {
         }
         return outside.split(separator: " ").count { $0 != "..." }
     }
+
+    /// Whether its requests are ordered commands unless `ordered` is off. It must agree with the traits of their operations.
+    func isOrdered(_ arguments: Arguments) -> Bool { isWrite && isPlainWrite?(arguments) != true }
 
     var hasManyKeys: Bool {
         switch keys {

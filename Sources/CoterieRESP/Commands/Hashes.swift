@@ -1,4 +1,4 @@
-// Hashes: each field is what a string is, and an assignment of it wins over a removal that has not seen it.
+// Hashes. Each field is assigned and added to as a string is.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -29,7 +29,7 @@ extension RESPClient {
             throw .bad("wrong number of arguments for '\(arguments.text(0).lowercased())' command")
         }
         let pairs = stride(from: 2, to: arguments.count, by: 2).map { RedisPair(arguments[$0], arguments[$0 + 1]) }
-        return try add(pairs.lastOfEach(\.name)[...], to: arguments[1]) { part, _ in .fields(part) }
+        return add(pairs.lastOfEach(\.name), to: arguments[1]) { .fields($0) }
     }
 
     func hmset(_ arguments: Arguments) throws(RESPError) -> Step { Self.okay(try hset(arguments)) }
@@ -45,11 +45,8 @@ extension RESPClient {
     }
 
     func hsetnx(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1], .named([arguments[2]]), needsValues: false) { (found) throws(RESPError) in
-            guard try found.state(of: .hash)?.text(of: .field(arguments[2])) == nil else { return .answer(.count(0)) }
-            let operation = RedisOperation.fields([RedisPair(arguments[2], arguments[3])])
-            return self.write(arguments[1], .guarded(.absent, operation), seen: found.context) { .flag($0.last != nil) }
-        }
+        let assignment = RedisOperation.fields([RedisPair(arguments[2], arguments[3])])
+        return write(arguments[1], .guarded(.absent, assignment), unmet: .flag(false)) { _ in .flag(true) }
     }
 
     func hget(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -74,11 +71,7 @@ extension RESPClient {
     func hvals(_ arguments: Arguments) throws(RESPError) -> Step { tell(arguments[1], .hash, as: .texts) }
     func hlen(_ arguments: Arguments) throws(RESPError) -> Step { count(arguments[1], .hash) }
 
-    func hdel(_ arguments: Arguments) throws(RESPError) -> Step {
-        take(Array(arguments.dropFirst(2)), from: arguments[1], .hash) { (content) throws(RESPError) in
-            try Self.fields(content).map(\.name)
-        }
-    }
+    func hdel(_ arguments: Arguments) throws(RESPError) -> Step { take(arguments, from: .hash) }
 
     func hincrby(_ arguments: Arguments) throws(RESPError) -> Step {
         let amount = RedisNumber(try arguments.whole(3))
@@ -95,7 +88,7 @@ extension RESPClient {
         _ answer: @escaping @Sendable (ByteBuffer) throws(RESPError) -> RESPValue
     ) -> Step {
         let operation = RedisOperation.add(amount, to: .field(arguments[2]), isWhole: isWhole)
-        return write(arguments[1], operation, returnsObject: true) { (written) throws(RESPError) in
+        return write(arguments[1], operation, returning: .result) { (written) throws(RESPError) in
             try answer(try written.state(.named([arguments[2]])).text(of: .field(arguments[2])) ?? ByteBuffer())
         }
     }

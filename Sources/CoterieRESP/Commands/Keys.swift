@@ -9,18 +9,12 @@ import CoterieWire
 import NIOCore
 
 extension RESPClient {
-    /// Takes what a quorum has, and what else the owner has by then.
     func del(_ arguments: Arguments) throws(RESPError) -> Step {
         let names = Set(arguments.dropFirst(1)).sorted { $0.isOrderedBefore($1) }
-        return readAll(names, .outline) { (found) throws(RESPError) in
-            let there = zip(names, found).filter { $1.isThere }
-            guard !there.isEmpty else { return .answer(.count(0)) }
-            return .askAll(there.map { self.writing($0, .remove, seen: $1.context) }) { (replies) throws(RESPError) in
-                // What somebody else has removed first is not counted here.
-                var removed = 0
-                for reply in replies where try Self.written(reply).last != nil { removed += 1 }
-                return .answer(.count(removed))
-            }
+        return .askAll(names.map { writing($0, .guarded(.present, .remove)) }) { (replies) throws(RESPError) in
+            var removed = 0
+            for reply in replies where try Self.written(reply) != nil { removed += 1 }
+            return .answer(.count(removed))
         }
     }
 
@@ -58,29 +52,29 @@ extension RESPClient {
         guard !isTooLong, !isBeyond else {
             throw .bad("invalid expire time in '\(arguments.text(0).lowercased())' command")
         }
-        let end = WallTime(milliseconds: milliseconds)
-        let condition = try ExpireCondition(arguments, from: 3)
-        return read(arguments[1], .outline) { (found) throws(RESPError) in
-            guard found.isThere, condition.allows(end, over: found.until) else { return .answer(.count(0)) }
-            let operation: RedisOperation = end <= self.node.now ? .remove : .setLifetime(end)
-            return self.change(arguments[1], operation, found)
-        }
+        // A TTL of zero removes the key, also at a minter whose clock is behind this one.
+        let end = span > 0 ? WallTime(milliseconds: milliseconds) : .immediately
+        return setDeadline(end, of: arguments[1], if: try Self.expireRule(arguments))
     }
 
-    func persist(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1], .outline) { (found) throws(RESPError) in
-            guard found.until != nil else { return .answer(.count(0)) }
-            return self.change(arguments[1], .setLifetime(nil), found)
-        }
+    func persist(_ arguments: Arguments) throws(RESPError) -> Step { setDeadline(nil, of: arguments[1], if: .present) }
+
+    private func setDeadline(_ end: WallTime?, of name: ByteBuffer, if rule: RedisOperation.Guard) -> Step {
+        write(name, .guarded(rule, .setLifetime(end)), unmet: .count(0)) { _ in .count(1) }
     }
 
-    /// 1, or 0 where the key has gone meanwhile.
-    private func change(_ name: ByteBuffer, _ operation: RedisOperation, _ found: Found) -> Step {
-        .write(writing(name, operation, seen: found.context)) { (reply) throws(RESPError) in
-            if Self.isUnmet(reply) { return .answer(.count(0)) }
-            try Self.checkWritten(reply)
-            return .answer(.count(1))
+    private static func expireRule(_ arguments: Arguments) throws(RESPError) -> RedisOperation.Guard {
+        var rule: RedisOperation.Guard = []
+        var reader = OptionReader(arguments, from: 3)
+        while let option = reader.next() {
+            guard let next = RedisOperation.Guard(option) else { throw .bad("Unsupported option \(reader.text)") }
+            rule.insert(next)
         }
+        if rule.contains(.absent), rule != .absent {
+            throw .bad("NX and XX, GT or LT options at the same time are not compatible")
+        }
+        if rule.contains([.greater, .less]) { throw .bad("GT and LT options at the same time are not compatible") }
+        return rule
     }
 
     func ttl(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -104,32 +98,15 @@ extension RESPClient {
     }
 }
 
-/// NX, XX, GT and LT.
-private struct ExpireCondition: Sendable {
-    private var words: Set<Word> = []
-
-    init(_ arguments: Arguments, from position: Int) throws(RESPError) {
-        var reader = OptionReader(arguments, from: position)
-        while let option = reader.next() {
-            guard ["NX", "XX", "GT", "LT"].contains(option) else {
-                throw .bad("Unsupported option \(reader.text)")
-            }
-            words.insert(option)
+extension RedisOperation.Guard {
+    /// Nil unless the option is NX, XX, GT or LT.
+    init?(_ option: Word) {
+        switch option {
+        case "NX": self = .absent
+        case "XX": self = .present
+        case "GT": self = .greater
+        case "LT": self = .less
+        default: return nil
         }
-        if words.count > 1, words.contains("NX") {
-            throw .bad("NX and XX, GT or LT options at the same time are not compatible")
-        }
-        if words.contains("GT"), words.contains("LT") {
-            throw .bad("GT and LT options at the same time are not compatible")
-        }
-    }
-
-    /// `known`: nil is for ever, later than any end.
-    func allows(_ end: WallTime, over known: WallTime?) -> Bool {
-        if words.contains("NX"), known != nil { return false }
-        if words.contains("XX"), known == nil { return false }
-        if words.contains("GT") { return known.map { end > $0 } ?? false }
-        if words.contains("LT") { return known.map { end < $0 } ?? true }
-        return true
     }
 }

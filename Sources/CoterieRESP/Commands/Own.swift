@@ -28,8 +28,9 @@ extension RESPClient {
                 }
                 chosen.timeout = .milliseconds(milliseconds)
                 chosen.timeLimit = chosen.timeout
+            case "ORDERED": chosen.ordered = try Self.orderedMode(try reader.value())
             case "DEFAULT": chosen = defaultOptions
-            default: throw .bad("COTERIE.OPT has R, W, PR, PW, DW, TIMEOUT and DEFAULT")
+            default: throw .bad("COTERIE.OPT has R, W, PR, PW, DW, TIMEOUT, ORDERED and DEFAULT")
             }
         }
         options = chosen
@@ -37,7 +38,10 @@ extension RESPClient {
         let quorums = [("r", chosen.r), ("w", chosen.w), ("pr", chosen.pr), ("pw", chosen.pw), ("dw", chosen.dw)]
         let told =
             quorums.map { ($0, $1?.description ?? "default") }
-            + [("timeout", chosen.timeout?.description ?? "default")]
+            + [
+                ("timeout", chosen.timeout?.description ?? "default"),
+                ("ordered", chosen.ordered?.rawValue ?? "bucket"),
+            ]
         return .answer(.map(told.flatMap { [.string($0), .string($1)] }))
     }
 
@@ -47,6 +51,13 @@ extension RESPClient {
         } catch {
             throw .bad("\(error)")
         }
+    }
+
+    private static func orderedMode(_ word: ByteBuffer) throws(RESPError) -> OrderedMode {
+        guard let mode = OrderedMode(rawValue: String(buffer: word).lowercased()) else {
+            throw .bad("ORDERED takes all, default or off")
+        }
+        return mode
     }
 
     /// A string and its context.
@@ -68,11 +79,7 @@ extension RESPClient {
         } catch {
             throw .bad("CONTEXT: \(error)")
         }
-        // At once or not at all.
-        return replace(arguments[1], .outline, until: .now()) { (found) throws(RESPError) in
-            guard context.descends(found.context) else { throw RESPError(RedisUnion.Refusal.changed) }
-            return .write(.assign(arguments[2]), .ok)
-        }
+        return write(arguments[1], .guarded(.unchanged, .assign(arguments[2])), seen: context) { _ in .ok }
     }
 
     /// Of the last command that asked for a key.
@@ -90,6 +97,8 @@ extension RESPClient {
                 .string("durable"), .count(receipt.metDurable),
                 .string("responders"), .array(responders.map { .string($0) }),
                 .string("microseconds"), .integer(receipt.duration.microseconds),
+                .string("ordered"), .flag(receipt.isOrdered),
+                .string("position"), receipt.position.map { .integer(Int64(clamping: $0)) } ?? .null,
             ]))
     }
 

@@ -10,10 +10,10 @@ struct Refused: Sendable {
 
     static let all = [
         Refused(
-            reason: "a transaction needs one node that puts all writes in order, and there is none here",
+            reason: "commands are ordered one key at a time, and a transaction needs several at once",
             names: ["MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH", "MSETNX"]),
         Refused(
-            reason: "a script needs one node that runs it alone, and there is none here",
+            reason: "there is no script interpreter here",
             names: ["EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "SCRIPT", "FUNCTION", "FCALL", "FCALL_RO"]),
         Refused(
             reason: "to wait for others needs one queue of those who wait, and there is none here",
@@ -29,7 +29,7 @@ struct Refused: Sendable {
                 "SPUBLISH", "MONITOR",
             ]),
         Refused(
-            reason: "a list needs one order that all agree on, and writes come through all nodes: use a sorted set",
+            reason: "there are no lists or streams here: use a sorted set",
             names: [
                 "LPUSH", "RPUSH", "LPUSHX", "RPUSHX", "LPOP", "RPOP", "LLEN", "LRANGE", "LINDEX", "LSET", "LREM",
                 "LTRIM",

@@ -32,17 +32,33 @@ struct ScoreOptions: Sendable {
 
     private static let known: Set<Word> = ["NX", "XX", "GT", "LT", "CH", "INCR"]
 
-    /// Whether nothing has to be looked at before.
     var isPlain: Bool { words.isEmpty }
     var countsChanges: Bool { words.contains("CH") }
     var increments: Bool { words.contains("INCR") }
 
     /// What must hold for a score to be assigned.
-    var rule: RedisOperation.Guard {
-        let rules: [(Word, RedisOperation.Guard)] = [
-            ("NX", .absent), ("XX", .present), ("GT", .greater), ("LT", .less),
-        ]
-        return rules.reduce(into: []) { if words.contains($1.0) { $0.insert($1.1) } }
+    var rule: RedisOperation.Guard { RedisOperation.Guard(words.compactMap { RedisOperation.Guard($0) }) }
+
+    /// The scores of each member, in the order in which they were given; ascending by member.
+    var scoresByMember: [[RedisScore]] {
+        Dictionary(grouping: scores, by: \.member).sorted { $0.key.isOrderedBefore($1.key) }.map(\.value)
+    }
+
+    /// Of one member's scores, the one that it has in the end if the rule allows any.
+    func decisive(of scores: [RedisScore]) -> RedisScore {
+        let rule = rule
+        return scores.reduce(scores[0]) { rule.allows($1.score, over: $0.score) ? $1 : $0 }
+    }
+
+    /// What one member's scores add to the answer, given the score that it had.
+    func count(of scores: [RedisScore], over previous: Double?) -> Int {
+        let rule = rule
+        var (known, count) = (previous, 0)
+        for score in scores.map(\.score) where rule.allows(score, over: known) && score != known {
+            if known == nil || countsChanges { count += 1 }
+            known = score
+        }
+        return count
     }
 }
 

@@ -1,9 +1,10 @@
-// Sets: an addition wins over a removal that has not seen it.
+// Sets.
 
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisTypes
+import CoterieTransport
 import CoterieTypes
 import CoterieWire
 import NIOCore
@@ -18,49 +19,10 @@ extension RESPClient {
     }
 
     func sadd(_ arguments: Arguments) throws(RESPError) -> Step {
-        let members = ElementList(Array(arguments.dropFirst(2))).elements
-        return try add(members[...], to: arguments[1]) { part, _ in .addMembers(ElementList(part)) }
+        add(ElementList(Array(arguments.dropFirst(2))).elements, to: arguments[1]) { .addMembers(ElementList($0)) }
     }
 
-    /// Makes as many updates of it as there have to be; answers how much was new.
-    func add<Part: Sendable>(
-        _ parts: ArraySlice<Part>, to name: ByteBuffer, seen: VersionVector? = nil, newBefore: Int = 0,
-        isFirst: Bool = true,
-        _ operation: @escaping @Sendable ([Part], _ isFirst: Bool) -> RedisOperation
-    ) throws(RESPError) -> Step {
-        // Half of what one may write: notes of what it takes away need room, too.
-        let most = max(1, node.limits.maxUpdateEntries / 2)
-        let now = Array(parts.prefix(most))
-        let rest = parts.dropFirst(most)
-        let request = writing(name, operation(now, isFirst), seen: seen, returnsObject: true)
-        let then: @Sendable (ClientReply) throws(RESPError) -> Step = { (reply) throws(RESPError) in
-            let written = try Self.written(reply)
-            let added = written.last.map { RedisUnion.added(by: $0, count: now.count, in: written.object) } ?? 0
-            if rest.isEmpty { return .answer(.count(newBefore + added)) }
-            return try self.add(rest, to: name, newBefore: newBefore + added, isFirst: false, operation)
-        }
-        return rest.isEmpty ? .write(request, then: then) : .part(request, then: then)
-    }
-
-    func srem(_ arguments: Arguments) throws(RESPError) -> Step {
-        take(Array(arguments.dropFirst(2)), from: arguments[1], .set) { (content) throws(RESPError) in
-            try Self.members(content)
-        }
-    }
-
-    /// Takes names away; answers how many of them were there.
-    func take(
-        _ names: [ByteBuffer], from key: ByteBuffer, _ family: RedisFamily,
-        _ present: @escaping @Sendable (RedisValue.Content) throws(RESPError) -> [ByteBuffer]
-    ) -> Step {
-        read(key, .named(names), needsValues: false) { (found) throws(RESPError) in
-            let there = Set(try present(found.content)).intersection(names)
-            guard !there.isEmpty else { return .answer(.count(0)) }
-            let operation = RedisOperation.take(ElementList(Array(there)), from: family)
-            // Nothing was taken: somebody else was quicker.
-            return self.write(key, operation, seen: found.context) { .count($0.last == nil ? 0 : there.count) }
-        }
-    }
+    func srem(_ arguments: Arguments) throws(RESPError) -> Step { take(arguments, from: .set) }
 
     func smembers(_ arguments: Arguments) throws(RESPError) -> Step { tell(arguments[1], .set, as: .set) }
     func scard(_ arguments: Arguments) throws(RESPError) -> Step { count(arguments[1], .set) }
@@ -87,59 +49,53 @@ extension RESPClient {
         guard count ?? 0 >= -1_000_000 else { throw .bad("value is out of range") }
         return read(arguments[1], .undecoded) { (found) throws(RESPError) in
             let members = try found.names(of: .set)
-            guard let count else { return .answer(.bulkOrNull(self.pick(1, of: members).first)) }
-            if count >= 0 { return .answer(.array(self.pick(Int(count), of: members).map { .bulk($0) })) }
+            guard let count else { return .answer(.bulkOrNull(members.pick(1, drawing: self.draw).first)) }
+            if count >= 0 { return .answer(.array(members.pick(Int(count), drawing: self.draw).map { .bulk($0) })) }
             // Each is copied once, however often it is drawn.
             let all = Array(members)
             return .answer(.array(all.isEmpty ? [] : (0 ..< -count).map { _ in .bulk(all[self.draw(all.count)]) }))
         }
     }
 
-    /// So many different ones, or all.
-    private func pick(_ count: Int, of members: RedisNames) -> [ByteBuffer] {
-        var numbers = Array(members.indices)
-        let count = min(count, numbers.count)
-        for place in 0 ..< count { numbers.swapAt(place, place + draw(numbers.count - place)) }
-        return numbers.prefix(count).map { members[$0] }
-    }
-
     func spop(_ arguments: Arguments) throws(RESPError) -> Step {
         guard arguments.count < 4 else { throw .syntax }
-        guard arguments.count == 2 else {
-            let count = try arguments.size(2, "value")
-            return replace(arguments[1], .undecoded) { (found) throws(RESPError) in
-                let picked = self.pick(count, of: try found.names(of: .set))
-                let answer = RESPValue.set(picked.map { .bulk($0) })
-                // Who gets fewer than were asked for is told that there were no others.
-                let rule: RedisOperation.Guard = picked.count < count ? .unchanged : [.unchanged, .present]
-                return picked.isEmpty
-                    ? .nothing(answer) : .write(.take(ElementList(picked), from: .set), answer, if: rule)
-            }
-        }
-        return read(arguments[1], .undecoded) { (found) throws(RESPError) in
-            guard let picked = self.pick(1, of: try found.names(of: .set)).first else { return .answer(.null) }
-            let operation = RedisOperation.take(ElementList(picked), from: .set)
-            return .write(self.writing(arguments[1], operation, seen: found.context)) { (reply) throws(RESPError) in
-                // Nothing was taken: others were quicker.
-                try Self.written(reply).last == nil ? try self.spop(arguments) : .answer(.bulk(picked))
-            }
+        let count: Int? = if arguments.count > 2 { try arguments.size(2, "value") } else { nil }
+        let pop = RedisOperation.pop(count: count ?? 1, seed: UInt64(draw(.max)))
+        return write(arguments[1], pop, returning: .previous, unmet: count == nil ? .null : .set([])) { written in
+            let popped = RedisNames(of: .set, in: written.object)
+            return count == nil ? .bulkOrNull(popped.first) : .set(popped.map { .bulk($0) })
         }
     }
 
     // MARK: Several sets
 
-    /// Two updates, one after the other: for a moment the member is in both.
+    /// The member is added first, so no failure loses it. Its removal decides which of several clients has moved it.
     func smove(_ arguments: Arguments) throws(RESPError) -> Step {
         let (source, target, member) = (arguments[1], arguments[2], arguments[3])
-        return readAll([source, target], .named([member])) { (found) throws(RESPError) in
-            _ = try Self.members(found[1].content)
-            guard try Self.members(found[0].content).contains(member) else { return .answer(.count(0)) }
+        return readAll([source, target], .named([member]), decidesWrite: true) { (found) throws(RESPError) in
+            guard let members = try found[0].state(of: .set) else { return .answer(.count(0)) }
+            _ = try found[1].state(of: .set)
+            guard members.hasMember(member) else { return .answer(.count(0)) }
             if source == target { return .answer(.count(1)) }
-            let addition = self.writing(target, .addMembers(ElementList(member)), seen: found[1].context)
+            let addition = self.writing(target, .addMembers(ElementList(member)), returning: .result)
             return .ask(addition) { (reply) throws(RESPError) in
-                try Self.checkWritten(reply)
-                let removal = RedisOperation.take(ElementList(member), from: .set)
-                return self.write(source, removal, seen: found[0].context) { .count($0.last == nil ? 0 : 1) }
+                self.finishMove(of: member, from: source, to: target, try Self.written(reply))
+            }
+        }
+    }
+
+    /// A client that loses takes back what it has added, unless another one has added the member since.
+    private func finishMove(
+        of member: ByteBuffer, from source: ByteBuffer, to target: ByteBuffer, _ addition: Written?
+    ) -> Step {
+        let removal = RedisOperation.take(ElementList(member), from: .set)
+        return .ask(writing(source, .guarded(.present, removal))) { (reply) throws(RESPError) in
+            if try Self.written(reply, followsWrite: true) != nil { return .answer(.count(1)) }
+            guard let added = addition?.last, addition?.added(of: 1) == 1 else { return .answer(.count(0)) }
+            let undoing = self.writing(target, .guarded([.present, .unchanged], removal), seen: VersionVector([added]))
+            return .ask(undoing) { (reply) throws(RESPError) in
+                if reply.result.failure?.unmet != .modified { _ = try Self.written(reply, followsWrite: true) }
+                return .answer(.count(0))
             }
         }
     }
@@ -183,18 +139,38 @@ extension RESPClient {
     /// To look a name up takes as long as to read so many entries: an estimate.
     private static let entriesForALookUp = 8
 
-    /// In place of whatever the first key was.
-    private func store(_ arguments: Arguments, _ combination: Combination) -> Step {
-        readAll(arguments.dropFirst(1), .undecoded) { (found) throws(RESPError) in
-            let (table, numbers) = try Self.combined(found.dropFirst(), combination)
+    /// Replaces the first key. If that is a source too, it must be as it was read, or a write in between would be lost.
+    /// - Parameter deadline: until when the command begins anew for that reason; nil: as long as a request may take.
+    private func store(_ arguments: Arguments, _ combination: Combination, until deadline: NIODeadline? = nil) -> Step {
+        let (target, sources) = (arguments[1], arguments.dropFirst(2))
+        let deadline = deadline ?? .now() + timeLimit.timeAmount
+        return readAll(sources, .undecoded, decidesWrite: true) { (found) throws(RESPError) in
+            let (table, numbers) = try Self.combined(found[...], combination)
             let members = numbers.map(table.name)
-            if members.isEmpty {
-                guard found[0].isThere else { return .answer(.count(0)) }
-                return self.write(arguments[1], .remove, seen: found[0].context) { _ in .count(0) }
-            }
-            return try self.add(members[...], to: arguments[1], seen: found[0].context) { part, isFirst in
-                .addMembers(ElementList(part), replacing: isFirst)
+            let first = Array(members.prefix(self.mostEntries))
+            let seen = zip(sources, found).first { $0.0 == target }?.1.context
+            let replacing = Self.replacing(with: first, ifUnchanged: seen != nil)
+            return .ask(self.writing(target, replacing, seen: seen)) { (reply) throws(RESPError) in
+                if reply.result.failure?.unmet == .modified {
+                    guard NIODeadline.now() < deadline else { throw Self.targetChanged }
+                    return self.store(arguments, combination, until: deadline)
+                }
+                _ = try Self.written(reply)
+                return self.writeInParts(members.dropFirst(first.count), counted: first.count) {
+                    self.writing(target, .addMembers(ElementList($0)))
+                } count: { part, _ in
+                    part.count
+                }
             }
         }
     }
+
+    private static func replacing(with members: [ByteBuffer], ifUnchanged: Bool) -> RedisOperation {
+        let rule: RedisOperation.Guard = ifUnchanged ? .unchanged : []
+        if members.isEmpty { return .guarded(rule.union(.present), .remove) }
+        return .guarded(rule, .addMembers(ElementList(members), replacing: true))
+    }
+
+    private static let targetChanged = RESPError(
+        "TRYAGAIN the destination is also a source, and other clients kept writing it: nothing was stored")
 }

@@ -26,9 +26,7 @@ extension RESPClient {
     func pfadd(_ arguments: Arguments) throws(RESPError) -> Step {
         var sketch = DistinctSketch()
         for element in arguments.dropFirst(2) { sketch.insert(element) }
-        return write(arguments[1], .count(sketch), returnsObject: true) { written in
-            .flag(written.last.map { RedisUnion.added(by: $0, count: 1, in: written.object) } == 1)
-        }
+        return write(arguments[1], .count(sketch), returning: .result) { .flag($0.added(of: 1) == 1) }
     }
 
     func pfcount(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -39,10 +37,10 @@ extension RESPClient {
 
     /// The destination's own elements are not written again: that would bring them back beside a concurrent `DEL`.
     func pfmerge(_ arguments: Arguments) throws(RESPError) -> Step {
-        readAll(arguments.dropFirst(1)) { (found) throws(RESPError) in
+        readAll(arguments.dropFirst(1), decidesWrite: true) { (found) throws(RESPError) in
             _ = try Self.sketch(found[0].content)
             let sources = zip(arguments.dropFirst(1), found).filter { $0.0 != arguments[1] }.map(\.1)
-            return self.write(arguments[1], .count(try Self.merged(sources)), seen: found[0].context) { _ in .ok }
+            return self.write(arguments[1], .count(try Self.merged(sources))) { _ in .ok }
         }
     }
 }

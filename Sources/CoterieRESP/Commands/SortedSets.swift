@@ -35,85 +35,35 @@ extension RESPClient {
 
     func zadd(_ arguments: Arguments) throws(RESPError) -> Step {
         let options = try ScoreOptions(arguments)
-        if options.increments { return try increment(arguments, options) }
-        if options.isPlain {
-            return try add(options.scores.lastOfEach(\.member)[...], to: arguments[1]) { part, _ in .scores(part) }
+        if options.increments {
+            guard options.scores.count == 1 else { throw .bad("INCR option supports a single increment-element pair") }
+            return increment(options.scores[0], of: arguments[1], if: options.rule)
         }
-        return read(arguments[1], .named(options.scores.map(\.member))) { (found) throws(RESPError) in
-            let before = try Self.scores(found.content)
-            var known = Dictionary(uniqueKeysWithValues: before.map { ($0.member, $0.score) })
-            var (wanted, added, changed): ([RedisScore], Int, Int) = ([], 0, 0)
-            for score in options.scores {
-                let old = known[score.member]
-                guard options.rule.allows(score.score, over: old), old != score.score else { continue }
-                if old == nil { added += 1 } else { changed += 1 }
-                known[score.member] = score.score
-                wanted.append(score)
+        if options.isPlain { return add(options.scores.lastOfEach(\.member), to: arguments[1]) { .scores($0) } }
+        return writeInParts(options.scoresByMember[...]) { part in
+            let assignment = RedisOperation.scores(part.map(options.decisive))
+            return self.writing(arguments[1], .guarded(options.rule, assignment), returning: .previous)
+        } count: { (part, written) throws(RESPError) in
+            var previous: [ByteBuffer: Double] = [:]
+            if case .sortedSet(let scores) = RedisValue(try written.state()).content {
+                for score in scores { previous[score.member] = score.score }
             }
-            let count = options.countsChanges ? added + changed : added
-            return self.assign(wanted.lastOfEach(\.member)[...], options.rule, arguments[1], found, count)
-        }
-    }
-
-    /// Makes as many updates of it as there have to be. Each owner looks again at what the rule says.
-    private func assign(
-        _ scores: ArraySlice<RedisScore>, _ rule: RedisOperation.Guard, _ name: ByteBuffer, _ found: Found, _ count: Int
-    ) -> Step {
-        if scores.isEmpty { return .answer(.count(count)) }
-        let most = max(1, node.limits.maxUpdateEntries / 2)
-        let rest = scores.dropFirst(most)
-        let operation = RedisOperation.guarded(rule, .scores(Array(scores.prefix(most))))
-        let request = writing(name, operation, seen: found.context)
-        let then: @Sendable (ClientReply) throws(RESPError) -> Step = { (reply) throws(RESPError) in
-            // Somebody else was quicker, and the rule does not hold any more.
-            let isNothing = try Self.written(reply).last == nil && rest.isEmpty && scores.startIndex == 0
-            return isNothing ? .answer(.count(0)) : self.assign(rest, rule, name, found, count)
-        }
-        return rest.isEmpty ? .write(request, then: then) : .ask(request, then: then)
-    }
-
-    /// ZADD with INCR: what ZINCRBY does, if the rule holds for the sum.
-    private func increment(_ arguments: Arguments, _ options: ScoreOptions) throws(RESPError) -> Step {
-        guard options.scores.count == 1, let amount = options.scores.first else {
-            throw .bad("INCR option supports a single increment-element pair")
-        }
-        if options.rule.isEmpty {
-            return try zincrby(Arguments(Array(arguments.words[..<2] + arguments.words.suffix(2))))
-        }
-        return replace(arguments[1], .named([amount.member])) { (found) throws(RESPError) in
-            let known = try found.state(of: .sortedSet)?.score(of: amount.member)
-            let sum = (known ?? 0) + amount.score
-            guard !sum.isNaN else { throw .bad("resulting score is not a number (NaN)") }
-            guard options.rule.allows(sum, over: known) else { return .nothing(.null) }
-            return .write(.scores([RedisScore(amount.member, sum)]), .double(sum))
+            return part.reduce(0) { $0 + options.count(of: $1, over: previous[$1[0].member]) }
         }
     }
 
     func zincrby(_ arguments: Arguments) throws(RESPError) -> Step {
-        let amount = try arguments.double(2)
-        guard let exact = RedisNumber(arguments[2]), exact != RedisNumber(0) || amount == 0 else {
-            return assign(amount, over: arguments)
-        }
-        let operation = RedisOperation.add(exact, to: .score(arguments[3]), isWhole: false)
-        return write(arguments[1], operation, returnsObject: true) { (written) throws(RESPError) in
-            .double(try written.state(.named([arguments[3]])).score(of: arguments[3]) ?? 0)
+        increment(RedisScore(arguments[3], try arguments.double(2)), of: arguments[1], if: [])
+    }
+
+    private func increment(_ amount: RedisScore, of name: ByteBuffer, if rule: RedisOperation.Guard) -> Step {
+        let operation = RedisOperation.addToScore(of: amount.member, amount.score, rule)
+        return write(name, operation, returning: .result) { (written) throws(RESPError) in
+            .double(try written.state(.named([amount.member])).score(of: amount.member) ?? 0)
         }
     }
 
-    /// What is too great or too small to be added exactly: read, and written as a whole.
-    private func assign(_ amount: Double, over arguments: Arguments) -> Step {
-        replace(arguments[1], .named([arguments[3]])) { (found) throws(RESPError) in
-            let sum = (try found.state(of: .sortedSet)?.score(of: arguments[3]) ?? 0) + amount
-            guard !sum.isNaN else { throw .bad("resulting score is not a number (NaN)") }
-            return .write(.scores([RedisScore(arguments[3], sum)]), .double(sum))
-        }
-    }
-
-    func zrem(_ arguments: Arguments) throws(RESPError) -> Step {
-        take(Array(arguments.dropFirst(2)), from: arguments[1], .sortedSet) { (content) throws(RESPError) in
-            try Self.scores(content).map(\.member)
-        }
-    }
+    func zrem(_ arguments: Arguments) throws(RESPError) -> Step { take(arguments, from: .sortedSet) }
 
     // MARK: Reading
 

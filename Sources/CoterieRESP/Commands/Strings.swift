@@ -51,47 +51,22 @@ extension RESPClient {
         let value = arguments[2]
         guard arguments.count > 3 else { return set(arguments.key ?? Self.key(arguments[1]), value) }
         let options = try SetOptions(arguments, from: 3, now: node.now)
-        if options.condition == .none, !options.returnsOld {
-            return write(arguments[1], .assign(value, options.lifetime)) { _ in .ok }
-        }
-        return assign(arguments[1], value, options) { (isSet, old) throws(RESPError) in
-            options.returnsOld ? .bulkOrNull(old) : isSet ? .ok : .null
-        }
+        let assignment = RedisOperation.assign(value, options.lifetime, options.condition)
+        return options.returnsOld
+            ? exchange(arguments[1], by: assignment) : write(arguments[1], assignment) { _ in .ok }
     }
 
-    /// Assigns where the options allow it over what a quorum has, and again over what the owner has.
-    private func assign(
-        _ name: ByteBuffer, _ value: ByteBuffer, _ options: SetOptions,
-        _ answer: @escaping @Sendable (_ isSet: Bool, _ old: ByteBuffer?) throws(RESPError) -> RESPValue
+    /// Performs the operation on a string, and answers with the value that it found.
+    private func exchange(
+        _ name: ByteBuffer, by operation: RedisOperation, if rule: RedisOperation.Guard = []
     ) -> Step {
-        if options.returnsOld {
-            return replace(name) { (found) throws(RESPError) in
-                let old = try Self.string(found.content)
-                if options.condition == (found.isThere ? .absent : .present) { return .nothing(try answer(false, old)) }
-                return .write(.assign(value, options.lifetime), try answer(true, old))
-            }
+        write(name, .guarded(rule.union(.string), operation), returning: .previous) { (written) throws(RESPError) in
+            try written.string()
         }
-        return read(name, .outline) { (found) throws(RESPError) in
-            if options.condition == (found.isThere ? .absent : .present) { return .answer(try answer(false, nil)) }
-            let operation = RedisOperation.assign(value, options.lifetime, options.condition)
-            return .write(self.writing(name, operation, seen: found.context)) { (reply) throws(RESPError) in
-                if Self.isUnmet(reply) { return .answer(try answer(false, nil)) }
-                try Self.checkWritten(reply)
-                return .answer(try answer(true, nil))
-            }
-        }
-    }
-
-    /// Whether the owner refused a write because of what was there, or was not.
-    static func isUnmet(_ reply: ClientReply) -> Bool {
-        let unmet = reply.result.failure?.unmet
-        return unmet == .present || unmet == .absent
     }
 
     func setnx(_ arguments: Arguments) throws(RESPError) -> Step {
-        assign(arguments[1], arguments[2], SetOptions(condition: .absent)) { (isSet, _) throws(RESPError) in
-            .flag(isSet)
-        }
+        write(arguments[1], .assign(arguments[2], .forEver, .absent), unmet: .flag(false)) { _ in .flag(true) }
     }
 
     func setex(_ arguments: Arguments) throws(RESPError) -> Step { try set(arguments, for: arguments.whole(2), 1_000) }
@@ -102,29 +77,21 @@ extension RESPClient {
         return write(arguments[1], .assign(arguments[3], .until(end))) { _ in .ok }
     }
 
-    func getset(_ arguments: Arguments) throws(RESPError) -> Step {
-        assign(arguments[1], arguments[2], SetOptions(returnsOld: true)) { (_, old) throws(RESPError) in
-            .bulkOrNull(old)
-        }
-    }
+    func getset(_ arguments: Arguments) throws(RESPError) -> Step { exchange(arguments[1], by: .assign(arguments[2])) }
 
-    func getdel(_ arguments: Arguments) throws(RESPError) -> Step {
-        replace(arguments[1]) { (found) throws(RESPError) in
-            guard let value = try Self.string(found.content) else { return .nothing(.null) }
-            return .write(.remove, .bulk(value))
-        }
-    }
+    func getdel(_ arguments: Arguments) throws(RESPError) -> Step { exchange(arguments[1], by: .remove, if: .present) }
 
     func getex(_ arguments: Arguments) throws(RESPError) -> Step {
-        guard arguments.count > 2 else { return try get(arguments) }
+        guard arguments.count > 2 else {
+            return readAll([arguments[1]], decidesWrite: true) { (found) throws(RESPError) in
+                .answer(.bulkOrNull(try Self.string(found[0].content)))
+            }
+        }
         let isLasting = arguments.count == 3 && arguments.word(2) == "PERSIST"
         let options = isLasting ? SetOptions() : try SetOptions(arguments, from: 2, now: node.now)
         guard options.condition == .none, !options.returnsOld, options.lifetime != .kept else { throw .syntax }
-        return read(arguments[1]) { (found) throws(RESPError) in
-            guard let value = try Self.string(found.content) else { return .answer(.null) }
-            let until: WallTime? = if case .until(let end) = options.lifetime { end } else { nil }
-            return self.write(arguments[1], .setLifetime(until), seen: found.context) { _ in .bulk(value) }
-        }
+        let until: WallTime? = if case .until(let end) = options.lifetime { end } else { nil }
+        return exchange(arguments[1], by: .setLifetime(until))
     }
 
     func mget(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -152,9 +119,11 @@ extension RESPClient {
     }
 
     func strlen(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1], .outline) { (found) throws(RESPError) in
-            .answer(.count(try Self.string(found.content).map(RedisUnion.length(ofOmitted:)) ?? 0))
-        }
+        read(arguments[1], .outline) { (found) throws(RESPError) in try Self.length(of: found) }
+    }
+
+    private static func length(of outline: Found) throws(RESPError) -> Step {
+        .answer(.count(try string(outline.content).map(RedisUnion.length(ofOmitted:)) ?? 0))
     }
 
     func getrange(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -179,19 +148,22 @@ extension RESPClient {
     // MARK: Changing
 
     func append(_ arguments: Arguments) throws(RESPError) -> Step {
-        write(arguments[1], .append(arguments[2]), returnsObject: true, Self.length)
+        write(arguments[1], .append(arguments[2]), returning: .result, Self.length)
     }
 
     func setrange(_ arguments: Arguments) throws(RESPError) -> Step {
         let offset = try arguments.whole(2)
         guard offset >= 0 else { throw .bad("offset is out of range") }
-        if arguments[3].readableBytes == 0 { return try strlen(arguments) }
+        guard arguments[3].readableBytes > 0 else {
+            return readAll([arguments[1]], .outline, decidesWrite: true) { (found) throws(RESPError) in
+                try Self.length(of: found[0])
+            }
+        }
         // Before any owner fills what lies between with zeros.
         guard offset <= node.limits.maxValueBytes - arguments[3].readableBytes else {
             throw RESPError(RedisUnion.Refusal.tooLong)
         }
-        return write(
-            arguments[1], .overwrite(at: Int(offset), arguments[3]), returnsObject: true, Self.length)
+        return write(arguments[1], .overwrite(at: Int(offset), arguments[3]), returning: .result, Self.length)
     }
 
     private static func length(_ written: Written) throws(RESPError) -> RESPValue {
@@ -210,12 +182,12 @@ extension RESPClient {
 
     private func add(_ name: ByteBuffer, _ amount: Int64) -> Step {
         let operation = RedisOperation.add(RedisNumber(amount), to: .string, isWhole: true)
-        return write(name, operation, returnsObject: true) { (written) throws(RESPError) in
+        return write(name, operation, returning: .result) { (written) throws(RESPError) in
             try Self.sum(written.state().text(of: .string))
         }
     }
 
-    /// What an increment answers. Concurrent writes may have left something else than a 64-bit integer.
+    /// What an increment answers. With `ordered=off`, concurrent writes may have left something else than a 64-bit integer.
     static func sum(_ text: ByteBuffer?) throws(RESPError) -> RESPValue {
         guard let sum = text?.wholeNumber else {
             throw .bad("the increment was applied, but concurrent writes have left no 64-bit integer")
@@ -226,8 +198,7 @@ extension RESPClient {
     func incrbyfloat(_ arguments: Arguments) throws(RESPError) -> Step {
         guard let amount = RedisNumber(arguments[2]) else { throw RESPError(RedisUnion.Refusal.notNumber) }
         let operation = RedisOperation.add(amount, to: .string, isWhole: false)
-        return write(arguments[1], operation, returnsObject: true) { (written) throws(RESPError) in
-            .bulkOrNull(try written.state().text(of: .string))
+        return write(arguments[1], operation, returning: .result) { (written) throws(RESPError) in try written.string()
         }
     }
 }
@@ -238,9 +209,11 @@ struct SetOptions: Sendable {
     var condition = RedisOperation.Condition.none
     var returnsOld = false
 
-    init(condition: RedisOperation.Condition = .none, returnsOld: Bool = false) {
-        self.condition = condition
-        self.returnsOld = returnsOld
+    init() {}
+
+    /// Whether a `SET` has no option but a time. One with a wrong option writes nothing.
+    static func arePlain(_ arguments: Arguments) -> Bool {
+        arguments.count == 3 || arguments.count == 5 && TimeOption(arguments.word(3)) != nil
     }
 
     /// Whether one of the options from this position on gives a time.

@@ -1,5 +1,5 @@
 // A command about many keys asks for a few dozen at a time. What it has gathered counts against `limits.maxHeldBytes`, and the first
-// failure ends it: the remaining keys are not asked for.
+// failure ends it: the remaining keys are not asked for. An unmet condition is no failure.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -41,6 +41,7 @@ final class Gathering: @unchecked Sendable {
         underWay -= 1
         slowest = max(slowest, reply.receipt.duration)
         switch reply.result {
+        case .failed(let failure) where failure.unmet != nil: break
         case .failed(let failure):
             if failure.outcome == .unknown { mayHaveWritten = true }
             fail(failure)
@@ -64,7 +65,7 @@ final class Gathering: @unchecked Sendable {
         defer { release() }
         guard var failure else { return replies.compactMap { $0 } }
         if mayHaveWritten { failure.outcome = .unknown }
-        throw RESPError(failure)
+        throw RESPError(failure, isWrite: requests[0].operation.isWrite)
     }
 
     private var noRoom: Failure {

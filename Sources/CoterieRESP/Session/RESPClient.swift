@@ -1,4 +1,4 @@
-// What a connection is to its commands: who the client is, what it has chosen, and how keys are read and written.
+// What a connection is to its commands: who the client is, what it has chosen, and how keys are read.
 
 import CoterieCausality
 import CoterieGateway
@@ -24,7 +24,7 @@ final class RESPClient: @unchecked Sendable {
     var version = RESPVersion.two
     var name = ByteBuffer()
     var library = ByteBuffer()
-    /// Quorums that the client has chosen, for reads and for writes.
+    /// What the client has chosen with `COTERIE.OPT`.
     var options: RequestOptions
     /// Those of a new connection.
     let defaultOptions: RequestOptions
@@ -170,125 +170,40 @@ final class RESPClient: @unchecked Sendable {
         }
     }
 
+    /// - Parameter decidesWrite: the command is a write, so these reads are ordered as it is.
     func readAll(
-        _ names: some Sequence<ByteBuffer>, _ selection: RedisSelection = .all,
+        _ names: some Sequence<ByteBuffer>, _ selection: RedisSelection = .all, decidesWrite: Bool = false,
         _ then: @escaping @Sendable ([Found]) throws(RESPError) -> Step
     ) -> Step {
-        .askAll(names.map { reading($0, selection) }) { (replies) throws(RESPError) in
+        let requests = names.map {
+            var request = reading($0, selection)
+            request.options.decidesWrite = decidesWrite
+            return request
+        }
+        return .askAll(requests) { (replies) throws(RESPError) in
             var found: [Found] = []
             for reply in replies { found.append(try Found(reply, selection, on: self.node)) }
             return try then(found)
         }
     }
-
-    // MARK: Writing
-
-    /// What a write made.
-    struct Written: Sendable {
-        /// The key as it is afterwards, where that was asked for: at least what the operation names.
-        let object: CausalObject
-        /// The last dot of the write; nil where it changed nothing.
-        let last: Dot?
-
-        func state(_ selection: RedisSelection = .all) throws(RESPError) -> RedisState {
-            try RESPClient.state(of: object, selection)
-        }
-    }
-
-    /// - Parameter seen: the context of what the operation builds on: an owner that lacks some of it takes it in first.
-    func writing(
-        _ name: ByteBuffer, _ operation: RedisOperation, seen: VersionVector? = nil, returnsObject: Bool = false
-    ) -> ClientRequest {
-        writing(Self.key(name), operation, seen: seen, returnsObject: returnsObject)
-    }
-
-    @inline(__always)
-    func writing(
-        _ key: consuming ObjectKey, _ operation: RedisOperation, seen: VersionVector? = nil, returnsObject: Bool = false
-    ) -> ClientRequest {
-        var options = options
-        options.returnBody = returnsObject
-        if returnsObject { options.projection = operation.selection.projection }
-        let size =
-            switch operation {
-            case .assign(let value, _, _): value.readableBytes + 24
-            default: 64
-            }
-        return ClientRequest(
-            key: key, operation: .update(operation.canonicalBytes(expecting: size), context: seen, id: nil),
-            options: options)
-    }
-
-    static func written(_ reply: ClientReply) throws(RESPError) -> Written {
-        try checkWritten(reply)
-        let object: CausalObject? = if case .stored(_, let object) = reply.result { object } else { nil }
-        return Written(object: object ?? CausalObject(), last: reply.receipt.written)
-    }
-
-    static func checkWritten(_ reply: ClientReply) throws(RESPError) {
-        switch reply.result {
-        case .stored: return
-        case .failed(let failure): throw RESPError(failure)
-        case .object: throw .bad("a write was answered as a read")
-        }
-    }
-
-    func write(
-        _ name: ByteBuffer, _ operation: RedisOperation, seen: VersionVector? = nil, returnsObject: Bool = false,
-        _ then: @escaping @Sendable (Written) throws(RESPError) -> RESPValue
-    ) -> Step {
-        .write(writing(name, operation, seen: seen, returnsObject: returnsObject)) { (reply) throws(RESPError) in
-            .answer(try then(try Self.written(reply)))
-        }
-    }
 }
 
 extension RedisSelection {
-    fileprivate var projection: Projection? { sufficientNames.flatMap { Projection(onto: $0) } }
-}
-
-/// What a command makes of what it has found.
-enum Replacement {
-    case nothing(RESPValue)
-    case write(RedisOperation, RESPValue, if: RedisOperation.Guard = .unchanged)
-}
-
-extension RESPClient {
-    /// Reads, and writes over what was found. Where the owner has more by then it begins anew: somebody else has got on meanwhile.
-    /// - Parameter deadline: until when; nil: as long as a request may take.
-    func replace(
-        _ name: ByteBuffer, _ selection: RedisSelection = .all, until deadline: NIODeadline? = nil,
-        _ decide: @escaping @Sendable (Found) throws(RESPError) -> Replacement
-    ) -> Step {
-        let deadline = deadline ?? .now() + timeLimit.timeAmount
-        return read(name, selection) { (found) throws(RESPError) in
-            let (operation, answer): (RedisOperation, RESPValue)
-            switch try decide(found) {
-            case .nothing(let answer): return .answer(answer)
-            case .write(let wanted, let then, let rule): (operation, answer) = (.guarded(rule, wanted), then)
-            }
-            let request = self.writing(name, operation, seen: found.context)
-            return .write(request) { (reply) throws(RESPError) in
-                if reply.result.failure?.unmet == .modified, NIODeadline.now() < deadline {
-                    return self.replace(name, selection, until: deadline, decide)
-                }
-                try Self.checkWritten(reply)
-                return .answer(answer)
-            }
-        }
-    }
+    var projection: Projection? { sufficientNames.flatMap { Projection(onto: $0) } }
 }
 
 extension RESPError {
     static let wrongType = Self(RedisUnion.Refusal.wrongType)
 
     /// The word at the beginning says what kind of failure it is; where the write may have been applied, the end says so.
-    init(_ failure: Failure) {
+    init(_ failure: Failure, isWrite: Bool = false) {
         let outcome = failure.outcome == .unknown ? " (the write may have been applied)" : ""
         switch failure.code {
         // What the type refuses is in Redis' words.
         case .operationRefused: self.init(failure.message)
-        case .insufficientReplicas, .timeout, .ownerLost: self.init("NOREPLICAS \(failure.message)\(outcome)")
+        case .insufficientReplicas, .timeout, .ownerLost:
+            let outcome = isWrite && outcome.isEmpty ? " (the write was not applied)" : outcome
+            self.init("NOREPLICAS \(failure.message)\(outcome)")
         case .overloaded, .notInSync, .wrongEpoch, .notOwner, .shuttingDown:
             self.init("TRYAGAIN \(failure.message)\(outcome)")
         case .readOnly, .diskFull, .ioError: self.init("MISCONF \(failure.message)\(outcome)")

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRing
 import CoterieTransport
 import CoterieWire
 import DequeModule
@@ -17,6 +18,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         let version: RESPVersion
         /// How long the command may still wait for replicas.
         var timeLeft = TimeSpan.zero
+        /// See `Command.isOrdered`.
+        var isOrdered = false
     }
 
     let session: PipelinedSession
@@ -73,8 +76,10 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                 answer(.error(error))
                 session.stopReading()
             case .command(let command, let arguments, let reach):
-                guard answers.admits(reach) else { return ahead.prepend(.command(command, arguments, reach)) }
-                begin(command, arguments, reach)
+                let isOrdered = command.isOrdered(arguments)
+                guard isOrdered && client.options.ordered != .off ? answers.admitsOrdered(reach) : answers.admits(reach)
+                else { return ahead.prepend(.command(command, arguments, reach)) }
+                begin(command, arguments, reach, isOrdered: isOrdered)
             case .get(let key):
                 let reach = Reach.key(KeyMark(key), isWrite: false)
                 guard answers.admits(reach) else { return ahead.prepend(.get(key)) }
@@ -94,7 +99,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         }
     }
 
-    private func begin(_ command: Command, _ arguments: Arguments, _ reach: Reach) {
+    private func begin(_ command: Command, _ arguments: Arguments, _ reach: Reach, isOrdered: Bool) {
         client.statistics.commands.add(1, ordering: .relaxed)
         let step: Step
         do throws(RESPError) {
@@ -103,13 +108,14 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             step = .answer(.error(error))
         }
         // HELLO is answered in the version that it has chosen.
-        perform(step, ticket(for: reach, bytes: arguments.bytes))
+        perform(step, ticket(for: reach, bytes: arguments.bytes, isOrdered: isOrdered))
     }
 
     @inline(__always)
-    private func ticket(for reach: Reach, bytes: Int = 0) -> Ticket {
+    private func ticket(for reach: Reach, bytes: Int = 0, isOrdered: Bool = false) -> Ticket {
         let timeLeft = client.timeLimit - stall.timeLost(byCommandReceivedAt: session.lastHeard, now: now)
-        return answers.begin(reach, CommandState(version: client.version, timeLeft: timeLeft), bytes: bytes)
+        let state = CommandState(version: client.version, timeLeft: timeLeft, isOrdered: isOrdered)
+        return answers.begin(reach, state, bytes: bytes)
     }
 
     private var now: NIODeadline { session.roster.eventLoop.now }
@@ -167,7 +173,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             session.stopReading()
         case .ask(let request, let then): _ = ask(request, ticket, then)
         case .part(let request, let then): _ = ask(request, ticket, spendsTime: false, then)
-        case .write(let request, let then): if ask(request, ticket, then) { answers.release(ticket) }
+        case .write(let request, let then): if ask(request, ticket, then) { release(ticket) }
         case .askAll(let requests, let then):
             ask(Gathering(requests, hold: session.hold, limit: longestAnswer), ticket, then)
         case .list(let page, let deadline, let then):
@@ -176,6 +182,12 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                 self.goOn(ticket) { () throws(RESPError) in try then(status) }
             }
         }
+    }
+
+    /// The node has made the write itself. If the command is ordered by default, then `ordered` is off, and all later ones are plain.
+    @inline(__always)
+    private func release(_ ticket: Ticket) {
+        if answers[ticket].isOrdered { answers.release(ticket) } else { answers.releaseToPlain(ticket) }
     }
 
     private func ask(
