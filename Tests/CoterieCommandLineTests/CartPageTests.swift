@@ -53,6 +53,29 @@ struct CartPageTests {
         }
     }
 
+    @Test func aCheckoutNeedsAMajorityAndBuysEachItemOnce() async throws {
+        try await withPage { page in
+            try await page.put("milk", .left)
+            try await page.shows(["milk"], .right)
+            try await page.part(true)
+            let parted = try await page.checkOutOnBothSides()
+            #expect(parted.count { $0 == "check out: bought milk" } == 1, "\(parted)")
+            #expect(parted.count { $0.contains("needs a majority") } == 1, "\(parted)")
+
+            try await page.part(false)
+            try await page.put("jam", .left)
+            for side in [Page.Side.left, .right] { try await page.shows(["jam"], side) }
+            var notes: [String] = []
+            // A node may take its peers for dead a moment longer. Its side then retries.
+            _ = await eventually {
+                notes += (try? await page.checkOutOnBothSides()) ?? []
+                return notes.suffix(2).allSatisfy { $0.contains(": bought ") }
+            }
+            #expect(notes.filter { $0.contains("jam") || $0.contains("milk") } == ["check out: bought jam"], "\(notes)")
+            for side in [Page.Side.left, .right] { try await page.shows([], side) }
+        }
+    }
+
     @Test func siblingsAreSeenAndUnited() async throws {
         try await withPage { page in
             try await page.choose("siblings")
@@ -92,6 +115,18 @@ private struct Page {
 
     func takeOut(_ item: String, _ side: Side) async throws {
         try await browser.click("#\(side) li[data-item='\(item)'] button")
+    }
+
+    /// Returns what each side says of it.
+    func checkOutOnBothSides() async throws -> [String] {
+        _ = try await browser.evaluate("for (const button of document.querySelectorAll('.checkout')) button.click()")
+        var notes: [String] = []
+        _ = await eventually {
+            let script = "return [...document.querySelectorAll('.checkout + .note')].map(note => note.textContent)"
+            notes = (try? await browser.evaluate(script)) as? [String] ?? []
+            return notes.count { $0.hasPrefix("check out: ") } == 2
+        }
+        return notes
     }
 
     func choose(_ rule: String) async throws {

@@ -5,6 +5,7 @@
 // meanwhile stays.
 
 import CoterieClient
+import CoterieRing
 import CoterieTypes
 import CoterieWire
 import NIOCore
@@ -17,6 +18,8 @@ struct Cart: Sendable {
         let items: [Item]
         /// What was seen: a removal takes away this and no more.
         let context: KeyContext
+        /// All fields, also those of `Checkout`.
+        let map: MapValue
 
         func amount(of name: String) -> Int64 { items.first { $0.name == name }?.amount ?? 0 }
     }
@@ -30,7 +33,7 @@ struct Cart: Sendable {
     static let bucketType = "maps"
 
     let name: String
-    private let map: TypedKey<ReplicatedMap>
+    let map: TypedKey<ReplicatedMap>
     private let client: CoterieClient
 
     init(_ name: String, _ client: CoterieClient) {
@@ -40,7 +43,11 @@ struct Cart: Sendable {
     }
 
     /// One replica is enough, and a fallback will do: nothing that is put in is refused while any node can be reached.
-    private static let never = RequestOptions(w: .one)
+    private static var alwaysWritable: RequestOptions {
+        var options = RequestOptions(w: .one)
+        options.ordered = .off
+        return options
+    }
 
     /// Puts an item in. Where it is not known whether that happened, the same operation is sent again until it is: it
     /// counts once.
@@ -48,13 +55,13 @@ struct Cart: Sendable {
         let id = client.newOperationID()
         for _ in 0 ..< 4 {
             do {
-                try await map.update(item, ReplicatedCounter.self, .add(amount), id: id, options: Self.never)
+                try await map.update(item, ReplicatedCounter.self, .add(amount), id: id, options: Self.alwaysWritable)
                 return
             } catch {
                 guard error.outcome == .unknown else { throw error }
             }
         }
-        try await map.update(item, ReplicatedCounter.self, .add(amount), id: id, options: Self.never)
+        try await map.update(item, ReplicatedCounter.self, .add(amount), id: id, options: Self.alwaysWritable)
     }
 
     /// Takes an item out, as far as it was seen; nil takes all of it. False where it is not in the cart.
@@ -70,8 +77,8 @@ struct Cart: Sendable {
         return true
     }
 
-    func contents() async throws(CoterieError) -> Contents {
-        let read = try await map.read()
+    func contents(options: RequestOptions = RequestOptions()) async throws(CoterieError) -> Contents {
+        let read = try await map.read(options: options)
         var items: [Item] = []
         for entry in read.value.entries where entry.field.type == ReplicatedCounter.name {
             let amount: Int64
@@ -83,15 +90,6 @@ struct Cart: Sendable {
             // Two who take out the same units at once leave less than nothing.
             if amount > 0 { items.append(Item(name: String(buffer: entry.field.name), amount: amount)) }
         }
-        return Contents(items: items, context: read.context)
-    }
-
-    /// Empties the cart of what was seen and returns that; what is added meanwhile stays for the next time.
-    func checkout() async throws(CoterieError) -> [Item] {
-        let contents = try await contents()
-        guard !contents.items.isEmpty else { return [] }
-        let fields = contents.items.map { Field($0.name, ReplicatedCounter.self) }
-        try await map.update(MapOperation(removes: fields), seen: contents.context)
-        return contents.items
+        return Contents(items: items, context: read.context, map: read.value)
     }
 }

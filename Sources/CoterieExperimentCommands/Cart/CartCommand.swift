@@ -4,15 +4,17 @@ import ArgumentParser
 import CoterieClient
 import CoterieCommandSupport
 import CoterieDataCommands
+import CoterieHTTP
 import CoterieServer
+import CoterieTypes
 
 struct CartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cart", abstract: "Use an example shopping cart that stays writable in a network partition.",
         discussion: """
             A cart is a map with a counter for each item, in the bucket carts of the bucket type maps. Any node \
-            accepts an item, and carts that diverged merge automatically. Without a subcommand, it reads commands \
-            from the terminal until checkout or Ctrl-D.
+            accepts an item, and carts that diverged merge automatically. A checkout needs a majority of the cart's \
+            owners. Without a subcommand, it reads commands from the terminal until checkout or Ctrl-D.
 
             Examples:
               coterie cart add alice milk
@@ -125,20 +127,43 @@ struct CartCommand: AsyncParsableCommand {
 
     struct CheckOut: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "checkout", abstract: "Remove all visible items from a cart.",
+            commandName: "checkout", abstract: "Buy the items in a cart, each exactly once.",
             discussion: """
-                A concurrent addition through another node stays in the cart. Exits with 3 if the cart is empty.
+                Needs a majority of the cart's owners. Of two simultaneous checkouts only one buys an item, and a \
+                concurrent addition stays in the cart. Exits with 3 if the cart is empty.
+
+                Repeating a checkout with its --operation-id buys nothing more and prints the same items, unless \
+                \(Checkout.ordersKept) other checkouts of the cart came in between.
 
                 Examples:
                   coterie cart checkout alice
+                  coterie cart checkout alice --operation-id order-4711
                 """)
 
         @OptionGroup var arguments: Arguments
+        @Option(help: ArgumentHelp("Names this checkout, so that it can be retried.", valueName: "id"))
+        var operationId: String?
         @Flag(help: "Print one JSON object.") var json = false
+
+        func validate() throws {
+            guard let operationId, OperationID(text: operationId) == nil else { return }
+            throw ValidationError("--operation-id: \(OperationID.allowedText), not \"\(operationId.printable)\"")
+        }
+
+        private func buy(_ cart: Cart) async throws(CoterieError) -> [Cart.Item] {
+            let checkout = operationId.map { Checkout(cart: cart, id: $0) } ?? Checkout(cart: cart)
+            do {
+                return try await checkout.perform()
+            } catch {
+                guard error.outcome == .unknown else { throw error }
+                let advice = "; to learn what was bought, repeat with --operation-id \(checkout.id.shellQuoted)"
+                throw CoterieError(error.code, error.message + advice, outcome: .unknown, receipt: error.receipt)
+            }
+        }
 
         func run() async throws {
             try await CartCommand.with(arguments) { cart in
-                let items = try await cart.checkout()
+                let items = try await buy(cart)
                 guard !items.isEmpty else {
                     throw CommandFailure(.notFound, "the cart of \(cart.name.printable) is empty")
                 }

@@ -12,8 +12,9 @@ struct CartDemoCommand: AsyncParsableCommand {
         discussion: """
             Starts five processes in a temporary directory on free ports, shops, partitions the network, shops on \
             both sides, heals it, and shows side by side the result under last-writer-wins, merged siblings and a map \
-            of counters. It then sells a stock of ten from both sides of another partition without overselling. Every \
-            claim is checked: exit code 0 only if all of them held. Everything is removed afterwards, also on Ctrl-C.
+            of counters. It checks the cart out through two nodes at once, then sells a stock of ten from both sides \
+            of another partition without overselling. Every claim is checked: exit code 0 only if all of them held. \
+            Everything is removed afterwards, also on Ctrl-C.
 
             Examples:
               coterie cart demo

@@ -63,11 +63,12 @@ struct CartShop {
     func run() async throws {
         if isInteractive { output.line(output.styled(Order.verbs, .dim)) }
         try await show()
+        var checkout = Checkout(cart: cart)
         while true {
             if isInteractive { output.write(output.styled("\(cart.name.printable)> ", .bold)) }
             guard let line = readLine() else { break }
             do {
-                if try await !perform(Order(line)) { return }
+                if try await !perform(Order(line), &checkout) { return }
             } catch let error as CoterieError {
                 // The next one may work: the network may be back.
                 Output.error.line("\(error.code): \(error.message.printable)")
@@ -76,8 +77,8 @@ struct CartShop {
         if isInteractive { output.line() }
     }
 
-    /// False where it ends the shopping.
-    private func perform(_ order: Order) async throws -> Bool {
+    /// False where it ends the shopping. A checkout that failed is retried by the next one.
+    private func perform(_ order: Order, _ checkout: inout Checkout) async throws -> Bool {
         switch order {
         case .add(let item, let amount):
             try await cart.add(item, amount)
@@ -87,7 +88,8 @@ struct CartShop {
             try await show()
         case .show: try await show()
         case .checkout:
-            let items = try await cart.checkout()
+            let items = try await checkout.perform()
+            checkout = Checkout(cart: cart)
             output.line(items.isEmpty ? "the cart is empty" : "bought \(CartText.text(items))")
             return items.isEmpty
         case .help: output.line(Order.verbs)

@@ -64,6 +64,7 @@ struct CartStory: Sendable {
         narrator.claim(
             "neither side sees what the other did", one == ["bread", "eggs"] && other == ["bread", "jam", "milk"],
             "\(one) and \(other)")
+        await refuseCheckout(of: Cart(sides.key, sides.hasMajorityHere ? there : here), sides)
 
         narrator.act("It heals")
         narrator.command("coterie local fault heal")
@@ -73,6 +74,43 @@ struct CartStory: Sendable {
         show(seen)
         judge(seen)
         narrator.command("coterie explain \(Cart.bucket) \(sides.key) --type \(Cart.bucketType)")
+        try await checkOut(Cart(sides.key, here), Cart(sides.key, there), sides)
+    }
+
+    private func refuseCheckout(of cart: Cart, _ sides: CartSides) async {
+        let node = (sides.hasMajorityHere ? sides.there : sides.here)[0].name
+        narrator.command("coterie cart checkout \(cart.name) --node \(node)")
+        let claim = "\(node) reaches no majority of the cart's owners, and sells nothing"
+        do {
+            narrator.claim(claim, false, "it sold \(CartText.text(try await Checkout(cart: cart).perform()))")
+        } catch {
+            narrator.answer(error.message)
+            narrator.claim(claim, error.outcome == .notApplied, "\(error)")
+        }
+    }
+
+    private func checkOut(_ here: Cart, _ there: Cart, _ sides: CartSides) async throws {
+        narrator.act("The phone and the laptop check out at the same moment")
+        try await ClusterWatch(cluster: cluster).heals(within: .seconds(30))
+        let (phone, laptop) = (Checkout(cart: here, id: "phone-1"), Checkout(cart: there, id: "laptop-1"))
+        for (checkout, member) in [(phone, sides.here[0]), (laptop, sides.there[0])] {
+            narrator.command("coterie cart checkout \(sides.key) --node \(member.name) --operation-id \(checkout.id) &")
+        }
+        async let byPhone = phone.perform()
+        async let byLaptop = laptop.perform()
+        let (one, other) = try await (byPhone, byLaptop)
+        narrator.answer("the phone has bought \(CartText.text(one)); the laptop \(CartText.text(other))")
+        narrator.claim("each item was bought once", one + other == Self.wanted.map { Cart.Item(name: $0, amount: 1) })
+
+        narrator.say(
+            "Suppose that the buyer's answer was lost. Tea is put in, and the buyer retries at the other node.")
+        try await here.add("tea")
+        let retry = one.isEmpty ? Checkout(cart: here, id: laptop.id) : Checkout(cart: there, id: phone.id)
+        narrator.command("coterie cart checkout \(sides.key) --operation-id \(retry.id)")
+        let again = try await retry.perform()
+        narrator.claim("the retry gets the same order", again == one + other, CartText.text(again))
+        let left = try await there.contents(options: RequestOptions(r: .all)).items
+        narrator.claim("the tea is still in the cart", left.map(\.name) == ["tea"], CartText.text(left))
     }
 
     private func carts(_ client: CoterieClient, _ key: String) -> [RuledCart] {
@@ -151,6 +189,8 @@ struct CartSides: Sendable {
     /// Two nodes; each side begins with an owner of the key of the last bucket type.
     let here: [Member]
     let there: [Member]
+    /// Whether most of those owners are in `here`.
+    let hasMajorityHere: Bool
 
     /// "n1,n2 n3,n4,n5".
     var groups: String { [here, there].map { $0.map(\.name).joined(separator: ",") }.joined(separator: " ") }
@@ -171,6 +211,7 @@ struct CartSides: Sendable {
             }
             guard isOnBoth, let last = owners.last else { continue }
             key = name
+            hasMajorityHere = here.count { last.contains($0.number) } * 2 > last.count
             // Owners first.
             self.here = here.filter { last.contains($0.number) } + here.filter { !last.contains($0.number) }
             self.there = there.filter { last.contains($0.number) } + there.filter { !last.contains($0.number) }

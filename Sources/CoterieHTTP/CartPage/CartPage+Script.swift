@@ -38,7 +38,10 @@ extension CartPage {
         const contents = new Map();
         const eventName = event => event.replica + "#" + event.counter;
         const itemsOf = says => {
-          try { return Object.keys(JSON.parse(says)).map(name => name.replace(/_counter$/, "")).join(", "); } catch {}
+          try {
+            const item = name => name.endsWith("_counter") ? name.slice(0, -8) : "a checkout";
+            return Object.keys(JSON.parse(says)).map(item).join(", ");
+          } catch {}
           const text = /^"(.*)" \(/.exec(says);
           return text ? text[1].replaceAll("\\n", ", ") || "nothing" : says;
         };
@@ -62,9 +65,47 @@ extension CartPage {
           if (!answer.ok && answer.status !== 404 && answer.status !== 300) {
             let reason = text.trim();
             try { reason = JSON.parse(text).detail || reason; } catch {}
-            throw new Error(answer.status + ": " + reason);
+            throw Object.assign(new Error(answer.status + ": " + reason), { status: answer.status,
+              code: answer.headers.get("X-Coterie-Error") });
           }
           return { status: answer.status, text, receipt: answer.headers.get("X-Coterie-Receipt") };
+        }
+
+        const itemsIn = fields => Object.entries(fields)
+          .filter(([name, count]) => name.endsWith("_counter") && count > 0)
+          .map(([name, amount]) => ({ name: name.slice(0, -8), amount }));
+
+        // Returns what the checkout `id` has bought, now or in an earlier attempt. Checkout.swift of `coterie cart` explains the
+        // steps, and uses the same fields and operation ids.
+        async function checkOut(member, id) {
+          const cart = path("datatypes") + "?ordered=all&timeout=5000";
+          const update = (body, headers) => call(member, "POST", cart, JSON.stringify(body),
+            { "Content-Type": "application/json", ...headers });
+          const isMine = text => { try { return JSON.parse(text).id === id; } catch { return false; } };
+          let answeredTurn, refusals = 0;
+          while (true) {
+            const found = JSON.parse((await call(member, "GET", cart)).text), fields = found.value || {};
+            const order = Object.values(fields).find(isMine);
+            if (order) return JSON.parse(order).items;
+            const items = itemsIn(fields), turn = fields.checkouts_max || 0;
+            if (!items.length) return [];
+            const changes = { checkouts_max: turn + 1 };
+            if (turn === answeredTurn) {
+              await update({ update: changes });
+              continue;
+            }
+            const counters = Object.keys(fields).filter(name => name.endsWith("_counter"));
+            for (const name of counters.slice(0, 900)) changes[name] = "reset";
+            changes["order-" + turn % 32 + "_register"] = JSON.stringify({ id, items });
+            try {
+              await update({ update: changes, remove: counters.slice(900), context: found.context },
+                { "X-Coterie-Operation-Id": "checkout-" + turn });
+            } catch (error) {
+              const isRemembered = error.code === "operation_refused" && !/no room for another/.test(error.message);
+              if (!isRemembered || ++refusals === 3) throw error;
+            }
+            answeredTurn = turn;
+          }
         }
 
         // A side of the page: one node and what the cart looks like through it.
@@ -90,7 +131,24 @@ extension CartPage {
             this.list.setAttribute("aria-live", "polite");
             this.note = element("div", "", { className: "note" });
             this.log = element("div", undefined, { className: "log" });
-            root.append(form, this.list, this.note, this.log);
+            this.checkoutButton = element("button", "Check out", { type: "button", className: "checkout" });
+            this.checkoutButton.onclick = () => this.change("check out", () => this.checkOut());
+            root.append(form, this.list, this.checkoutButton, this.note, this.log);
+          }
+
+          // The id is kept until the checkout has an answer, so the next click is a retry.
+          async checkOut() {
+            this.checkoutID ||= crypto.getRandomValues(new Uint32Array(4)).join("-");
+            try {
+              const items = await checkOut(this.member, this.checkoutID);
+              this.checkoutID = null;
+              const names = items.map(({ name, amount }) => amount > 1 ? amount + " × " + name : name);
+              return { summary: "bought " + (names.join(", ") || "nothing") };
+            } catch (error) {
+              if (error.status < 500) throw error;
+              throw new Error("needs a majority of the cart's owners; try again, nothing is bought twice ("
+                + error.message + ")");
+            }
           }
 
           // One change after the other, as a person's are.
@@ -99,7 +157,7 @@ extension CartPage {
               this.say(what + " …");
               try {
                 const done = await body();
-                this.say(what + ": " + receiptText(done && done.receipt), false, done && done.receipt);
+                this.say(what + ": " + (done.summary || receiptText(done.receipt)), false, done.receipt);
               } catch (error) {
                 this.say(what + ": " + error.message, true);
               }
@@ -144,10 +202,8 @@ extension CartPage {
           async read() {
             if (typed()) {
               const found = JSON.parse((await call(this.member, "GET", path("datatypes") + "?r=1")).text);
-              const items = Object.entries(found.value || {}).filter(([name, count]) =>
-                name.endsWith("_counter") && count > 0);
               return { context: found.context || null,
-                siblings: [items.map(([name, count]) => ({ item: name.slice(0, -8), count }))] };
+                siblings: [itemsIn(found.value || {}).map(({ name, amount }) => ({ item: name, count: amount }))] };
             }
             const answer = await call(this.member, "GET", path("keys") + "?r=1", undefined,
               { Accept: "application/vnd.coterie.object+json" });
@@ -171,6 +227,7 @@ extension CartPage {
 
           // Only what has changed is put anew: a button under somebody's finger stays.
           show() {
+            this.checkoutButton.hidden = !typed();
             const state = JSON.stringify(this.cart.siblings);
             if (state === this.shown) return;
             this.shown = state;
