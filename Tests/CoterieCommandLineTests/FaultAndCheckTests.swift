@@ -112,6 +112,20 @@ struct FaultAndCheckTests {
         }
     }
 
+    @Test func orderedCommandsAreRightUnderKillsAndARebalance() async throws {
+        try await withCluster { scratch, cluster in
+            let words = "check --disrupt --json --seconds 1 --sessions 4 --clients 2 --keys 4"
+            let ran = try await Binary.run(words.split(separator: " ").map(String.init), in: scratch)
+            #expect(ran.status == 0, "\(ran.output)\(ran.errors)")
+            let report = try #require(try JSONSerialization.jsonObject(with: Data(ran.output.utf8)) as? [String: Any])
+            for count in ["racesWon", "racesLost", "numbersDrawn"] {
+                #expect(report[count] as? Int ?? 0 > 20, "\(report)")
+            }
+            #expect(ran.errors.ranges(of: "local kill").count == 2 && ran.errors.contains("remove-node n4"))
+            #expect(try scratch.cluster().members == cluster.members)
+        }
+    }
+
     @Test func whatWasSeenUntilCtrlCIsJudgedAndWritten() async throws {
         try await withCluster { scratch, cluster in
             let check = try Binary.start(

@@ -11,17 +11,23 @@ struct BlackBoxVerdict: Sendable {
     var violations: [Violation]
     /// What has not come to rest in time.
     var pending: [String]
+    /// What the races of ordered commands have found. They are not part of the history.
+    var wrongAnswers: [String] = []
 
-    var isOK: Bool { violations.isEmpty && pending.isEmpty }
+    var isOK: Bool { findings.isEmpty && pending.isEmpty }
+    /// Each violation, with the operations that show it.
+    var findings: [String] { violations.map { $0.excerpt(of: history) } + wrongAnswers }
 
     /// Judges a run. Real processes are killed; nobody takes the power from them: whatever was acknowledged was handed
     /// to the operating system, and a kill loses none of it.
     ///
     /// - Parameters:
+    ///   - layout: the last one; `first` is that at the start, if it was another.
     ///   - lostDisks: nodes whose data was deleted, one after the other and refilled in between.
     ///   - rottenDisks: further nodes, in whose files bits were flipped.
     init(
-        _ history: History, layout: Layout, final: FinalReading.Result, lostDisks: Int = 0, rottenDisks: Int = 0,
+        _ history: History, layout: Layout, first: Layout? = nil, final: FinalReading.Result, lostDisks: Int = 0,
+        rottenDisks: Int = 0,
         maximumSiblings: Int
     ) {
         self.history = history
@@ -31,7 +37,10 @@ struct BlackBoxVerdict: Sendable {
         promise.silentLosses = rottenDisks
         promise.reclaimsMarkers = true
         promise.maximumSiblings = maximumSiblings
-        let cluster = CoterieHistory.KnownCluster(epochs: [layout.epoch], owners: { key, _ in layout.owners(of: key) })
+        let first = first ?? layout
+        let cluster = CoterieHistory.KnownCluster(
+            epochs: Set((first.epoch.rawValue ... max(first.epoch, layout.epoch).rawValue).map { Epoch($0) }),
+            owners: { key, epoch in [first, layout].first { $0.epoch == epoch && $0.moves.isEmpty }?.owners(of: key) })
         violations = Judge(promise: promise, cluster: cluster)
             .judge(history, final: final.pending.isEmpty ? final.final : nil)
         pending = final.pending
@@ -41,10 +50,7 @@ struct BlackBoxVerdict: Sendable {
     }
 
     /// What a person is shown: each violation with the operations that show it, or what is pending.
-    var lines: [String] {
-        if !violations.isEmpty { return violations.map { $0.excerpt(of: history) } }
-        return pending
-    }
+    var lines: [String] { findings.isEmpty ? pending : findings }
 }
 
 extension Layout {

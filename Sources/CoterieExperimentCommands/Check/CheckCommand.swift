@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoterieHistory
+import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -16,15 +17,20 @@ struct CheckCommand: AsyncParsableCommand {
         discussion: """
             Many sessions read, write and delete few keys in a fresh bucket; every request and answer is recorded. \
             Then every key is read at r=all until its owners agree, and the history is checked: no acknowledged write \
-            lost, nothing resurrected, every read explained, receipts true. You may kill, pause and partition nodes \
-            meanwhile; all must run again at the end. Ctrl-C ends the load early, and checks the history so far; a \
-            second Ctrl-C aborts.
+            lost, nothing resurrected, every read explained, receipts true.
+
+            Beside them, clients at different nodes race with conditional puts and deletes, and each key's answers \
+            must be linearizable. On a local cluster six workers also draw numbers with INCR, and none may come twice.
+
+            You may kill, pause, partition, add and remove nodes meanwhile; all members must run again at the end. \
+            Ctrl-C ends the load early, and checks the history so far; a second Ctrl-C aborts.
 
             Exit codes: 0 all properties hold, 20 a property is violated, 21 the cluster does not converge, 69 not \
             reachable, 130 interrupted.
 
             Examples:
               coterie check
+              coterie check --disrupt
               coterie check --seconds 60 --sessions 32 --keys 4 --history run.jsonl
               coterie check --data /tmp/three --seed 7 --r one --w one
             """)
@@ -56,6 +62,8 @@ struct CheckCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("Write the history to this file, as Jepsen's EDN.", valueName: "file"), completion: .file())
     var edn: String?
+    @Flag(help: "Kill and restart the local cluster's nodes under the load, and add and remove one.")
+    var disrupt = false
     @Flag(help: "Print one JSON object.") var json = false
 
     func validate() throws {
@@ -76,10 +84,16 @@ struct CheckCommand: AsyncParsableCommand {
         for path in [history, edn].compactMap({ $0 }) { try LocalFiles.checkWritable(path) }
         let known = try cluster.find()
         let seeds = known.nodes.compactMap(\.peerToTry)
+        let directory = cluster.data ?? CoterieCommandSupport.KnownCluster.defaultDirectory
+        let isLocal = known.source == CoterieCommandSupport.KnownCluster.file(in: directory)
+        let local = isLocal ? try LocalCluster(in: LocalDirectory(directory)) : nil
+        if disrupt, local?.members.count ?? 0 < 3 {
+            throw CommandFailure(.usage, "--disrupt needs a cluster of coterie local with at least 3 nodes")
+        }
         let run = CheckRun(
             plan: plan, seed: seed, seconds: seconds, retention: Retention(maximumRecords: keep),
             patience: .nanoseconds(patience.span.nanoseconds),
-            output: Output.error.isTerminal && !json ? .error : nil)
+            local: local, disrupts: disrupt, output: Output.error.isTerminal && !json ? .error : nil)
         let report = try await run.perform(seeds: seeds, until: SignalWatch())
         if json {
             Output.standard.line(try JSONText.of(report.summary))
@@ -93,7 +107,7 @@ struct CheckCommand: AsyncParsableCommand {
             // The verdict is the graver news, and decides the exit code.
             Output.error.line(failure.message)
         }
-        if !report.verdict.violations.isEmpty { throw CommandFailure(.promiseBroken, "") }
+        if !report.verdict.findings.isEmpty { throw CommandFailure(.promiseBroken, "") }
         if !report.verdict.pending.isEmpty { throw CommandFailure(.notAtRest, "") }
         if report.isInterrupted { throw CommandFailure(.interrupted, "") }
     }

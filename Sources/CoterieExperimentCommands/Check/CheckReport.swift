@@ -16,6 +16,9 @@ extension CheckRun.Report {
         let refused: Int
         let unknown: Int
         let mostSiblings: Int
+        let racesWon: Int
+        let racesLost: Int
+        let numbersDrawn: Int?
         let verdict: String
         let violations: [String]
         let pending: [String]
@@ -25,12 +28,12 @@ extension CheckRun.Report {
         Summary(
             seed: seed, keys: keys, seconds: elapsed.seconds, requests: tally.requests, ok: tally.ok,
             conditions: tally.conditions, refused: tally.refused, unknown: tally.unknown,
-            mostSiblings: tally.siblings, verdict: word,
-            violations: verdict.violations.map { $0.excerpt(of: verdict.history) }, pending: verdict.pending)
+            mostSiblings: tally.siblings, racesWon: races.won, racesLost: races.lost, numbersDrawn: numbers?.answers,
+            verdict: word, violations: verdict.findings, pending: verdict.pending)
     }
 
     private var word: String {
-        if !verdict.violations.isEmpty { return "law broken" }
+        if !verdict.findings.isEmpty { return "law broken" }
         return verdict.pending.isEmpty ? "ok" : "not at rest"
     }
 
@@ -42,6 +45,9 @@ extension CheckRun.Report {
                 + "(\(grouped(rate))/s, seed \(seed)): \(grouped(tally.ok)) ok, \(grouped(tally.conditions)) "
                 + "conditions not met, \(grouped(tally.refused)) refused, \(grouped(tally.unknown)) unknown",
             "at most \(tally.siblings) siblings of a key were seen",
+            "\(grouped(races.rounds)) races of conditional writes: \(grouped(races.won)) won, \(grouped(races.lost)) lost",
+            numbers.map { "\(grouped($0.answers)) numbers drawn by \(grouped($0.calls)) calls of INCR" }
+                ?? "INCR was not checked: that takes a local cluster with the bucket type redis",
         ]
         if let failure = tally.firstFailure { lines.append("the first failure: \(failure)") }
         if verdict.history.dropped > 0 {
@@ -49,8 +55,8 @@ extension CheckRun.Report {
         }
         if verdict.isOK {
             lines.append(output.styled("All properties hold, and the owners of every key agree.", .bold, .green))
-        } else if !verdict.violations.isEmpty {
-            let count = verdict.violations.count
+        } else if !verdict.findings.isEmpty {
+            let count = verdict.findings.count
             lines.append(output.styled("\(count) \(count == 1 ? "violation" : "violations"):", .bold, .red))
             lines += verdict.lines
         } else {

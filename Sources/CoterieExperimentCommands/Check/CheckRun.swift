@@ -3,6 +3,7 @@
 import CoterieClient
 import CoterieCommandSupport
 import CoterieHistory
+import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -16,12 +17,17 @@ struct CheckRun: Sendable {
     let seconds: Int
     let retention: Retention
     let patience: Duration
+    /// The cluster, if `coterie local` runs it. Only then are its processes and Redis ports known.
+    let local: LocalCluster?
+    let disrupts: Bool
     /// Where progress is shown; nil: nowhere.
     let output: Output?
 
     struct Report: Sendable {
         let verdict: BlackBoxVerdict
         let tally: HistoryRecorder.Tally
+        let races: ConditionRaces.Tally
+        let numbers: NumberAudit?
         let seed: UInt64
         let keys: Int
         let elapsed: Duration
@@ -72,43 +78,92 @@ struct CheckRun: Sendable {
         let bucket = "check-\(seed)-\(String(UInt64.random(in: .min ... .max), radix: 36))"
         let source = RequestSource(plan: plan, bucketTypes: layout.bucketTypes, bucket: bucket)
         let load = BlackBoxLoad(source: source, recorder: recorder, clients: clients)
+        let type = plan.bucketTypes.first { layout.bucketType(named: $0)?.kind.holdsContents == true }
+        let races = ConditionRaces(
+            (0 ..< clients.doorCount).map {
+                clients.door($0).bucket(bucket + "-races", type: type ?? BucketType.defaultName)
+            }, timeout: plan.timeout)
+        let numbers =
+            layout.bucketType(named: "redis") == nil
+            ? nil : local.map { OrderNumbers(key: bucket, through: $0.members) }
         let begin = ContinuousClock().now
         let progress = CheckProgress(output: output, recorder: recorder)
         let isInterrupted = try await progress.during("load", seconds: seconds) {
             async let running: Void = load.run()
+            async let racing: Void = races.run()
+            async let drawing: Void? = numbers?.run()
             let isCut = try await isCutShort(by: signals)
             load.stop()
-            await running
+            races.stop()
+            numbers?.stop()
+            _ = await (running, racing, drawing)
             return isCut
         }
         if isInterrupted { Output.error.line("interrupted; checking the history so far (again to abort) …") }
         let elapsed = ContinuousClock().now - begin
-        let reading = FinalReading(
-            keys: source.keys, layout: layout, recorder: recorder, clients: clients, patience: patience)
-        let verdict = try await signals.interrupting {
-            let final = try await progress.during("the owners of every key are compared", seconds: nil) {
-                await reading.read()
+        var verdict = try await signals.interrupting {
+            let (last, final) = try await progress.during("the owners of every key are compared", seconds: nil) {
+                try await finalState(of: source.keys, after: layout, recorder)
             }
             try Task.checkCancellation()
             let history = recorder.history
             return try await progress.during("checking the history", seconds: nil) {
                 BlackBoxVerdict(
-                    history, layout: layout, final: final,
+                    history, layout: last, first: layout, final: final,
                     maximumSiblings: Limits().maxSiblings * layout.replicas)
             }
         }
+        verdict.wrongAnswers = races.tally.violations + (numbers?.audit.violations ?? [])
         return Report(
-            verdict: verdict, tally: recorder.tally, seed: seed, keys: source.keys.count, elapsed: elapsed,
-            isInterrupted: isInterrupted)
+            verdict: verdict, tally: recorder.tally, races: races.tally, numbers: numbers?.audit, seed: seed,
+            keys: source.keys.count, elapsed: elapsed, isInterrupted: isInterrupted)
+    }
+
+    /// Reads the keys from their present owners, once no slot moves any more.
+    private func finalState(
+        of keys: [ObjectKey], after first: Layout, _ recorder: HistoryRecorder
+    ) async throws -> (Layout, FinalReading.Result) {
+        let deadline = ContinuousClock().now + patience
+        var layout = first
+        while true {
+            if let learnt = try? await Self.layout(layout.members.map(\.peer)), learnt.epoch >= layout.epoch {
+                layout = learnt
+            }
+            if layout.moves.isEmpty { break }
+            guard ContinuousClock().now < deadline else {
+                return (layout, FinalReading.Result(pending: ["\(layout.moves.count) slots are still moving"]))
+            }
+            try await Task.sleep(for: .milliseconds(200))
+        }
+        let peers = layout.members.map(\.peer)
+        let clients = try BlackBoxClients(count: 0, seeds: peers, doors: peers, clusterName: layout.clusterName)
+        let reading = FinalReading(keys: keys, layout: layout, recorder: recorder, clients: clients, patience: patience)
+        let result = await reading.read()
+        await clients.close()
+        return (layout, result)
     }
 
     /// Returns when the time of the load is over; true where a signal came first.
     private func isCutShort(by signals: SignalWatch) async throws -> Bool {
         do {
-            try await signals.interrupting { try await Task.sleep(for: .seconds(seconds)) }
+            try await signals.interrupting {
+                guard disrupts, let local else { return try await Task.sleep(for: .seconds(seconds)) }
+                try await disrupt(local)
+            }
             return false
         } catch is Interrupted {
             return true
+        }
+    }
+
+    /// Each cycle runs to its end, also after cancellation, so that the cluster is left as it was found.
+    private func disrupt(_ cluster: LocalCluster) async throws {
+        let end = ContinuousClock().now + .seconds(seconds)
+        let disruption = Disruption(cluster: cluster) { step in if output == nil { Output.error.line(step) } }
+        while ContinuousClock().now < end {
+            try Task.checkCancellation()
+            let victims = cluster.members.shuffled()
+            try await Task { try await disruption.cycle(killing: victims[0], then: victims[1]) }.value
         }
     }
 }

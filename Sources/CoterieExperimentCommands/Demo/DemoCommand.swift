@@ -9,12 +9,13 @@ import Foundation
 struct DemoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo",
-        abstract: "Run a checked tour of siblings and node failures on a real cluster.",
+        abstract: "Run a checked tour of siblings, node failures and ordered commands on a real cluster.",
         discussion: """
             Starts five processes in a temporary directory on free ports, writes through two nodes at once, shows and \
             resolves the siblings, kills a node under load, goes on reading and writing at R=W=2, brings it back, and \
-            in the end kills all nodes at once. Every claim is checked: exit code 0 only if all of them held. \
-            Everything is removed afterwards, also on Ctrl-C.
+            kills all nodes at once. Clients then race for a unique name, and draw order numbers while nodes are \
+            killed and one joins. Every claim is checked: exit code 0 only if all of them held. Everything is removed \
+            afterwards, also on Ctrl-C.
 
             Examples:
               coterie demo

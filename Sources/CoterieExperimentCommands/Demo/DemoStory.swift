@@ -29,6 +29,7 @@ struct DemoStory: Sendable {
             let victim = try await killUnderLoad(client, load)
             try await comeBack(victim, client, load)
             try await powerCut(client, load)
+            try await OrderedStory(stage: stage, narrator: narrator).tell()
             try await growAndShrink(client, load)
         } catch {
             await client.close(grace: .zero)
