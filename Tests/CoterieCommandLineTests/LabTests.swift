@@ -35,6 +35,20 @@ import Testing
         #expect(refused.errors.contains("mine.json: a.exponential.mean: is missing"))
     }
 
+    @Test func orderedCommandsArePredictedBesideTheQuorums() async throws {
+        let scratch = try Scratch()
+        try scratch.write(#"{"w": {"constant": 5}, "a": {"constant": 1}}"#, to: "mine.json")
+        func times(_ ran: Ran, _ route: String) -> [Double] {
+            let row = ran.output.split(separator: "\n").first { $0.contains(route) } ?? ""
+            return row.split(separator: " ").compactMap { Double($0)?.rounded() }
+        }
+        let model = try await lab("model --ordered --latency mine.json --trials 10000", in: scratch)
+        #expect(times(model, "the holder") == [3, 6, 6, 2, 2], "\(model.output)")
+        #expect(times(model, "another node") == [3, 8, 8, 4, 4], "\(model.output)")
+        let advice = try await lab("advise --latency mine.json --p99-write 7ms --trials 10000", in: scratch)
+        #expect(advice.status == 0 && advice.output.contains("n=3: 99 % of ordered writes take up to"), "\(advice)")
+    }
+
     @Test func adviceSaysWhatIsMissed() async throws {
         let scratch = try Scratch()
         let none = try await lab("advise --stale 0 --survive zone --zones 2 --trials 10000", in: scratch)
@@ -108,14 +122,30 @@ import Testing
     @Test func theModelFindsWhatIsMeasured() async throws {
         let scratch = try Scratch()
         try scratch.write(#"{"w": {"constant": 200}, "a": {"constant": 200}}"#, to: "far.json")
-        let words = "lab run --sweep n=3,r=1,w=1 --nodes 3 --rate 200 --duration 2s --latency far.json"
+        let words = "lab run --sweep n=3,r=1,w=1 --nodes 3 --rate 200 --keys 300 --duration 6s --latency far.json"
         let ran = try await Binary.run(words.split(separator: " ").map(String.init), in: scratch)
         #expect(ran.status == 0, "\(ran.errors)")
         let agreement = try #require(written(in: scratch)?.agreement)
-        #expect(agreement.reads > 50 && agreement.excess < 0.15, "\(agreement)")
+        #expect(agreement.reads > 250 && agreement.excess < 0.15, "\(agreement)")
         let curve = try #require(written(in: scratch)?.settings.first?.curve)
         let (reads, fresh) = curve.reduce((0, 0)) { ($0.0 + $1.reads, $0.1 + $1.fresh) }
         #expect((0.15 ... 0.55).contains(Double(fresh) / Double(reads)), "\(fresh) of \(reads)")
+    }
+
+    @Test func orderedCommandsAreMeasuredBesideTheQuorums() async throws {
+        let scratch = try Scratch()
+        let ran = try await Binary.run(
+            ["lab", "run", "--sweep", "n=3,r=2,w=2,ordered=both", "--history"] + Self.quick, in: scratch)
+        #expect(ran.status == 0 && ran.output.contains("ordered"), "\(ran)")
+        let results = try #require(written(in: scratch)?.settings)
+        #expect(results.map(\.setting) == [.init(n: 3, r: 2, w: 2), .ordered(n: 3)])
+        let ordered = try #require(results.last)
+        #expect(ordered.reads.count > 10 && ordered.writes.count > 10)
+        #expect(ordered.failures == 0 && ordered.staleReads == 0 && ordered.lost == 0)
+        #expect(scratch.read("lab-results/report.html").contains("With ordered=all, 99 % of reads take"))
+        // Only the receipt of an ordered command has a position.
+        #expect(scratch.read("lab-results/history-n3-ordered.jsonl").contains("position"))
+        #expect(!scratch.read("lab-results/history-n3-r2-w2.jsonl").contains("position"))
     }
 
     @Test func interruptedItLeavesWhatItHasFound() async throws {

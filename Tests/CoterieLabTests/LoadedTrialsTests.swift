@@ -62,6 +62,22 @@ private struct Writers: RequestSource {
         #expect(fresh(trials) == 1 && trials.curve.points()[0].reads > 500)
     }
 
+    @Test func orderedCommandsWaitForAMajorityAndForTheBatchBefore() {
+        func played(pause: Double) -> LoadedTrials {
+            var cluster = cluster()
+            cluster.way = .constant(10)
+            var trials = LoadedTrials(
+                cluster, Writers(pause: pause, after: 0), r: 1, w: 1, isOrdered: true, seed: 7, requestsOfPart: 2_000)
+            trials.run(part: 0)
+            return trials
+        }
+        let (idle, busy) = (played(pause: 2_000), played(pause: 1))
+        // There, the fsync, and back. On a busy group the rest of another batch comes first, half of one on average.
+        #expect(abs(idle.writes.quantile(0.5) - 21) < 0.5, "\(idle.writes.quantile(0.5))")
+        #expect(abs(busy.writes.quantile(0.5) - 31.5) < 1.5, "\(busy.writes.quantile(0.5))")
+        #expect(fresh(idle) == 1 && fresh(busy) == 1)
+    }
+
     @Test func partsAddUpWhoeverRunsThem() {
         let all = played(r: 2, w: 1, pause: 5, requests: 500, parts: 0 ..< 3)
         var sum = played(r: 2, w: 1, pause: 5, requests: 500, parts: 2 ..< 3)

@@ -113,6 +113,9 @@ import Testing
     @Test func aSweepIsEveryCombination() throws {
         #expect(try Sweep("n=3,r=1..3,w=1..3", nodes: 5).settings.count == 9)
         #expect(try Sweep("n=3", nodes: 5).settings.count == 9)
+        #expect(try Sweep("n=3..4,ordered=true", nodes: 5).settings == [.ordered(n: 3), .ordered(n: 4)])
+        let beside = try Sweep("n=3,r=2,w=2,ordered=both", nodes: 5).settings
+        #expect(beside.map(\.description) == ["n=3 r=2 w=2", "n=3 ordered"])
         #expect(
             try Sweep("n=1..2,r=1", nodes: 5).settings.map(\.description) == [
                 "n=1 r=1 w=1", "n=2 r=1 w=1", "n=2 r=1 w=2",
@@ -129,7 +132,12 @@ import Testing
         ("r=1", "does not say n: give n=3, or n=1..3"),
         ("n=3,r=3..1", "has r=3..1, which is empty: give the smaller number first"),
         ("n=3,r=", "has r=, which is neither a number nor a range such as 1..3"),
-        ("n=3,x=1", "has \"x=1\", which is not n=…, r=…, w=… or sloppy=…: give n=3,r=1..3,w=1..3"),
+        ("n=3,x=1", "has \"x=1\", which is not n=…, r=…, w=…, sloppy=… or ordered=…: give n=3,r=1..3,w=1..3"),
+        (
+            "n=3,w=1,ordered=true",
+            "has r, w or sloppy, which ordered commands ignore: give ordered=both to measure quorums too"
+        ),
+        ("n=3,ordered=all", "has ordered=all: allowed are true, false and both"),
         ("n=3,n=2", "names n twice"), ("n=3,sloppy=maybe", "has sloppy=maybe: allowed are true, false and both"),
     ]) func whatIsNoneIsRefusedWithWhatIsAllowed(_ text: String, _ reason: String) {
         #expect(throws: RejectedText(reason)) { try Sweep(text, nodes: 5) }

@@ -7,6 +7,7 @@ import CoterieLatency
 struct AdviceText {
     let output: Output
     let advice: Advice
+    let ordered: [OrderedChoice]
     let wish: QuorumWish
     let showsAll: Bool
 
@@ -22,7 +23,8 @@ struct AdviceText {
         for choice in others {
             lines.append("\(output.styled(choice.parameters, .bold))  \(choice.misses.joined(separator: "; "))")
         }
-        return lines
+        lines += OrderedText.lines(ordered.map(\.forecast), availability: ordered.map(\.available), on: output)
+        return lines + ordered.flatMap { choice in choice.misses.map { "  - n=\(choice.forecast.n): \($0)" } }
     }
 
     private func table(_ choices: [QuorumChoice]) -> [String] {
@@ -73,9 +75,10 @@ struct AdviceText {
         let latency: String
         let feasible: [Choice]
         let others: [Choice]
+        let ordered: [OrderedChoice]
 
-        init(_ latency: String, _ advice: Advice) {
-            self.latency = latency
+        init(_ latency: String, _ advice: Advice, _ ordered: [OrderedChoice]) {
+            (self.latency, self.ordered) = (latency, ordered)
             feasible = advice.feasible.map(Choice.init)
             others = advice.others.map(Choice.init)
         }

@@ -19,6 +19,8 @@ struct LabAdviseCommand: AsyncParsableCommand {
             --node-down and --zone-down say, each independently of the others. --live takes nodes, zones and \
             latencies from a cluster that runs: its nodes remember how long their peers take to answer.
 
+            A second table predicts ordered commands, such as conditional writes. It does not change the exit code.
+
             Examples:
               coterie lab advise --p99-read 10ms --stale 0.1% --within 50ms --survive zone
               coterie lab advise --latency wan --stale 0 --survive node
@@ -80,10 +82,14 @@ struct LabAdviseCommand: AsyncParsableCommand {
         }
         let layout = try running?.layout ?? imaginedLayout()
         let advice = Advice(found, on: layout, for: wish)
+        var ordered: [OrderedChoice] = []
+        for n in n.counts {
+            ordered.append(OrderedChoice(try await trials.runOrdered(profile, n: n), on: layout, for: wish))
+        }
         if json {
-            Output.standard.line(try JSONText.of(AdviceText.Report(profile.name, advice)))
+            Output.standard.line(try JSONText.of(AdviceText.Report(profile.name, advice, ordered)))
         } else {
-            let text = AdviceText(output: .standard, advice: advice, wish: wish, showsAll: all)
+            let text = AdviceText(output: .standard, advice: advice, ordered: ordered, wish: wish, showsAll: all)
             let zones = Set(layout.members.map(\.zone)).count
             let cluster = "\(Figures.count(layout.members.count, "node")) in \(Figures.count(zones, "zone"))"
             for line in text.lines(title: "latencies of \(profile.name), \(cluster)") { Output.standard.line(line) }

@@ -41,6 +41,7 @@ struct LabModel: Sendable {
     }
 
     mutating func learn(from record: LabRecord, of setting: QuorumSetting) {
+        guard !setting.isOrdered else { return }
         let own = record.own
         func isKnown(_ times: [Double], _ before: [Double]) -> Bool {
             times.count >= (before.isEmpty ? 1 : Self.fewest)
@@ -61,7 +62,7 @@ struct LabModel: Sendable {
         let cluster = ModelledCluster(
             nodes: owners.nodes, owners: owners.owners, groups: owners.groups, way: latency.w, hop: .samples(hops),
             fsync: .samples(fsyncs), wake: .samples(wakes))
-        let none = LoadedTrials(cluster, load, r: setting.r, w: setting.w, seed: seed)
+        let none = LoadedTrials(cluster, load, r: setting.r, w: setting.w, isOrdered: setting.isOrdered, seed: seed)
         let requests = min(
             max(record.requests * Self.repetitions, Self.allowedRequests.lowerBound), Self.allowedRequests.upperBound)
         return try await Task { [seed] in

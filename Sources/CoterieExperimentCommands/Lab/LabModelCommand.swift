@@ -17,6 +17,7 @@ struct LabModelCommand: AsyncParsableCommand {
             Examples:
               coterie lab model --latency lnkd-disk --n 3 --all
               coterie lab model --latency wan --r 1 --w 2 --at 10ms,100ms
+              coterie lab model --r 2 --w 2 --ordered
               coterie lab model --latency mine.json --all --json
             """)
 
@@ -25,6 +26,7 @@ struct LabModelCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Replicas that must answer a read (default: 1).", valueName: "count")) var r: Int?
     @Option(help: ArgumentHelp("Replicas that must acknowledge a write (default: 1).", valueName: "count")) var w: Int?
     @Flag(help: "Every R and W.") var all = false
+    @Flag(help: "Also predict ordered commands.") var ordered = false
     @Option(
         help: ArgumentHelp("How long after a write's acknowledgement to look, up to 8 times.", valueName: "time,time"))
     var at = TimesFlag(times: [.zero, .milliseconds(10)])
@@ -44,6 +46,7 @@ struct LabModelCommand: AsyncParsableCommand {
         let profile: LatencyProfile
         let seed: UInt64
         let choices: [QuorumForecast]
+        let ordered: OrderedForecast?
     }
 
     func run() async throws {
@@ -52,10 +55,13 @@ struct LabModelCommand: AsyncParsableCommand {
         let times = at.times.map { Double($0.nanoseconds) / 1e6 }
         let quorums = all ? (1 ... n).flatMap { r in (1 ... n).map { (r, $0) } } : [(r ?? 1, w ?? 1)]
         let choices = quorums.map { QuorumForecast(found, r: $0.0, w: $0.1, at: times) }
+        let forecast = ordered ? OrderedForecast(try await trials.runOrdered(profile, n: n)) : nil
         if json {
-            Output.standard.line(try JSONText.of(Report(profile: profile, seed: trials.seed, choices: choices)))
+            let report = Report(profile: profile, seed: trials.seed, choices: choices, ordered: forecast)
+            Output.standard.line(try JSONText.of(report))
         } else {
-            for line in lines(choices, profile, times) { Output.standard.line(line) }
+            let more = forecast.map { OrderedText.lines([$0], on: .standard) } ?? []
+            for line in lines(choices, profile, times) + more { Output.standard.line(line) }
         }
     }
 

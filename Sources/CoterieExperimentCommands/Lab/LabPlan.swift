@@ -43,6 +43,7 @@ struct LabPlan: Sendable {
         options.w = .count(setting.w)
         options.sloppy = setting.sloppy
         options.timeout = timeout
+        if setting.isOrdered { options.ordered = .all }
         return options
     }
 }

@@ -32,13 +32,15 @@ struct LabRunCommand: AsyncParsableCommand {
 
             Examples:
               coterie lab run --sweep n=3,r=1..2,w=1..2 --duration 10s
+              coterie lab run --sweep n=3,r=2,w=2,ordered=both
               coterie lab run --workload ycsb-b --rate 1000 --latency none
               coterie lab run --faults Scenarios/Lab/AZoneDies.yaml
             """)
 
     @Option(
         help: ArgumentHelp(
-            "The settings to try; sloppy=true, false or both says whether fallbacks count.",
+            "The settings to try; sloppy=true, false or both says whether fallbacks count, and "
+                + "ordered=true, false or both whether requests are ordered commands.",
             valueName: "n=3,r=1..3,w=1..3"))
     var sweep = "n=3,r=1..3,w=1..3"
     @Option(

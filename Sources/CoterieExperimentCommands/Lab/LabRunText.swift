@@ -17,8 +17,9 @@ struct LabRunText {
         for result in results.settings {
             let latencies = [result.reads, result.writes].flatMap { [$0[0.5], $0[0.99]] }
             let setting = result.setting
+            let kind = setting.isOrdered ? "ordered" : setting.sloppy.map { $0 ? "sloppy" : "strict" } ?? ""
             columns.add(
-                ["\(setting.n)", "\(setting.r)", "\(setting.w)", setting.sloppy.map { $0 ? "sloppy" : "strict" } ?? ""]
+                ["\(setting.n)", "\(setting.r)", "\(setting.w)", kind]
                     + latencies.map { $0.map(Figures.milliseconds) ?? "-" }
                     + ["\(Figures.percent(result.stale.value)) %", "\(result.mostValues)", "\(result.failures)"]
                     + ["\(Figures.percent(result.availability)) %"])

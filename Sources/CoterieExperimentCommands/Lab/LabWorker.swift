@@ -214,8 +214,8 @@ final class LabWorker: CompletionReceiver, @unchecked Sendable {
         var flight = flight
         var options = options
         switch activity {
-        case .loading: options.w = .all
-        case .concluding: options.r = .all
+        case .loading: (options.w, options.ordered) = (.all, nil)
+        case .concluding: (options.r, options.ordered) = (.all, nil)
         case .idle, .measuring: break
         }
         let request = ClientRequest(key: keys[flight.key], operation: operation, options: options)

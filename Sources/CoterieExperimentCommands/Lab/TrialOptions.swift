@@ -29,6 +29,11 @@ struct TrialOptions: ParsableArguments {
             QuorumTrials(profile, n: n, seed: seed, asksAll: asksAll, spared: spared),
             ofPart: QuorumTrials.trialsOfPart)
     }
+
+    func runOrdered(_ profile: LatencyProfile, n: Int) async throws -> OrderedTrials {
+        try await TrialCrew(trials: trials, seed: seed, threads: threads).run(
+            OrderedTrials(profile, n: n, seed: seed), ofPart: QuorumTrials.trialsOfPart)
+    }
 }
 
 /// Threads that share the trials of a model.

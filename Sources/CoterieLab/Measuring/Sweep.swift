@@ -1,4 +1,5 @@
 // Which quorums a run tries: `n=3,r=1..3,w=1..3`, and with `sloppy=both` each of them with and without fallbacks.
+// `ordered=both` adds ordered commands.
 
 import CoteriePrimitives
 
@@ -9,12 +10,25 @@ public struct QuorumSetting: Hashable, Sendable, Codable, CustomStringConvertibl
     public var w: Int
     /// Whether fallbacks count; nil: as the cluster has it.
     public var sloppy: Bool?
+    /// Nil for quorums, so that their results read the same in every version.
+    private var ordered: Bool?
 
     public init(n: Int, r: Int, w: Int, sloppy: Bool? = nil) {
         (self.n, self.r, self.w, self.sloppy) = (n, r, w, sloppy)
     }
 
-    public var description: String { "n=\(n) r=\(r) w=\(w)" + (sloppy.map { $0 ? " sloppy" : " strict" } ?? "") }
+    /// Every read and write is an ordered command, which waits for a majority.
+    public static func ordered(n: Int) -> Self {
+        var setting = Self(n: n, r: n / 2 + 1, w: n / 2 + 1)
+        setting.ordered = true
+        return setting
+    }
+
+    public var isOrdered: Bool { ordered == true }
+
+    public var description: String {
+        isOrdered ? "n=\(n) ordered" : "n=\(n) r=\(r) w=\(w)" + (sloppy.map { $0 ? " sloppy" : " strict" } ?? "")
+    }
     /// Whether every read quorum meets every write quorum, while owners alone count.
     public var quorumsMeet: Bool { r + w > n }
 }
@@ -28,24 +42,32 @@ public struct Sweep: Hashable, Sendable {
     public static let mostSettings = 100
 
     /// Reads words NAME=VALUE or NAME=FROM..TO for n, r and w, separated by commas; r and w default to all of 1 to n. `sloppy`
-    /// is true, false or both, and left to the cluster where it is not named.
+    /// is true, false or both, and left to the cluster where it is not named. `ordered` is true (ordered commands instead of the
+    /// quorums), false or both.
     ///
     /// - Parameter nodes: the members of the cluster; a key has no more replicas than that.
     public init(_ text: String, nodes: Int) throws(RejectedText) {
         var ranges: [String: ClosedRange<Int>] = [:]
-        var sloppy: [Bool?]?
+        var switches: [String: [Bool]] = [:]
         for word in text.split(separator: ",", omittingEmptySubsequences: false) {
             let parts = word.split(separator: "=", omittingEmptySubsequences: false).map(String.init)
-            guard parts.count == 2, ["n", "r", "w", "sloppy"].contains(parts[0]) else {
-                throw RejectedText("has \"\(word)\", which is not n=…, r=…, w=… or sloppy=…: give n=3,r=1..3,w=1..3")
+            guard parts.count == 2, ["n", "r", "w", "sloppy", "ordered"].contains(parts[0]) else {
+                throw RejectedText(
+                    "has \"\(word)\", which is not n=…, r=…, w=…, sloppy=… or ordered=…: give n=3,r=1..3,w=1..3")
             }
-            if parts[0] == "sloppy" {
-                guard sloppy == nil else { throw RejectedText("names sloppy twice") }
-                sloppy = try Self.sloppy(parts[1])
-                continue
+            let (name, value) = (parts[0], parts[1])
+            guard ranges[name] == nil, switches[name] == nil else { throw RejectedText("names \(name) twice") }
+            if name == "sloppy" || name == "ordered" {
+                switches[name] = try Self.choices(value, of: name)
+            } else {
+                ranges[name] = try Self.range(value, of: name)
             }
-            guard ranges[parts[0]] == nil else { throw RejectedText("names \(parts[0]) twice") }
-            ranges[parts[0]] = try Self.range(parts[1], of: parts[0])
+        }
+        let sloppy: [Bool?] = switches["sloppy"] ?? [nil]
+        let ordered = switches["ordered"] ?? [false]
+        if ordered == [true], ranges["r"] != nil || ranges["w"] != nil || switches["sloppy"] != nil {
+            throw RejectedText(
+                "has r, w or sloppy, which ordered commands ignore: give ordered=both to measure quorums too")
         }
         guard let replicas = ranges["n"] else { throw RejectedText("does not say n: give n=3, or n=1..3") }
         guard replicas.lowerBound >= 1, replicas.upperBound <= nodes else {
@@ -58,13 +80,14 @@ public struct Sweep: Hashable, Sendable {
                     throw RejectedText("asks for \(name)=\(range.upperBound) with n=\(n): allowed are 1 to \(n)")
                 }
             }
-            for r in ranges["r"] ?? 1 ... n {
+            for r in ranges["r"] ?? 1 ... n where ordered.contains(false) {
                 for w in ranges["w"] ?? 1 ... n {
-                    for sloppy in sloppy ?? [nil] {
+                    for sloppy in sloppy {
                         settings.append(QuorumSetting(n: n, r: r, w: w, sloppy: sloppy))
                     }
                 }
             }
+            if ordered.contains(true) { settings.append(.ordered(n: n)) }
         }
         guard settings.count <= Self.mostSettings else {
             throw RejectedText("makes \(settings.count) settings: allowed are \(Self.mostSettings)")
@@ -72,12 +95,12 @@ public struct Sweep: Hashable, Sendable {
         self.settings = settings
     }
 
-    private static func sloppy(_ text: String) throws(RejectedText) -> [Bool?] {
+    private static func choices(_ text: String, of name: String) throws(RejectedText) -> [Bool] {
         switch text {
         case "true": [true]
         case "false": [false]
         case "both": [true, false]
-        default: throw RejectedText("has sloppy=\(text): allowed are true, false and both")
+        default: throw RejectedText("has \(name)=\(text): allowed are true, false and both")
         }
     }
 

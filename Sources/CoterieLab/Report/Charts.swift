@@ -34,7 +34,8 @@ enum Charts {
     /// As short as it can be without meaning another setting.
     private static func label(_ setting: QuorumSetting, in results: LabResults) -> String {
         let replicas = Set(results.settings.map(\.setting.n))
-        return (replicas.count > 1 ? "N\(setting.n) " : "") + "R\(setting.r) W\(setting.w)"
+        return (replicas.count > 1 ? "N\(setting.n) " : "")
+            + (setting.isOrdered ? "ordered" : "R\(setting.r) W\(setting.w)")
             + (setting.sloppy.map { $0 ? " sloppy" : " strict" } ?? "")
     }
 
@@ -47,7 +48,8 @@ enum Charts {
         var styles = 0
         let replicas = Set(results.settings.map(\.setting.n))
         for result in results.settings {
-            let title = "\(name) = \(quorum(result.setting))" + (replicas.count > 1 ? ", N = \(result.setting.n)" : "")
+            let kind = result.setting.isOrdered ? "ordered" : "\(name) = \(quorum(result.setting))"
+            let title = kind + (replicas.count > 1 ? ", N = \(result.setting.n)" : "")
             guard measured(result).count > 0, !series.contains(where: { $0.name == title }), styles < 6 else {
                 continue
             }

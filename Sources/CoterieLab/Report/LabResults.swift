@@ -80,7 +80,7 @@ public struct LabResults: Hashable, Sendable, Codable {
         var lines = [
             "n,r,w,sloppy,seconds,reads,writes,read_p50_ms,read_p99_ms,read_p999_ms,write_p50_ms,write_p99_ms,write_p999_ms,"
                 + "judged_reads,stale_reads,oldest_missed_ms,failures,reads_with_siblings,most_siblings,peer_bytes_per_request,"
-                + "cpu_us_per_request,read_repairs,hints_kept,hints_delivered"
+                + "cpu_us_per_request,read_repairs,hints_kept,hints_delivered,ordered"
         ]
         for result in settings {
             let latencies = [result.reads, result.writes].flatMap { kind in
@@ -93,7 +93,7 @@ public struct LabResults: Hashable, Sendable, Codable {
             cells += ["\(result.judgedReads)", "\(result.staleReads)", Figures.decimal(result.oldestMissed, 3)]
             cells += ["\(result.failures)", "\(result.siblings.dropFirst(2).reduce(0, +))", "\(result.mostValues)"]
             cells += [cost.peerBytes, cost.microseconds].map { Figures.decimal(cost.perRequest($0), 1) }
-            cells += ["\(cost.readRepairs)", "\(cost.hintsKept)", "\(cost.hintsDelivered)"]
+            cells += ["\(cost.readRepairs)", "\(cost.hintsKept)", "\(cost.hintsDelivered)", "\(setting.isOrdered)"]
             lines.append(cells.joined(separator: ","))
         }
         return lines.joined(separator: "\n") + "\n"

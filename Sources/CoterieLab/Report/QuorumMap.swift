@@ -12,7 +12,7 @@ struct QuorumMap {
     /// One for each N and each answer to whether fallbacks count, where there is more than a row or a column of them.
     static func all(_ results: LabResults) -> [(title: String, map: QuorumMap)] {
         var groups: [(key: QuorumSetting, results: [SettingResult])] = []
-        for result in results.settings {
+        for result in results.settings where !result.setting.isOrdered {
             let key = QuorumSetting(n: result.setting.n, r: 0, w: 0, sloppy: result.setting.sloppy)
             if let place = groups.firstIndex(where: { $0.key == key }) {
                 groups[place].results.append(result)

@@ -8,6 +8,7 @@ struct Verdict {
 
     private func name(_ setting: QuorumSetting) -> String {
         let replicas = Set(results.settings.map(\.setting.n)).count > 1 ? "N = \(setting.n), " : ""
+        if setting.isOrdered { return replicas + "ordered=all" }
         return replicas + "R = \(setting.r), W = \(setting.w)"
             + (setting.sloppy.map { $0 ? " with fallbacks" : " of owners alone" } ?? "")
     }
@@ -19,8 +20,9 @@ struct Verdict {
 
     var sentences: [String] {
         let measured = results.settings.filter { $0.reads.count > 0 && $0.writes.count > 0 }
-        let safe = measured.filter(\.setting.quorumsMeet).min { $0.time < $1.time }
-        let quick = measured.min { $0.time < $1.time }
+        let quorums = measured.filter { !$0.setting.isOrdered }
+        let safe = quorums.filter(\.setting.quorumsMeet).min { $0.time < $1.time }
+        let quick = quorums.min { $0.time < $1.time }
         var sentences: [String] = []
         if let safe {
             let missed =
@@ -37,6 +39,11 @@ struct Verdict {
                         ? "\(Figures.percent(stale.value)) % of reads miss a write acknowledged up to "
                             + "\(Figures.time(SettingResult.soon)) before."
                         : "no read was stale in this run, which is not guaranteed."))
+        }
+        for result in measured where result.setting.isOrdered {
+            let stale =
+                result.staleReads == 0 ? "no read was" : "\(Figures.percent(result.stale.value)) % of reads were"
+            sentences.append("With \(name(result.setting)), \(time(result)); \(stale) stale.")
         }
         if results.faults != nil, let best = measured.max(by: { $0.availability < $1.availability }),
             let worst = measured.min(by: { $0.availability < $1.availability }), best.availability > worst.availability

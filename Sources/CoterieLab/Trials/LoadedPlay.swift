@@ -15,6 +15,8 @@ struct LoadedPlay {
         case stored, durable, acknowledged
         /// A read at another owner, its answer at the coordinator, what it repairs.
         case asked, answered, repaired
+        /// A batch at another owner; its acceptance leaves there, and is counted. `request` is the batch's first.
+        case proposed, recorded, accepted
         /// The client has its answer.
         case done
     }
@@ -39,10 +41,19 @@ struct LoadedPlay {
         var isProbe = false
         var isFollowed = false
         var answers = 0
+        /// Of the first request of a batch: whether the batch writes.
+        var isRecorded = false
         /// The write that it is, or the newest that it shows.
         var number: UInt64 = 0
         /// The newest that any owner has told a read.
         var newest: UInt64 = 0
+    }
+
+    /// The ordered commands of one group.
+    private struct Queue {
+        /// Empty while none is under way.
+        var batch: [Int] = []
+        var waiting: [Int] = []
     }
 
     private let cluster: ModelledCluster
@@ -50,6 +61,7 @@ struct LoadedPlay {
     private let n: Int
     private let r: Int
     private let w: Int
+    private let isOrdered: Bool
     private let way: LatencySampler
     private let hop: LatencySampler
     private let fsync: LatencySampler
@@ -70,10 +82,13 @@ struct LoadedPlay {
     /// Reads that each node owes their client: it prefers those that owe the fewest.
     private var owed: [Int]
     private var turn = 0
+    private var queues: [Queue]
 
     init(_ trials: LoadedTrials, seed: UInt64) {
         (cluster, source, r, w) = (trials.cluster, trials.source, trials.r, trials.w)
         n = cluster.owners[0].count
+        isOrdered = trials.isOrdered
+        queues = Array(repeating: Queue(), count: cluster.owners.count)
         left = trials.requestsOfPart
         (way, hop) = (LatencySampler(cluster.way), LatencySampler(cluster.hop))
         (fsync, wake) = (LatencySampler(cluster.fsync), LatencySampler(cluster.wake))
@@ -128,6 +143,7 @@ struct LoadedPlay {
         switch event.step {
         case .issue: issue(now)
         case .look: read(request, at: now, isProbe: true)
+        case .arrives where isOrdered: enqueue(request, now)
         case .arrives: if requests[request].read == nil { spread(request, now) } else { ask(request, now) }
         case .stored:
             hold(requests[request].number, request, place)
@@ -145,6 +161,11 @@ struct LoadedPlay {
             answered(request, by: r, now)
             if requests[request].answers == n { repair(request, now) }
         case .repaired: hold(requests[request].newest, request, place)
+        case .proposed:
+            let time = requests[request].isRecorded ? durable(request, place, at: now) : now
+            schedule(.recorded, at: time, place: place, request: request)
+        case .recorded: schedule(.accepted, at: pass(request, place, isBack: true, at: now), request: request)
+        case .accepted: accepted(request, now)
         case .done: done(request, now, into: &trials)
         }
     }
@@ -166,8 +187,8 @@ struct LoadedPlay {
     private mutating func read(_ key: Int, at now: Double, isProbe: Bool = false, isFollowed: Bool = false) {
         let owners = cluster.owners(of: key)
         turn += 1
-        var coordinator = turn % n
-        for step in 1 ..< n {
+        var coordinator = isOrdered ? 0 : turn % n
+        for step in 1 ..< n where !isOrdered {
             let next = (turn + step) % n
             if owed[owners[next]] < owed[owners[coordinator]] { coordinator = next }
         }
@@ -254,6 +275,44 @@ struct LoadedPlay {
         owed[node(number, request.coordinator)] -= 1
         if counts { trials.note(ledger.verdict(on: read, showing: request.number == 0 ? [] : [request.number])) }
         if request.isFollowed { write(request.key, at: now) }
+    }
+
+    // MARK: Ordered commands
+
+    private func group(of request: Int) -> Int { cluster.groups[requests[request].key % cluster.groups.count] }
+
+    private mutating func enqueue(_ request: Int, _ now: Double) {
+        let group = group(of: request)
+        queues[group].waiting.append(request)
+        if queues[group].batch.isEmpty { propose(in: group, now) }
+    }
+
+    /// The waiting commands become the next batch.
+    private mutating func propose(in group: Int, _ now: Double) {
+        let batch = queues[group].waiting
+        queues[group] = Queue(batch: batch)
+        guard let first = batch.first else { return }
+        let writes = batch.contains { requests[$0].read == nil }
+        requests[first].isRecorded = writes
+        schedule(.accepted, at: writes ? durable(first, 0, at: now) : now, request: first)
+        for place in 1 ..< n {
+            schedule(.proposed, at: pass(first, place, isBack: false, at: now), place: place, request: first)
+        }
+    }
+
+    private mutating func accepted(_ first: Int, _ now: Double) {
+        requests[first].answers += 1
+        guard requests[first].answers == n / 2 + 1 else { return }
+        let group = group(of: first)
+        for request in queues[group].batch {
+            if requests[request].read == nil {
+                hold(requests[request].number, request, 0)
+            } else {
+                requests[request].number = held[requests[request].key * n]
+            }
+            schedule(.done, at: now + hop.draw(&draws), request: request)
+        }
+        propose(in: group, now)
     }
 
     private func nanoseconds(_ time: Double) -> Int64 { Int64(time * 1e6) }

@@ -7,6 +7,8 @@
 //
 // As in the cluster a coordinator is an owner, which has a write at once and answers a read first; a read asks all owners, and
 // repairs what it finds stale. Nothing fails; there are no hints and no anti-entropy.
+//
+// Ordered commands run at their group's first owner, one batch at a time. A batch waits for a majority, and for its fsyncs if it writes.
 
 import CoterieLatency
 import CoteriePrimitives
@@ -20,6 +22,8 @@ public struct LoadedTrials: PartedTrials {
     public let source: any RequestSource
     public let r: Int
     public let w: Int
+    /// Whether every request is an ordered command. Then `r` and `w` play no part.
+    public let isOrdered: Bool
     public let seed: UInt64
     /// So many requests of the source make a part.
     public let requestsOfPart: Int
@@ -30,14 +34,14 @@ public struct LoadedTrials: PartedTrials {
 
     /// The cluster must make sense, and `r` and `w` be 1 to its owners of a key.
     public init(
-        _ cluster: ModelledCluster, _ source: any RequestSource, r: Int, w: Int, seed: UInt64,
+        _ cluster: ModelledCluster, _ source: any RequestSource, r: Int, w: Int, isOrdered: Bool = false, seed: UInt64,
         requestsOfPart: Int = 10_000
     ) {
         if let problem = cluster.problem { preconditionFailure("this is no cluster: \(problem)") }
         let n = cluster.owners[0].count
         precondition((1 ... n).contains(r) && (1 ... n).contains(w), "n=\(n) r=\(r) w=\(w)")
         (self.cluster, self.source, self.r, self.w, self.seed) = (cluster, source, r, w, seed)
-        self.requestsOfPart = requestsOfPart
+        (self.isOrdered, self.requestsOfPart) = (isOrdered, requestsOfPart)
     }
 
     mutating func note(_ latency: Double, isRead: Bool) {
