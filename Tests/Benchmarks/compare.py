@@ -17,8 +17,9 @@ from functools import partial
 from statistics import median
 
 from clusters import ONE_NODE, beside_host, cluster, door_name, machine, redis_server, resident_bytes
-from loads import CLIENTS, KEYS, LOADS, Bench, many_keys, run_load
+from loads import CLIENTS, KEYS, LOADS, ORDERED, Bench, many_keys, run_load
 from marks import marks, ratios, show
+from takeover import FAULTS, takeover_seconds
 
 WORKLOADS = {"SET": "put", "GET": "get"}
 # Nearly four checkpoints of each node's log.
@@ -28,8 +29,12 @@ WRITES_UNTIL_STEADY = 5_000_000
 def main():
     options = parse_options()
     with tempfile.TemporaryDirectory() as scratch:
-        report = {"machine": machine()} | beside_redis(options, scratch)
+        report = {"machine": machine()}
+        if not options.ordered:
+            report |= beside_redis(options, scratch)
         if not options.quick:
+            report |= ordered_commands(options, f"{scratch}/ordered")
+        if not options.quick and not options.ordered:
             report |= by_itself(options, scratch)
     tell("")
     report["marks"] = marks(report)
@@ -42,12 +47,15 @@ def main():
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--coterie", default=".build/release/coterie", help="the binary")
-    parser.add_argument("--rounds", type=int, default=3, help="how often each load runs")
+    parser.add_argument("--rounds", type=int, help="how often each load runs (3, or 5 with --ordered)")
     parser.add_argument("--seconds", type=float, default=1.5, help="about how long each time")
     parser.add_argument("--keys", type=int, default=10_000_000, help="how many keys are many; 0: that is left out")
-    parser.add_argument("--quick", action="store_true", help="the four loads through one node, nothing else")
+    only = parser.add_mutually_exclusive_group()
+    only.add_argument("--quick", action="store_true", help="the four loads through one node, nothing else")
+    only.add_argument("--ordered", action="store_true", help="ordered commands beside SET, nothing else")
     parser.add_argument("--json", default="bench-results.json", help="where all figures go")
     options = parser.parse_args()
+    options.rounds = options.rounds or (5 if options.ordered else 3)
     if options.keys and options.keys <= KEYS:
         parser.error(f"--keys {options.keys}: more than {KEYS}, or 0")
     return options
@@ -123,7 +131,7 @@ def loaded(*more):
 
 def in_turn(runs, options):
     """Runs of one load follow each other, so that a slow minute of the machine is slow for all targets."""
-    order = [load[:2] for load in LOADS]
+    order = [load[:2] for load in LOADS] + [(command, 1) for command in ORDERED]
     runs = sorted(runs, key=lambda run: order.index(run[:2]))
     rounds = [[] for _ in runs]
     for number in range(options.rounds):
@@ -172,6 +180,23 @@ def at_half(loads, nodes, redis, fsyncing, options):
         row["stolenPercent"] = round(median(result["stolenPercent"] for result in ours), 1)
         rows.append(row | {peer: median(result["p99"] for result in results) for peer, results in zip(peers, theirs)})
     return rows
+
+
+# Ordered commands
+
+
+def ordered_commands(options: argparse.Namespace, directory: str) -> dict[str, object]:
+    """Their rates beside that of SET on the same cluster, with clients at all nodes; and their pause when a holder fails."""
+    with cluster(options.coterie, directory, nodes=3) as target:
+        runs = []
+        for command in ("SET", *ORDERED):
+            tell(f"warming up: {command}")
+            count = int(options.seconds * run_load(target, command, 1, KEYS // 5)["perSecond"])
+            runs.append((command, 1, target.name, partial(run_load, target, command, 1, count)))
+        loads = in_turn(runs, options)
+        tell("the holder fails")
+        pauses = {fault: [takeover_seconds(options, target, fault) for _ in range(options.rounds)] for fault in FAULTS}
+        return {"orderedLoads": loads, "takeoverSeconds": pauses}
 
 
 # By itself

@@ -18,25 +18,33 @@ LOADS = [
     ("GET", 16, 0.35, 0.7),
 ]
 
+# Ordered commands: the words, and the size of the key space. That of SET NX is so large that its condition holds, and it writes.
+ORDERED = {
+    "INCR": (["INCR", "counter:__rand_int__"], KEYS),
+    "SET NX": (["SET", "name:__rand_int__", "x" * VALUE_BYTES, "NX"], 2_000_000_000),
+    "INCR of one key": (["INCR", "hot"], KEYS),
+}
+
 
 def run_load(target, command, pipeline, count):
-    """One run of redis-benchmark, or of one at each port with its share of the clients."""
+    """One run of redis-benchmark, or of one at each port with its share of the clients. `command`: one of its tests, or of ORDERED."""
     share = len(target.ports)
+    words, keys = ORDERED.get(command, (["-t", command.lower()], KEYS))
     before = [processor_seconds(pid) for pid in target.pids]
     began = time.monotonic()
     runs = [
         subprocess.Popen(
-            ["redis-benchmark", "-p", str(port), "-t", command.lower(), "-P", str(pipeline), "--csv"]
-            + ["-c", str(CLIENTS // share), "-n", str(count // share), "-d", str(VALUE_BYTES), "-r", str(KEYS)],
+            ["redis-benchmark", "-p", str(port), "-P", str(pipeline), "--csv"]
+            + ["-c", str((CLIENTS + place) // share), "-n", str(count // share), "-d", str(VALUE_BYTES), "-r", str(keys), *words],
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
             text=True,
         )
-        for port in target.ports
+        for place, port in enumerate(target.ports)
     ]
     lines = [run.communicate()[0].strip().splitlines()[-1] for run in runs]
     seconds = time.monotonic() - began
-    if any(run.returncode for run in runs) or not all(line.startswith(f'"{command}"') for line in lines):
+    if any(run.returncode for run in runs) or not all(line.startswith(f'"{command.split()[0]}') for line in lines):
         sys.exit(f"redis-benchmark failed on {target.name}: {lines}")
     used = [processor_seconds(pid) - was for pid, was in zip(target.pids, before)]
     return {

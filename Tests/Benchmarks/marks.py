@@ -5,7 +5,7 @@ from functools import partial
 from statistics import median
 
 from clusters import ALL_NODES, ONE_NODE, REDIS, door_name
-from loads import LOADS
+from loads import LOADS, ORDERED
 
 
 def marks(report):
@@ -19,8 +19,8 @@ def marks(report):
         found.append({"measure": measure, "measured": median(rounds), "rounds": rounds, "unit": unit, "asked": asked, "aim": aim} | verdict)
 
     at_least, at_most = partial(mark, operator.ge), partial(mark, operator.le)
-    rates = {(load["command"], load["pipeline"], load["target"]): load["rounds"] for load in report["loads"]}
-    for command, pipeline, least, aim in LOADS:
+    rates = {(load["command"], load["pipeline"], load["target"]): load["rounds"] for load in report.get("loads", [])}
+    for command, pipeline, least, aim in LOADS if rates else []:
         against = ratios(rates[command, pipeline, ONE_NODE], rates[command, pipeline, REDIS])
         at_least(f"{name(command, pipeline)}, against Redis", against, "×", least, aim)
     for row in report.get("atHalf", []):
@@ -31,7 +31,14 @@ def marks(report):
     for (command, pipeline, target), rounds in rates.items():
         if target in (ONE_NODE, ALL_NODES) and (native := rates.get((command, pipeline, door_name("native", target)))):
             at_least(f"{door_name('native', target)}, against {name(command, pipeline)} there", ratios(native, rounds), "×", 1)
-    at_most("memory of an idle node", report["idleBytes"] / 1e6, "MB", 40, 20)
+    if ordered := {load["command"]: load["rounds"] for load in report.get("orderedLoads", [])}:
+        for command in ORDERED:
+            at_least(f"{command}, against SET", ratios(ordered[command], ordered["SET"]), "×", 0.7)
+        at_least("INCR of one key, against INCR of many", ratios(ordered["INCR of one key"], ordered["INCR"]), "×", 1)
+        for fault, seconds in report["takeoverSeconds"].items():
+            at_most(f"until ordered commands answer after their holder is {fault}", seconds, "s", 1)
+    if "idleBytes" in report:
+        at_most("memory of an idle node", report["idleBytes"] / 1e6, "MB", 40, 20)
     if "launchSeconds" in report:
         at_most("five nodes, from the launch until they serve", report["launchSeconds"], "s", 1, 0.3)
         at_most("a fourth node joins, with 100,000 keys, under load", report["joinSeconds"], "s", 10, 3)
@@ -55,7 +62,8 @@ def name(command, pipeline):
 
 def show(report):
     rows = [["load", "target", "requests/s", "spread", "p99 ms", "CPU µs per request", "of the client", "the host took"]]
-    for load in report["loads"]:
+    beside = [load | {"target": "coterie, ordered and SET at all nodes"} for load in report.get("orderedLoads", [])]
+    for load in report.get("loads", []) + beside:
         spread = (max(load["rounds"]) - min(load["rounds"])) / load["perSecond"] / 2
         rows.append(
             [name(load["command"], load["pipeline"]), load["target"], f"{load['perSecond']:,}", f"± {spread:.0%}"]

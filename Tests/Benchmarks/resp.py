@@ -10,10 +10,13 @@ class Client:
 
     def __call__(self, *words):
         """Raises OSError where the command is refused, or its node goes away or hangs."""
+        self.send(*words)
+        return self.read()
+
+    def send(self, *words: object) -> None:
         parts = [str(word).encode() for word in words]
         self.file.write(b"*%d\r\n" % len(parts) + b"".join(b"$%d\r\n%s\r\n" % (len(part), part) for part in parts))
         self.file.flush()
-        return self.read()
 
     def read(self):
         line = self.file.readline()[:-2]
