@@ -26,11 +26,12 @@
 # make races        real nodes under the thread sanitizer (a build of its own)
 # make connections  10,000 idle connections to one node (CONNECTIONS=n)
 # make trouble      five nodes under load are killed, halted and partitioned
+# make one-winner   races of ordered commands on three and five nodes; order numbers under kills (ONE_WINNER_FLAGS=--help)
 # make restarts     a rolling restart, compared with one Redis server (RESTARTS_FLAGS=--help)
 # make deletes      a million deletes, and what they leave on disk
 # make soak         many hours of seeds, kills and keys (MINUTES=n for each swarm)
 #
-# make bench        three nodes beside redis-server (BENCH_FLAGS=--quick)
+# make bench        three nodes beside redis-server (BENCH_FLAGS=--quick, or --ordered)
 # make scale        speed against values, clients, nodes, keys and faults (SCALE_FLAGS="--keys 10000000")
 # make parts        instructions, allocations and references against their budget (PARTS_FLAGS=--renew)
 # make rebalance    five nodes grow to eight and shrink to four under load (KEYS=n, KILL=, REBALANCE_FLAGS=--hold)
@@ -152,7 +153,7 @@ $(RUFF):
 
 lint: $(RUFF)
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests
-	$(RUFF) check --no-cache .
+	$(RUFF) check --no-cache . Tests/Benchmarks/races.py Tests/Benchmarks/takeover.py
 
 format:
 	$(SWIFT) format format --in-place --recursive --parallel Package.swift Sources Tests
@@ -201,7 +202,7 @@ soak: dev test-build
 	$(call all-tests,$(DEV),1000,COTERIE_SEEDS=200)
 	@$(SCRIPTS)/swarms $(COTERIE) $(FROM) $(MINUTES)
 	@$(COTERIE) demo --keys 100000 --seconds 60
-	@$(MAKE) --no-print-directory -j1 deletes trouble catch-up restarts
+	@$(MAKE) --no-print-directory -j1 deletes trouble one-winner catch-up restarts
 
 random: test-build
 	COTERIE_SEEDS=$(SEEDS) $(TEST) --filter 'CoterieStorageTests.CrashTests|\.(RandomHistory|LayoutChain|NextPlacement)Tests' \
@@ -235,6 +236,10 @@ connections: release test-build
 
 trouble: dev
 	@$(ON_CLUSTER) --nodes 5 --allow-faults -- $(DEV) trouble
+
+one-winner: release
+	@$(NEED) python3
+	@python3 Tests/Benchmarks/races.py --coterie $(COTERIE) $(ONE_WINNER_FLAGS)
 
 restarts: release
 	@$(NEED) python3
