@@ -40,14 +40,13 @@ struct StockStory: Sendable {
     ) async throws {
         narrator.act("The last \(Self.units) tickets")
         narrator.say("A bounded counter never goes below zero: each unit is one replica's to sell.")
-        narrator.say("All are put in through \(sides.here[0].name), which has the right to them then.")
+        narrator.say("All are put in through \(sides.here[0].name), which shares the rights among the owners.")
         try await allHearEachOther()
         try await here.add(Int64(Self.units), options: Self.options)
-        let first = try await sell(there, 1)
         let rights = try await there.read(options: RequestOptions(r: .all)).value.rights
-        narrator.claim(
-            "one is sold through \(sides.there[0].name), which asks for the right to it and gets some more",
-            first.sold == 1 && rights.count == 2, first.why ?? "\(rights.count) replicas have rights")
+        narrator.claim("each of the three owners may sell some", rights.count == 3, "\(rights.count) have rights")
+        let first = try await sell(there, 1)
+        narrator.claim("one is sold through \(sides.there[0].name)", first.sold == 1, first.refusal?.message ?? "")
 
         narrator.act("The network parts, and both sides sell as many as they can")
         narrator.command("coterie local fault partition \(sides.groups) --break")
@@ -57,16 +56,18 @@ struct StockStory: Sendable {
         let sum = 1 + one.sold + other.sold
         narrator.claim("with the first, no more than \(Self.units) were sold", sum <= Self.units, "\(sum)")
         narrator.claim("both sides sold some", one.sold > 0 && other.sold > 0)
+        narrator.claim(
+            "the first side is told that the rest is out of reach, not sold out",
+            one.refusal?.code == .rightsUnreachable, one.refusal?.description ?? "")
 
         narrator.act("It heals, and the rest is sold")
         narrator.command("coterie local fault heal")
         _ = try await ClusterFaults(cluster: stage.cluster).heal()
+        try await allHearEachOther()
         let rest = try await sellAll(here, there, Self.units - sum)
         narrator.claim("\(Self.units) tickets were sold exactly \(sum + rest) times", sum + rest == Self.units)
         let more = try await sell(here, 1)
-        narrator.claim("one more is refused", more.sold == 0)
-        // A fallback that stands in for an owner does not know what that one sold.
-        try await allHearEachOther()
+        narrator.claim("one more is refused as sold out", more.refusal?.code == .operationRefused)
         let left = try await there.read(options: RequestOptions(r: .all)).value.amount
         narrator.claim("the counter is at zero", left == 0, "\(left)")
     }
@@ -82,13 +83,13 @@ struct StockStory: Sendable {
     /// Tries to sell so many, one at a time, until one is refused.
     private func sell(
         _ stock: TypedKey<BoundedCounter>, _ count: Int
-    ) async throws -> (sold: Int, why: String?) {
+    ) async throws -> (sold: Int, refusal: CoterieError?) {
         for sold in 0 ..< max(0, count) {
             do {
                 try await stock.take(1, options: Self.options)
             } catch {
-                guard error.code == .operationRefused else { throw error }
-                return (sold, error.message)
+                guard [.operationRefused, .rightsUnreachable].contains(error.code) else { throw error }
+                return (sold, error)
             }
         }
         return (count, nil)
