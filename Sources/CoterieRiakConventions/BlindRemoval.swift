@@ -1,5 +1,5 @@
 // A removal from a set or a map that comes without a context. It acts on what a read finds at that moment, and is refused,
-// as in Riak, where the read does not find what is to be removed.
+// as in Riak, where the read does not find what is to be removed. Only that refusal needs a majority of the owners.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -42,7 +42,18 @@ package indirect enum BlindRemoval: Sendable {
         options.r = write.r ?? write.w
         options.timeout = write.timeout
         options.sloppy = write.sloppy
+        options.ordered = write.ordered
         return ClientRequest(key: key, operation: .get, options: options)
+    }
+
+    /// The ordered read that decides instead, where a plain one would refuse the update: that one may be stale.
+    package func confirmation(of read: ClientRequest, answeredBy reply: ClientReply) -> ClientRequest? {
+        guard !reply.receipt.isOrdered, case .object(let object) = reply.result, refusal(by: object) != nil else {
+            return nil
+        }
+        var ordered = read
+        ordered.options.decidesWrite = true
+        return ordered
     }
 
     /// Why the update is refused, given the object that the read found; nil where it is not.

@@ -78,6 +78,11 @@ package enum RiakConventions {
         if options.dw == .count(0) { options.dw = nil }
     }
 
+    /// The generated key of a write that has an operation id: the same for all its retries.
+    package static func key(for id: OperationID) -> String {
+        [id.client, id.number, id.round].map { String($0, radix: 36) }.joined(separator: "-")
+    }
+
     /// A text that properties cannot be set to, an entry that no index has, or a value that cannot be shown.
     package struct Refusal: Error {
         package let text: String

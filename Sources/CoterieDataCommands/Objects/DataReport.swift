@@ -76,6 +76,8 @@ struct ReceiptReport: Encodable {
     let primaries: Int
     let durable: Int
     let answers: [AnswerReport]
+    let ordered: Bool?
+    let position: String?
     let microseconds: Int64
 
     init(_ receipt: Receipt, isWrite: Bool?, names: MemberNames) {
@@ -98,6 +100,8 @@ struct ReceiptReport: Encodable {
         answers = receipt.responders.map {
             AnswerReport(member: names.name($0.member), answer: $0.answer.text, fallback: $0.role == .fallback)
         }
+        ordered = receipt.isOrdered ? true : nil
+        position = receipt.position?.description
         microseconds = receipt.duration.microseconds
     }
 }

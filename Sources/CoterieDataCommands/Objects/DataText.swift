@@ -89,6 +89,6 @@ enum DataText {
             output.styled("carried", .dim)
                 + "  by \(names.name(receipt.coordinator)), epoch \(receipt.epoch.rawValue), "
                 + "\(duration / 1_000).\(String(1_000 + duration % 1_000).dropFirst()) ms",
-        ]
+        ] + (receipt.position.map { [output.styled("ordered", .dim) + "  at position \($0)"] } ?? [])
     }
 }

@@ -106,6 +106,10 @@ struct ReceiptJSON: Encodable {
     let primaries: Int
     let durable: Int
     let answers: [AnswerJSON]
+    /// True, or absent.
+    let ordered: Bool?
+    /// As text, since many JSON readers round numbers above 2⁵³.
+    let position: String?
     let microseconds: Int64
 
     struct AnswerJSON: Encodable {
@@ -131,6 +135,8 @@ struct ReceiptJSON: Encodable {
         answers = receipt.responders.map {
             AnswerJSON(member: names.name($0.member), answer: $0.answer.text, fallback: $0.role == .fallback)
         }
+        ordered = receipt.isOrdered ? true : nil
+        position = receipt.position?.description
         microseconds = receipt.duration.microseconds
     }
 }

@@ -8,7 +8,7 @@
 // decided, in that order: `value`, `notfound`, `stored`, `durable` or `failed`, with `:fallback` behind it where it was
 // no owner. `us` are microseconds at the coordinator. A request that was refused before any replica was asked has
 // `coordinator`, `epoch` and `us`; an answer that needed no coordinator (a listing, a malformed request) `coordinator`
-// and `epoch` alone.
+// and `epoch` alone. An ordered command has `ordered=true` and its `position` before `us`.
 
 import CoteriePrimitives
 import CoterieRing
@@ -22,8 +22,10 @@ struct ReceiptText {
         let asked = receipt.asked
         let isRead = kind == .read
         var pairs = [local(receipt.coordinator, epoch: receipt.epoch)]
+        let tail =
+            (receipt.position.map { "; ordered=true; position=\($0)" } ?? "") + "; us=\(receipt.duration.microseconds)"
         // Refused before any replica was asked.
-        guard asked.n > 0 else { return pairs[0] + "; us=\(receipt.duration.microseconds)" }
+        guard asked.n > 0 else { return pairs[0] + tail }
         pairs += ["n=\(asked.n)", "\(isRead ? "r" : "w")=\(asked.quorum)"]
         if asked.primary > 0 { pairs.append("\(isRead ? "pr" : "pw")=\(asked.primary)") }
         if asked.durable > 0 { pairs.append("dw=\(asked.durable)") }
@@ -36,8 +38,7 @@ struct ReceiptText {
             }
             pairs.append("answers=" + answers.joined(separator: ","))
         }
-        pairs.append("us=\(receipt.duration.microseconds)")
-        return pairs.joined(separator: "; ")
+        return pairs.joined(separator: "; ") + tail
     }
 
     /// Of an answer that this node gave alone.

@@ -134,7 +134,7 @@ extension Routes {
         } catch {
             throw Problem.bad(error.description)
         }
-        let name = key ?? ByteBuffer(string: drawName())
+        let name = try key ?? generatedKey(call)
         let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: name)
         var context = try call.headers.context(.vclock, of: objectKey, limits: gateway.limits)
         if let text = update.context, !text.isEmpty {
@@ -160,7 +160,9 @@ extension Routes {
     private func context(
         for removal: BlindRemoval, of key: ObjectKey, _ options: RequestOptions
     ) async throws(Problem) -> VersionVector {
-        let reply = await gateway.perform(BlindRemoval.read(of: key, before: options))
+        let read = BlindRemoval.read(of: key, before: options)
+        var reply = await gateway.perform(read)
+        if let again = removal.confirmation(of: read, answeredBy: reply) { reply = await gateway.perform(again) }
         var problem: Problem
         switch reply.result {
         case .object(let object):
@@ -184,15 +186,16 @@ extension Routes {
         guard try Conditions(call.headers, key: objectKey, limits: gateway.limits).ofWrite() == nil else {
             throw Problem.bad("an update of a data type takes no condition: it acts on what its context has seen")
         }
-        let id = try call.headers.operationID()
+        var options = parameters.options
+        options.operationID = try call.headers.operationID()
         var context = context
         // An update with an id may be a retry, whose first attempt has removed the element.
-        if context == nil, id == nil, let removal = BlindRemoval(operation, type: bucketType.kind.rawValue) {
-            context = try await self.context(for: removal, of: objectKey, parameters.options)
+        if context == nil, options.operationID == nil, let removal = BlindRemoval(operation, type: bucketType.kind.rawValue) {
+            context = try await self.context(for: removal, of: objectKey, options)
         }
         let reply = await gateway.perform(
             ClientRequest(
-                key: objectKey, operation: .update(operation, context: context, id: id), options: parameters.options))
+                key: objectKey, operation: .update(operation, context: context, id: nil), options: options))
         let names = ReceiptText(layout: gateway.layout)
         return try receipted(names.text(reply.receipt, kind: .write), call) { () throws(Problem) in
             switch reply.result {

@@ -21,16 +21,17 @@ extension Routes {
         let limits = gateway.limits
         let stored = try StoredHeaders(call.headers, bucket: path.bucket, hasInvalidUTF8: call.hasInvalidUTF8)
         let parameters = try RequestParameters(query, n: type.n, limits: limits, isDelete: false)
-        let name = key ?? ByteBuffer(string: drawName())
+        let name = try key ?? generatedKey(call)
         let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: name)
         let context = try call.headers.context(.vclock, of: objectKey, limits: limits)
         let condition = try Conditions(call.headers, key: objectKey, limits: limits).ofWrite()
+        var options = parameters.options
+        options.operationID = try call.headers.operationID()
         let value = try await call.body(
             Call.BodyLimit(bytes: limits.maxValueBytes, what: "the value", name: "limits.maxValueBytes"))
 
         let operation = Operation.put(stored.content(value), context: context, condition: condition)
-        let reply = await gateway.perform(
-            ClientRequest(key: objectKey, operation: operation, options: parameters.options))
+        let reply = await gateway.perform(ClientRequest(key: objectKey, operation: operation, options: options))
         let receipt = await receiptText(reply.receipt, .write, path, parameters)
         return try receipted(receipt, call) { () throws(Problem) in
             switch reply.result {
@@ -52,6 +53,11 @@ extension Routes {
                 return answer
             }
         }
+    }
+
+    /// The key of a POST that names none. A retry under one operation id must get the key of its first attempt.
+    func generatedKey(_ call: Call) throws(Problem) -> ByteBuffer {
+        ByteBuffer(string: try call.headers.operationID().map(RiakConventions.key(for:)) ?? drawName())
     }
 
     /// The object behind a store, in the form of a read.
@@ -81,10 +87,12 @@ extension Routes {
         let condition = try Conditions(call.headers, key: objectKey, limits: limits).ofWrite()
         var options = parameters.options
         options.returnBody = false
+        options.operationID = try call.headers.operationID()
         var reply = await gateway.perform(
             ClientRequest(key: objectKey, operation: .delete(context: context, condition: condition), options: options))
         if context == nil, call.headers.contains(.ifMatch), reply.result.failure?.code == .preconditionFailed {
             // The delete of an absent key is 404 with a condition as without (RFC 9110, section 13.2.1).
+            (options.operationID, options.decidesWrite) = (nil, true)
             let read = await gateway.perform(ClientRequest(key: objectKey, operation: .get, options: options))
             if case .object(let object) = read.result, object.siblings.isEmpty { reply.result = read.result }
         }

@@ -49,6 +49,7 @@ struct PutRequest: Sendable {
         content = proto.hasContent ? try Content(riak: proto.content) : nil
         (ifNotModified, ifNoneMatch, returnsHead) = (proto.ifNotModified, proto.ifNoneMatch, proto.returnHead)
         try options.add(write: proto)
+        options.add(id: proto)
         if returnsHead { options.given.returnBody = true }
     }
 
@@ -71,6 +72,7 @@ struct DeleteRequest: Sendable {
         (bucket, options) = (RiakBucket(proto), try RiakOptions(proto))
         key = ByteBuffer(proto: proto.key, if: proto.hasKey)
         vclock = ByteBuffer(proto: proto.vclock, if: proto.hasVclock)
+        options.add(id: proto)
         let both = try Quorum(riak: proto.rw)
         options.given.r = try Quorum(riak: proto.r) ?? both
         options.given.w = try Quorum(riak: proto.w) ?? both

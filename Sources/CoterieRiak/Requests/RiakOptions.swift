@@ -4,6 +4,7 @@ import CoteriePrimitives
 import CoterieProtobuf
 import CoterieRiakConventions
 import CoterieRing
+import CoterieTypes
 import CoterieWire
 import Foundation
 import NIOCore
@@ -25,6 +26,14 @@ protocol RpbKeyed: RpbBucketed {
     var hasSloppyQuorum: Bool { get }
     var nVal: UInt64 { get }
     var hasNVal: Bool { get }
+    var ordered: Data { get }
+    var hasOrdered: Bool { get }
+}
+
+/// A write that may have an operation id.
+protocol RpbNamed {
+    var operationID: Data { get }
+    var hasOperationID: Bool { get }
 }
 
 /// A read. An absent quorum has the schema's default, which stands for the bucket's.
@@ -50,10 +59,10 @@ protocol RpbWrite {
 extension RpbGet: RpbKeyed, RpbRead {}
 extension RpbFetch: RpbKeyed, RpbRead {}
 extension RpbCounterRead: RpbRead {}
-extension RpbPut: RpbKeyed, RpbWrite {}
-extension RpbUpdate: RpbKeyed, RpbWrite {}
+extension RpbPut: RpbKeyed, RpbWrite, RpbNamed {}
+extension RpbUpdate: RpbKeyed, RpbWrite, RpbNamed {}
 extension RpbCounterChange: RpbWrite {}
-extension RpbDelete: RpbKeyed {}
+extension RpbDelete: RpbKeyed, RpbNamed {}
 extension RpbListKeys: RpbBucketed {}
 extension RpbIndexRequest: RpbBucketed {}
 
@@ -76,6 +85,8 @@ extension RiakBucket {
 struct RiakOptions: Sendable {
     var given = RequestOptions()
     private var nodeConfirms: Quorum?
+    /// What is wrong with a field that is well formed.
+    private var refusal: String?
 
     init() {}
 
@@ -83,6 +94,15 @@ struct RiakOptions: Sendable {
         given.timeout = try TimeSpan(riak: proto.timeout)
         if proto.hasSloppyQuorum { given.sloppy = proto.sloppyQuorum }
         if proto.hasNVal { given.n = try narrow(proto.nVal, "n_val") }
+        guard proto.hasOrdered else { return }
+        given.ordered = OrderedMode(rawValue: String(decoding: proto.ordered, as: UTF8.self))
+        if given.ordered == nil { refusal = "the field ordered must be \(OrderedMode.allowed)" }
+    }
+
+    mutating func add(id proto: some RpbNamed) {
+        guard proto.hasOperationID else { return }
+        given.operationID = OperationID(text: String(decoding: proto.operationID, as: UTF8.self))
+        if given.operationID == nil { refusal = "the field operation_id must be \(OperationID.allowedText)" }
     }
 
     mutating func add(read proto: some RpbRead) throws(ProtobufError) {
@@ -98,7 +118,8 @@ struct RiakOptions: Sendable {
         given.returnBody = proto.returnBody
     }
 
-    func resolved(for type: BucketType) -> RequestOptions {
+    func resolved(for type: BucketType) throws(RiakError) -> RequestOptions {
+        if let refusal { throw .bad(refusal) }
         var options = given
         options.nodeConfirms = nodeConfirms?.resolved(n: type.n)
         RiakConventions.replaceZeroQuorums(in: &options)

@@ -42,6 +42,7 @@ struct UpdateRequest: Sendable {
         key = ByteBuffer(proto: proto.key, if: proto.hasKey)
         context = ByteBuffer(proto: proto.context, if: proto.hasContext)
         operation = try RiakOperation(proto.op)
+        options.add(id: proto)
         try options.add(write: proto)
     }
 

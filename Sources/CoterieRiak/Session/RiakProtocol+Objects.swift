@@ -14,7 +14,7 @@ extension RiakProtocol {
         let type = try type(request.bucket.type)
         let key = try request.bucket.key(request.key)
         let known = try context(request.known, of: key)
-        let question = ClientRequest(key: key, operation: .get, options: request.options.resolved(for: type))
+        let question = ClientRequest(key: key, operation: .get, options: try request.options.resolved(for: type))
         return .ask(question) { (reply) throws(RiakError) in
             let object = try Self.object(of: reply, type)
             // Of a replicated type only what is not there can be said.
@@ -37,11 +37,11 @@ extension RiakProtocol {
         } catch {
             throw .bad(error.text)
         }
-        let generated = request.key == nil ? ByteBuffer(string: drawName()) : nil
+        let generated = request.key == nil ? generatedKey(request.options) : nil
         let key = try request.bucket.key(request.key ?? generated)
         let context = try context(request.vclock, of: key)
         let operation = Operation.put(content, context: context, condition: request.condition(context))
-        let question = ClientRequest(key: key, operation: operation, options: request.options.resolved(for: type))
+        let question = ClientRequest(key: key, operation: operation, options: try request.options.resolved(for: type))
         return .ask(question) { (reply) throws(RiakError) in
             switch reply.result {
             case .failed(let failure): throw Self.error(failure, reply.receipt, isWrite: true, n: type.n)
@@ -62,7 +62,7 @@ extension RiakProtocol {
         let context = try context(request.vclock, of: key)
         let question = ClientRequest(
             key: key, operation: .delete(context: context, condition: nil),
-            options: request.options.resolved(for: type))
+            options: try request.options.resolved(for: type))
         return .ask(question) { (reply) throws(RiakError) in
             // A key that was not there is as good as deleted.
             if let failure = reply.result.failure {
@@ -70,6 +70,11 @@ extension RiakProtocol {
             }
             return .answer(.delete)
         }
+    }
+
+    /// The key of a write that names none.
+    func generatedKey(_ options: RiakOptions) -> ByteBuffer {
+        ByteBuffer(string: options.given.operationID.map(RiakConventions.key(for:)) ?? drawName())
     }
 
     /// What a client says it has seen of the key; an empty context is none, as in Riak. It may be the text that HTTP gave:

@@ -12,7 +12,7 @@ extension RiakProtocol {
     func fetch(_ request: FetchRequest) throws(RiakError) -> Step {
         let (bucketType, type) = try typedBucketType(request.bucket.type)
         let key = try request.bucket.key(request.key)
-        let question = ClientRequest(key: key, operation: .get, options: request.options.resolved(for: bucketType))
+        let question = ClientRequest(key: key, operation: .get, options: try request.options.resolved(for: bucketType))
         return .ask(question) { (reply) throws(RiakError) in
             let object = try Self.object(of: reply, bucketType)
             var value = ByteBuffer(capacity: Step.usualBytes)
@@ -36,22 +36,30 @@ extension RiakProtocol {
                 "Operation on a \(operation.type), and the bucket type \(bucketType.name) has the type "
                     + type.name)
         }
-        let generated = request.key == nil ? ByteBuffer(string: drawName()) : nil
+        let generated = request.key == nil ? generatedKey(request.options) : nil
         let key = try request.bucket.key(request.key ?? generated)
         let context = try context(request.context, of: key)
         let then: @Sendable (ClientReply) throws(RiakError) -> Step = { (reply) throws(RiakError) in
             try Self.updated(reply, request, key, bucketType, type, generated)
         }
-        let (encoded, options) = (operation.encoded, request.options.resolved(for: bucketType))
+        let (encoded, options) = (operation.encoded, try request.options.resolved(for: bucketType))
         let update: @Sendable (VersionVector?) -> Step = { context in
             let update = Operation.update(encoded, context: context, id: nil)
             return .ask(ClientRequest(key: key, operation: update, options: options), then: then)
         }
-        guard context == nil, let removal = BlindRemoval(encoded, type: type.name) else { return update(context) }
-        return .ask(BlindRemoval.read(of: key, before: options)) { (reply) throws(RiakError) in
+        // An update with an id may be a retry, whose first attempt has removed the element.
+        guard context == nil, options.operationID == nil, let removal = BlindRemoval(encoded, type: type.name) else {
+            return update(context)
+        }
+        let decide: @Sendable (ClientReply) throws(RiakError) -> Step = { (reply) throws(RiakError) in
             let object = try Self.object(of: reply, bucketType)
             if let refusal = removal.refusal(by: object) { throw RiakError(refusal.code, refusal.message) }
             return update(object.context)
+        }
+        let read = BlindRemoval.read(of: key, before: options)
+        return .ask(read) { (reply) throws(RiakError) in
+            guard let again = removal.confirmation(of: read, answeredBy: reply) else { return try decide(reply) }
+            return .ask(again, then: decide)
         }
     }
 
@@ -112,7 +120,7 @@ extension RiakProtocol {
             }
             let question = ClientRequest(
                 key: try request.bucket.key(request.key), operation: .get,
-                options: request.options.resolved(for: bucketType))
+                options: try request.options.resolved(for: bucketType))
             return .ask(question) { (reply) throws(RiakError) in
                 try Self.count(code, Self.object(of: reply, bucketType))
             }
@@ -123,7 +131,7 @@ extension RiakProtocol {
         let question = ClientRequest(
             key: try request.bucket.key(request.key),
             operation: .update(operation.encoded, context: nil, id: nil),
-            options: request.options.resolved(for: bucketType))
+            options: try request.options.resolved(for: bucketType))
         return .ask(question) { (reply) throws(RiakError) in
             guard case .stored(_, let object) = reply.result else {
                 throw Self.failure(of: reply, bucketType)

@@ -29,6 +29,7 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
+/// Fields from 100 on are Coterie's own. `ordered` is all, default or off; `operation_id` is text, as HTTP has it.
 /// Quorums: 4294967294 one, …293 quorum, …292 all, …291 the bucket's; else a number.
 nonisolated struct RpbGet: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -161,6 +162,15 @@ nonisolated struct RpbGet: Sendable {
   /// Clears the value of `nodeConfirms`. Subsequent reads from it will return its default value.
   mutating func clearNodeConfirms() {self._nodeConfirms = nil}
 
+  var ordered: Data {
+    get {_ordered ?? Data()}
+    set {_ordered = newValue}
+  }
+  /// Returns true if `ordered` has been explicitly set.
+  var hasOrdered: Bool {self._ordered != nil}
+  /// Clears the value of `ordered`. Subsequent reads from it will return its default value.
+  mutating func clearOrdered() {self._ordered = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -179,6 +189,7 @@ nonisolated struct RpbGet: Sendable {
   fileprivate var _nVal: UInt64? = nil
   fileprivate var _type: Data? = nil
   fileprivate var _nodeConfirms: UInt64? = nil
+  fileprivate var _ordered: Data? = nil
 }
 
 nonisolated struct RpbPut: @unchecked Sendable {
@@ -339,6 +350,24 @@ nonisolated struct RpbPut: @unchecked Sendable {
   /// Clears the value of `nodeConfirms`. Subsequent reads from it will return its default value.
   mutating func clearNodeConfirms() {_uniqueStorage()._nodeConfirms = nil}
 
+  var ordered: Data {
+    get {_storage._ordered ?? Data()}
+    set {_uniqueStorage()._ordered = newValue}
+  }
+  /// Returns true if `ordered` has been explicitly set.
+  var hasOrdered: Bool {_storage._ordered != nil}
+  /// Clears the value of `ordered`. Subsequent reads from it will return its default value.
+  mutating func clearOrdered() {_uniqueStorage()._ordered = nil}
+
+  var operationID: Data {
+    get {_storage._operationID ?? Data()}
+    set {_uniqueStorage()._operationID = newValue}
+  }
+  /// Returns true if `operationID` has been explicitly set.
+  var hasOperationID: Bool {_storage._operationID != nil}
+  /// Clears the value of `operationID`. Subsequent reads from it will return its default value.
+  mutating func clearOperationID() {_uniqueStorage()._operationID = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -468,6 +497,24 @@ nonisolated struct RpbDelete: Sendable {
   /// Clears the value of `type`. Subsequent reads from it will return its default value.
   mutating func clearType() {self._type = nil}
 
+  var ordered: Data {
+    get {_ordered ?? Data()}
+    set {_ordered = newValue}
+  }
+  /// Returns true if `ordered` has been explicitly set.
+  var hasOrdered: Bool {self._ordered != nil}
+  /// Clears the value of `ordered`. Subsequent reads from it will return its default value.
+  mutating func clearOrdered() {self._ordered = nil}
+
+  var operationID: Data {
+    get {_operationID ?? Data()}
+    set {_operationID = newValue}
+  }
+  /// Returns true if `operationID` has been explicitly set.
+  var hasOperationID: Bool {self._operationID != nil}
+  /// Clears the value of `operationID`. Subsequent reads from it will return its default value.
+  mutating func clearOperationID() {self._operationID = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -485,6 +532,8 @@ nonisolated struct RpbDelete: Sendable {
   fileprivate var _sloppyQuorum: Bool? = nil
   fileprivate var _nVal: UInt64? = nil
   fileprivate var _type: Data? = nil
+  fileprivate var _ordered: Data? = nil
+  fileprivate var _operationID: Data? = nil
 }
 
 nonisolated struct RpbContent: Sendable {
@@ -1165,6 +1214,15 @@ nonisolated struct RpbFetch: Sendable {
   /// Clears the value of `nodeConfirms`. Subsequent reads from it will return its default value.
   mutating func clearNodeConfirms() {self._nodeConfirms = nil}
 
+  var ordered: Data {
+    get {_ordered ?? Data()}
+    set {_ordered = newValue}
+  }
+  /// Returns true if `ordered` has been explicitly set.
+  var hasOrdered: Bool {self._ordered != nil}
+  /// Clears the value of `ordered`. Subsequent reads from it will return its default value.
+  mutating func clearOrdered() {self._ordered = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -1181,6 +1239,7 @@ nonisolated struct RpbFetch: Sendable {
   fileprivate var _nVal: UInt64? = nil
   fileprivate var _includeContext: Bool? = nil
   fileprivate var _nodeConfirms: UInt64? = nil
+  fileprivate var _ordered: Data? = nil
 }
 
 nonisolated struct RpbUpdate: @unchecked Sendable {
@@ -1313,6 +1372,24 @@ nonisolated struct RpbUpdate: @unchecked Sendable {
   var hasNodeConfirms: Bool {_storage._nodeConfirms != nil}
   /// Clears the value of `nodeConfirms`. Subsequent reads from it will return its default value.
   mutating func clearNodeConfirms() {_uniqueStorage()._nodeConfirms = nil}
+
+  var ordered: Data {
+    get {_storage._ordered ?? Data()}
+    set {_uniqueStorage()._ordered = newValue}
+  }
+  /// Returns true if `ordered` has been explicitly set.
+  var hasOrdered: Bool {_storage._ordered != nil}
+  /// Clears the value of `ordered`. Subsequent reads from it will return its default value.
+  mutating func clearOrdered() {_uniqueStorage()._ordered = nil}
+
+  var operationID: Data {
+    get {_storage._operationID ?? Data()}
+    set {_uniqueStorage()._operationID = newValue}
+  }
+  /// Returns true if `operationID` has been explicitly set.
+  var hasOperationID: Bool {_storage._operationID != nil}
+  /// Clears the value of `operationID`. Subsequent reads from it will return its default value.
+  mutating func clearOperationID() {_uniqueStorage()._operationID = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1552,7 +1629,7 @@ nonisolated struct RpbFieldChange: Sendable {
 
 nonisolated extension RpbGet: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = "Get"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}r\0\u{1}pr\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{3}if_modified\0\u{1}head\0\u{1}deletedvclock\0\u{1}timeout\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{1}type\0\u{3}node_confirms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}r\0\u{1}pr\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{3}if_modified\0\u{1}head\0\u{1}deletedvclock\0\u{1}timeout\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{1}type\0\u{3}node_confirms\0\u{2}V\u{1}ordered\0")
 
   public var isInitialized: Bool {
     if self._bucket == nil {return false}
@@ -1580,6 +1657,7 @@ nonisolated extension RpbGet: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self._nVal) }()
       case 13: try { try decoder.decodeSingularBytesField(value: &self._type) }()
       case 14: try { try decoder.decodeSingularUInt64Field(value: &self._nodeConfirms) }()
+      case 100: try { try decoder.decodeSingularBytesField(value: &self._ordered) }()
       default: break
       }
     }
@@ -1632,6 +1710,9 @@ nonisolated extension RpbGet: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
     try { if let v = self._nodeConfirms {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 14)
     } }()
+    try { if let v = self._ordered {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 100)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1650,6 +1731,7 @@ nonisolated extension RpbGet: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
     if lhs._nVal != rhs._nVal {return false}
     if lhs._type != rhs._type {return false}
     if lhs._nodeConfirms != rhs._nodeConfirms {return false}
+    if lhs._ordered != rhs._ordered {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1657,7 +1739,7 @@ nonisolated extension RpbGet: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
 
 nonisolated extension RpbPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = "Put"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}vclock\0\u{1}content\0\u{1}w\0\u{1}dw\0\u{3}return_body\0\u{1}pw\0\u{3}if_not_modified\0\u{3}if_none_match\0\u{3}return_head\0\u{1}timeout\0\u{1}asis\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{1}type\0\u{3}node_confirms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}vclock\0\u{1}content\0\u{1}w\0\u{1}dw\0\u{3}return_body\0\u{1}pw\0\u{3}if_not_modified\0\u{3}if_none_match\0\u{3}return_head\0\u{1}timeout\0\u{1}asis\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{1}type\0\u{3}node_confirms\0\u{2}S\u{1}ordered\0\u{3}operation_id\0")
 
   fileprivate class _StorageClass {
     var _bucket: Data? = nil
@@ -1677,6 +1759,8 @@ nonisolated extension RpbPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
     var _nVal: UInt64? = nil
     var _type: Data? = nil
     var _nodeConfirms: UInt64? = nil
+    var _ordered: Data? = nil
+    var _operationID: Data? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1704,6 +1788,8 @@ nonisolated extension RpbPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
       _nVal = source._nVal
       _type = source._type
       _nodeConfirms = source._nodeConfirms
+      _ordered = source._ordered
+      _operationID = source._operationID
     }
   }
 
@@ -1748,6 +1834,8 @@ nonisolated extension RpbPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
         case 15: try { try decoder.decodeSingularUInt64Field(value: &_storage._nVal) }()
         case 16: try { try decoder.decodeSingularBytesField(value: &_storage._type) }()
         case 17: try { try decoder.decodeSingularUInt64Field(value: &_storage._nodeConfirms) }()
+        case 100: try { try decoder.decodeSingularBytesField(value: &_storage._ordered) }()
+        case 101: try { try decoder.decodeSingularBytesField(value: &_storage._operationID) }()
         default: break
         }
       }
@@ -1811,6 +1899,12 @@ nonisolated extension RpbPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
       try { if let v = _storage._nodeConfirms {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 17)
       } }()
+      try { if let v = _storage._ordered {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 100)
+      } }()
+      try { if let v = _storage._operationID {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 101)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1837,6 +1931,8 @@ nonisolated extension RpbPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
         if _storage._nVal != rhs_storage._nVal {return false}
         if _storage._type != rhs_storage._type {return false}
         if _storage._nodeConfirms != rhs_storage._nodeConfirms {return false}
+        if _storage._ordered != rhs_storage._ordered {return false}
+        if _storage._operationID != rhs_storage._operationID {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1848,7 +1944,7 @@ nonisolated extension RpbPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
 
 nonisolated extension RpbDelete: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = "Delete"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}rw\0\u{1}vclock\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{1}timeout\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{1}type\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}rw\0\u{1}vclock\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{1}timeout\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{1}type\0\u{2}W\u{1}ordered\0\u{3}operation_id\0")
 
   public var isInitialized: Bool {
     if self._bucket == nil {return false}
@@ -1875,6 +1971,8 @@ nonisolated extension RpbDelete: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 11: try { try decoder.decodeSingularBoolField(value: &self._sloppyQuorum) }()
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self._nVal) }()
       case 13: try { try decoder.decodeSingularBytesField(value: &self._type) }()
+      case 100: try { try decoder.decodeSingularBytesField(value: &self._ordered) }()
+      case 101: try { try decoder.decodeSingularBytesField(value: &self._operationID) }()
       default: break
       }
     }
@@ -1924,6 +2022,12 @@ nonisolated extension RpbDelete: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try { if let v = self._type {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 13)
     } }()
+    try { if let v = self._ordered {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 100)
+    } }()
+    try { if let v = self._operationID {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 101)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1941,6 +2045,8 @@ nonisolated extension RpbDelete: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs._sloppyQuorum != rhs._sloppyQuorum {return false}
     if lhs._nVal != rhs._nVal {return false}
     if lhs._type != rhs._type {return false}
+    if lhs._ordered != rhs._ordered {return false}
+    if lhs._operationID != rhs._operationID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2467,7 +2573,7 @@ nonisolated extension RpbCounterRead: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension RpbFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = "Fetch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}type\0\u{1}r\0\u{1}pr\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{1}timeout\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{3}include_context\0\u{3}node_confirms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}type\0\u{1}r\0\u{1}pr\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{1}timeout\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{3}include_context\0\u{3}node_confirms\0\u{2}X\u{1}ordered\0")
 
   public var isInitialized: Bool {
     if self._bucket == nil {return false}
@@ -2494,6 +2600,7 @@ nonisolated extension RpbFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 10: try { try decoder.decodeSingularUInt64Field(value: &self._nVal) }()
       case 11: try { try decoder.decodeSingularBoolField(value: &self._includeContext) }()
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self._nodeConfirms) }()
+      case 100: try { try decoder.decodeSingularBytesField(value: &self._ordered) }()
       default: break
       }
     }
@@ -2540,6 +2647,9 @@ nonisolated extension RpbFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try { if let v = self._nodeConfirms {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 12)
     } }()
+    try { if let v = self._ordered {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 100)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2556,6 +2666,7 @@ nonisolated extension RpbFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs._nVal != rhs._nVal {return false}
     if lhs._includeContext != rhs._includeContext {return false}
     if lhs._nodeConfirms != rhs._nodeConfirms {return false}
+    if lhs._ordered != rhs._ordered {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2563,7 +2674,7 @@ nonisolated extension RpbFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension RpbUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = "Update"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}type\0\u{1}context\0\u{1}op\0\u{1}w\0\u{1}dw\0\u{1}pw\0\u{3}return_body\0\u{1}timeout\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{3}include_context\0\u{3}node_confirms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}key\0\u{1}type\0\u{1}context\0\u{1}op\0\u{1}w\0\u{1}dw\0\u{1}pw\0\u{3}return_body\0\u{1}timeout\0\u{3}sloppy_quorum\0\u{3}n_val\0\u{3}include_context\0\u{3}node_confirms\0\u{2}V\u{1}ordered\0\u{3}operation_id\0")
 
   fileprivate class _StorageClass {
     var _bucket: Data? = nil
@@ -2580,6 +2691,8 @@ nonisolated extension RpbUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _nVal: UInt64? = nil
     var _includeContext: Bool? = nil
     var _nodeConfirms: UInt64? = nil
+    var _ordered: Data? = nil
+    var _operationID: Data? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2604,6 +2717,8 @@ nonisolated extension RpbUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _nVal = source._nVal
       _includeContext = source._includeContext
       _nodeConfirms = source._nodeConfirms
+      _ordered = source._ordered
+      _operationID = source._operationID
     }
   }
 
@@ -2646,6 +2761,8 @@ nonisolated extension RpbUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 12: try { try decoder.decodeSingularUInt64Field(value: &_storage._nVal) }()
         case 13: try { try decoder.decodeSingularBoolField(value: &_storage._includeContext) }()
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._nodeConfirms) }()
+        case 100: try { try decoder.decodeSingularBytesField(value: &_storage._ordered) }()
+        case 101: try { try decoder.decodeSingularBytesField(value: &_storage._operationID) }()
         default: break
         }
       }
@@ -2700,6 +2817,12 @@ nonisolated extension RpbUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       try { if let v = _storage._nodeConfirms {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 14)
       } }()
+      try { if let v = _storage._ordered {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 100)
+      } }()
+      try { if let v = _storage._operationID {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 101)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2723,6 +2846,8 @@ nonisolated extension RpbUpdate: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._nVal != rhs_storage._nVal {return false}
         if _storage._includeContext != rhs_storage._includeContext {return false}
         if _storage._nodeConfirms != rhs_storage._nodeConfirms {return false}
+        if _storage._ordered != rhs_storage._ordered {return false}
+        if _storage._operationID != rhs_storage._operationID {return false}
         return true
       }
       if !storagesAreEqual {return false}
