@@ -23,7 +23,8 @@ extension Bucket {
     ///     String(buffer: cart?.value ?? ByteBuffer()) + "\nmilk"
     /// }
     /// ```
-    /// Two updates at once are both kept, as siblings: the resolver of the next one brings them together.
+    /// Two updates at once are both kept, as siblings: the resolver of the next one brings them together. So this form
+    /// needs no majority, and loses nothing only if the resolver keeps what each sibling did. Otherwise leave the resolver out.
     ///
     /// What is certainly not applied is read and written anew, up to `attempts` times, with a growing pause between. A
     /// write whose outcome is unknown ends the update with that error: if it was applied after all, a second one would
@@ -34,23 +35,14 @@ extension Bucket {
     ///   - attempts: how often the key is read and written at most, at least 1.
     ///   - change: from the present value, nil where there is none, to the new one; nil deletes the key. It may be
     ///     called several times and should change nothing else.
+    /// - Throws: what `change` throws, or `CoterieError`.
     @discardableResult
     public func update(
         _ key: some ByteConvertible, resolving resolver: some Resolver, attempts: Int = 5, isIdempotent: Bool = false,
         options: RequestOptions = RequestOptions(), _ change: (Content?) async throws -> Content?
-    ) async throws(CoterieError) -> Updated {
-        precondition(attempts >= 1, "an update needs at least one attempt, not \(attempts)")
-        let object = try objectKey(key)
-        var attempt = 1
-        while true {
-            do {
-                return try await updateOnce(object, resolver, options, attempt, change)
-            } catch {
-                guard attempt < attempts, error.mayTryAgain(isIdempotent: isIdempotent) else { throw error }
-                try await Self.pause(afterAttempt: attempt)
-                attempt += 1
-            }
-        }
+    ) async throws -> Updated {
+        try await ReadModifyWrite(self, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options)
+            .run { try await change(Self.resolve($0, with: resolver)) }.get()
     }
 
     /// `update` for a change that makes text or bytes.
@@ -58,42 +50,30 @@ extension Bucket {
     public func update<Value: ByteConvertible>(
         _ key: some ByteConvertible, resolving resolver: some Resolver, attempts: Int = 5, isIdempotent: Bool = false,
         options: RequestOptions = RequestOptions(), _ change: (Content?) async throws -> Value
-    ) async throws(CoterieError) -> Updated {
-        try await update(
-            key, resolving: resolver, attempts: attempts, isIdempotent: isIdempotent, options: options
-        ) { current -> Content? in
-            Content(try await change(current).storedBytes, contentType: Value.contentType)
-        }
+    ) async throws -> Updated {
+        try await ReadModifyWrite(self, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options)
+            .run { try await change(Self.resolve($0, with: resolver)).content }.get()
     }
 
-    private func updateOnce(
-        _ key: ObjectKey, _ resolver: some Resolver, _ options: RequestOptions, _ attempt: Int,
-        _ change: (Content?) async throws -> Content?
+    /// `update` for a change that cannot fail, so that every error is a `CoterieError`.
+    @discardableResult
+    public func update(
+        _ key: some ByteConvertible, resolving resolver: some Resolver, attempts: Int = 5, isIdempotent: Bool = false,
+        options: RequestOptions = RequestOptions(), _ change: (Content?) async -> Content?
     ) async throws(CoterieError) -> Updated {
-        let fetched = try await fetch(key, options.forReading)
-        let current = try Self.resolve(fetched, with: resolver)
-        let next: Content?
-        do {
-            next = try await change(current)
-        } catch let error as CoterieError {
-            throw error
-        } catch {
-            throw CoterieError(.resolverFailed, "the update of \(key) threw: \(error)")
-        }
-        let vector = fetched.context.vector
-        let operation: CoterieWire.Operation
-        if let next {
-            operation = .put(next, context: vector, condition: nil)
-        } else {
-            guard !fetched.isEmpty else {
-                return Updated(
-                    value: nil, isWritten: false, context: fetched.context, attempts: attempt, receipt: fetched.receipt)
-            }
-            operation = .delete(context: vector, condition: nil)
-        }
-        let stored = try await store(key, operation, options)
-        return Updated(
-            value: next, isWritten: true, context: stored.context, attempts: attempt, receipt: stored.receipt)
+        try await ReadModifyWrite(self, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options)
+            .run { fetched throws(CoterieError) in try await change(Self.resolve(fetched, with: resolver)) }.get()
+    }
+
+    /// `update` for a change that makes text or bytes, and cannot fail.
+    @discardableResult
+    public func update<Value: ByteConvertible>(
+        _ key: some ByteConvertible, resolving resolver: some Resolver, attempts: Int = 5, isIdempotent: Bool = false,
+        options: RequestOptions = RequestOptions(), _ change: (Content?) async -> Value
+    ) async throws(CoterieError) -> Updated {
+        try await ReadModifyWrite(self, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options)
+            .run { fetched throws(CoterieError) in try await change(Self.resolve(fetched, with: resolver)).content }
+            .get()
     }
 
     private static func resolve(_ fetched: Fetched, with resolver: some Resolver) throws(CoterieError) -> Content? {
@@ -104,39 +84,6 @@ extension Bucket {
             throw CoterieError(
                 .resolverFailed, "the resolver threw on \(fetched.values.count) siblings: \(error)",
                 receipt: fetched.receipt)
-        }
-    }
-
-    /// 10 ms, doubled with each attempt up to a second, between half and whole.
-    private static func pause(afterAttempt attempt: Int) async throws(CoterieError) {
-        let whole = min(10 << min(attempt - 1, 10), 1_000)
-        do {
-            try await Task.sleep(for: .milliseconds(Int.random(in: whole / 2 ... whole)))
-        } catch {
-            throw CoterieError(.cancelled, "the task was cancelled between two attempts of an update")
-        }
-    }
-}
-
-extension RequestOptions {
-    /// The same for the read of an update: a write's own wishes left out.
-    fileprivate var forReading: RequestOptions {
-        var options = self
-        options.returnBody = false
-        options.head = false
-        return options
-    }
-}
-
-extension CoterieError {
-    /// Whether an update may be begun again after this.
-    fileprivate func mayTryAgain(isIdempotent: Bool) -> Bool {
-        guard outcome == .notApplied || isIdempotent else { return false }
-        switch code {
-        case .timeout, .overloaded, .insufficientReplicas, .notInSync, .ownerLost, .shuttingDown, .tooManySiblings,
-            Code(.wrongEpoch), Code(.notOwner):
-            return true
-        default: return false
         }
     }
 }

@@ -16,7 +16,7 @@ import NIOCore
 /// try await carts.put("alice", "milk", context: cart.context)
 /// ```
 ///
-/// Every method throws `CoterieError`. A cancelled task gets one too, with the code `cancelled`: its `outcome` tells
+/// Every request throws `CoterieError`. A cancelled task gets one too, with the code `cancelled`: its `outcome` tells
 /// whether a write may have been applied.
 public struct Bucket: Sendable {
     let client: CoterieClient
@@ -51,20 +51,24 @@ public struct Bucket: Sendable {
 
     /// Stores a value in place of those that `context` has seen. Without a context it replaces nothing: a value that is
     /// there stays beside it, as a sibling.
+    ///
+    /// - Parameters:
+    ///   - condition: makes the write an ordered command: of clients that race, one wins, and the others get
+    ///     `precondition_failed`. It needs a majority of the key's owners.
+    ///   - id: the same for every retry of this write, which then counts once. It makes the write an ordered command too.
     @discardableResult
     public func put<Value: ByteConvertible>(
         _ key: some ByteConvertible, _ value: Value, context: KeyContext? = nil, condition: Condition? = nil,
-        options: RequestOptions = RequestOptions()
+        id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> Stored {
-        let content = Content(value.storedBytes, contentType: Value.contentType)
-        return try await put(key, content, context: context, condition: condition, options: options)
+        try await put(key, value.content, context: context, condition: condition, id: id, options: options)
     }
 
     /// Stores a value with its metadata.
     @discardableResult
     public func put(
         _ key: some ByteConvertible, _ content: Content, context: KeyContext? = nil, condition: Condition? = nil,
-        options: RequestOptions = RequestOptions()
+        id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> Stored {
         let object = try objectKey(key)
         let limits = client.configuration.limits
@@ -75,20 +79,20 @@ public struct Bucket: Sendable {
         }
         let vector = try context?.vector(for: object)
         let condition = try condition?.checked(for: object)
-        return try await store(object, .put(content, context: vector, condition: condition), options)
+        return try await store(object, .put(content, context: vector, condition: condition), id: id, options)
     }
 
     /// Deletes the values that `context` has seen; without a context, those that a quorum read finds. Deleting what is
     /// not there is no error.
     @discardableResult
     public func delete(
-        _ key: some ByteConvertible, context: KeyContext? = nil, condition: Condition? = nil,
+        _ key: some ByteConvertible, context: KeyContext? = nil, condition: Condition? = nil, id: OperationID? = nil,
         options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> Stored {
         let object = try objectKey(key)
         let vector = try context?.vector(for: object)
         let condition = try condition?.checked(for: object)
-        return try await store(object, .delete(context: vector, condition: condition), options)
+        return try await store(object, .delete(context: vector, condition: condition), id: id, options)
     }
 
     /// Takes back the printable form of a context of this key, and refuses that of another.
@@ -114,6 +118,7 @@ public struct Bucket: Sendable {
         _ key: ObjectKey, _ options: RequestOptions
     ) async throws(CoterieError) -> (object: CausalObject, receipt: Receipt) {
         var options = options
+        options.operationID = nil
         if let session { options.floor = session.floor(of: key, with: options.floor) }
         let reply = try await client.perform(ClientRequest(key: key, operation: .get, options: options))
         guard case .object(let object) = reply.result else { throw Self.unexpected(reply) }
@@ -123,17 +128,13 @@ public struct Bucket: Sendable {
 
     /// A write or an update of whatever type.
     func storeObject(
-        _ key: ObjectKey, _ operation: CoterieWire.Operation, _ options: RequestOptions
-    ) async throws(CoterieError) -> (context: VersionVector, object: CausalObject?, receipt: Receipt) {
-        let reply = try await client.perform(ClientRequest(key: key, operation: operation, options: options))
-        switch reply.result {
-        case .stored(let context, let object):
-            session?.saw(key, reply.receipt.floor(context))
-            return (context, object, reply.receipt)
-        // What is not there is deleted already.
-        case .object(let object) where object.siblings.isEmpty: return (object.context, nil, reply.receipt)
-        default: throw Self.unexpected(reply)
-        }
+        _ key: ObjectKey, _ operation: CoterieWire.Operation, traits: OperationTraits? = nil, id: OperationID?,
+        _ options: RequestOptions
+    ) async throws(CoterieError) -> NamedWrite.Done {
+        let write = NamedWrite(client: client, key: key, operation: operation, traits: traits, options: options)
+        let done = try await write.perform(id: id)
+        session?.saw(key, done.receipt.floor(done.context))
+        return done
     }
 
     /// What is stored in a bucket type with operations is no content; how it is read is said instead.
@@ -146,13 +147,13 @@ public struct Bucket: Sendable {
     }
 
     func store(
-        _ key: ObjectKey, _ operation: CoterieWire.Operation, _ options: RequestOptions
+        _ key: ObjectKey, _ operation: CoterieWire.Operation, id: OperationID?, _ options: RequestOptions
     ) async throws(CoterieError) -> Stored {
-        let (context, object, receipt) = try await storeObject(key, operation, options)
-        let contents = try object?.contents(of: key)
+        let done = try await storeObject(key, operation, id: id, options)
+        let contents = try done.object?.contents(of: key)
         return Stored(
-            context: KeyContext(key: key, vector: context), values: contents?.values, vtags: contents?.vtags,
-            receipt: receipt)
+            context: KeyContext(key: key, vector: done.context), values: contents?.values, vtags: contents?.vtags,
+            receipt: done.receipt)
     }
 
     static func unexpected(_ reply: ClientReply) -> CoterieError {

@@ -1,5 +1,6 @@
 // Keys and values are bytes; most programs have text.
 
+import CoterieTypes
 import NIOCore
 
 /// What may stand as a key or as a value.
@@ -9,6 +10,11 @@ public protocol ByteConvertible: Sendable {
 
     /// What a value of this kind is stored as, unless told otherwise.
     static var contentType: String { get }
+}
+
+extension ByteConvertible {
+    /// As a value without metadata.
+    var content: Content { Content(storedBytes, contentType: Self.contentType) }
 }
 
 extension String: ByteConvertible {

@@ -30,7 +30,7 @@ import Tracing
 /// (`ClientSettings.reachPatience`) for a node to come back.
 ///
 /// Every request ends in one of three ways: it returns; it throws an error whose outcome is `notApplied`; or it throws
-/// one whose outcome is `unknown`, which no retry inside of the client ever turns into something else.
+/// one whose outcome is `unknown`. The client repeats a write at another node only if it has an operation id.
 public final class CoterieClient: Sendable {
     /// What a client is made with.
     public struct Configuration: Sendable {
@@ -148,8 +148,8 @@ public final class CoterieClient: Sendable {
     /// The newest layout that the client has learnt: members, bucket types, owners. Nil until a node has told.
     public var layout: Layout? { mailbox.layout }
 
-    /// A name for an operation on a replicated type. Given to an update, it makes that update count once, however often and
-    /// through whichever node it is tried: after an outcome that is `unknown`, make the update again with the same id. Names
+    /// A name for a write. It makes that write count once, however often and through whichever node it is tried: after an
+    /// outcome that is `unknown`, make the write again with the same id. Names
     /// are recognised for a while, of some rounds of the cluster; one that is older is refused with `operation_too_old`.
     public func newOperationID() -> OperationID {
         operationNames.next(in: mailbox.round)

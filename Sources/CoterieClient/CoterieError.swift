@@ -29,7 +29,7 @@ public struct CoterieError: Error, Hashable, Sendable, CustomStringConvertible {
         public static let badOperation = Code(.badOperation)
         public static let wrongType = Code(.wrongType)
         public static let operationRefused = Code(.operationRefused)
-        /// An update's id is older than ids are recognised.
+        /// A write's id is older than ids are recognised.
         public static let operationTooOld = Code(.operationTooOld)
         // The cluster cannot now.
         public static let insufficientReplicas = Code(.insufficientReplicas)
@@ -52,7 +52,9 @@ public struct CoterieError: Error, Hashable, Sendable, CustomStringConvertible {
         public static let contextOfAnotherKey = Code(rawValue: "context_of_another_key")
         /// A text is not a context.
         public static let malformedContext = Code(rawValue: "malformed_context")
-        /// The resolver threw, or the function of an update did.
+        /// One value was asked for, and the key has several.
+        public static let hasSiblings = Code(rawValue: "has_siblings")
+        /// The resolver threw.
         public static let resolverFailed = Code(rawValue: "resolver_failed")
         /// What is stored there is not a content that this client can read.
         public static let unreadableContent = Code(rawValue: "unreadable_content")

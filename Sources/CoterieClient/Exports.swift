@@ -9,6 +9,7 @@
 @_exported import struct CoterieRing.Endpoint
 @_exported import struct CoterieRing.Layout
 @_exported import struct CoterieRing.Member
+@_exported import enum CoterieRing.OrderedMode
 @_exported import enum CoterieRing.Quorum
 @_exported import CoterieTypes
 @_exported import struct CoterieWire.AskedQuorum

@@ -22,8 +22,17 @@ public struct Fetched: Hashable, Sendable {
     /// Whether there is no value: never written, or deleted.
     public var isEmpty: Bool { values.isEmpty }
 
-    /// The value where there is exactly one.
-    public var only: Content? { values.count == 1 ? values[0] : nil }
+    /// The one value; nil where there is none. Throws `has_siblings` where there are several.
+    public var only: Content? { get throws(CoterieError) { try values.only(of: context.key, receipt) } }
+}
+
+extension Array {
+    /// The one value of a key, if it has any.
+    func only(of key: ObjectKey, _ receipt: Receipt) throws(CoterieError) -> Element? {
+        guard count > 1 else { return first }
+        throw CoterieError(
+            .hasSiblings, "\(key) has \(count) siblings: look at all values, or give a resolver", receipt: receipt)
+    }
 }
 
 /// What a write left.

@@ -38,8 +38,8 @@ public struct KeyContext: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension Condition {
-    /// The key is exactly as it was when this context was read. Checked by a quorum read just before the write; not
-    /// atomic against writes at the same time, which become siblings.
+    /// The key has a value, and is exactly as it was when this context was read. Of several writes with one context and this
+    /// condition, one succeeds.
     public static func unchanged(since context: KeyContext) -> Condition {
         .unmodified(context.vector, of: context.key)
     }

@@ -21,10 +21,11 @@ extension RequestOptions {
     ///   - notfoundOK: whether a not-found counts towards r; `basicQuorum`: whether a majority of them ends a read.
     ///   - returnBody: a write answers with the values as they are afterwards.
     ///   - head: a read leaves the values' bytes out.
+    ///   - ordered: `.all` makes the request an ordered command, and `.off` keeps it from being one.
     public init(
         r: Quorum? = nil, w: Quorum? = nil, pr: Quorum? = nil, pw: Quorum? = nil, dw: Quorum? = nil,
         nodeConfirms: Int? = nil, timeout: Duration? = nil, sloppy: Bool? = nil, notfoundOK: Bool? = nil,
-        basicQuorum: Bool? = nil, returnBody: Bool = false, head: Bool = false
+        basicQuorum: Bool? = nil, returnBody: Bool = false, head: Bool = false, ordered: OrderedMode? = nil
     ) {
         self.init()
         self.r = r
@@ -39,6 +40,7 @@ extension RequestOptions {
         self.basicQuorum = basicQuorum
         self.returnBody = returnBody
         self.head = head
+        self.ordered = ordered
     }
 }
 

@@ -67,9 +67,11 @@ extension ClientMachine {
             move(call.sequence, to: .sent(first.link == id ? second : first))
             return true
         }
-        guard failure.code.mayPassElsewhere, now < call.nodeDeadline, call.sends < settings.maxAttempts else {
-            return false
-        }
+        // Only a repeat can tell what became of a named write, so any node is asked, at worst the same one.
+        let needsAnswer = !isSure && call.request.options.operationID != nil
+        guard failure.code.mayPassElsewhere || needsAnswer && failure.code == .timeout, now < call.nodeDeadline,
+            call.sends < settings.maxAttempts
+        else { return false }
         if failure.code == .wrongEpoch, settings.routing == .owners, receipt.epoch > layout?.epoch ?? Epoch(0) {
             _ = calls.update(call.sequence) { call in
                 call.refusals += 1
@@ -78,9 +80,8 @@ extension ClientMachine {
             move(call.sequence, to: .awaitingLayout(receipt.epoch))
             return true
         }
-        guard nodes.indices.contains(where: { $0 != id.node && nodes[$0].isUp && !nodes[$0].isRetired }),
-            budget.spend()
-        else { return false }
+        let hasOther = nodes.indices.contains { $0 != id.node && nodes[$0].isUp && !nodes[$0].isRetired }
+        guard hasOther || needsAnswer, budget.spend() else { return false }
         _ = calls.update(call.sequence) { call in
             call.refusals += 1
             call.inDoubt = call.inDoubt || !isSure

@@ -30,9 +30,9 @@ extension TypedKey where T == ReplicatedCounter {
     /// Takes away all that was seen: additions that `seen` does not cover stay. Without `seen` the counter is read first.
     @discardableResult
     public func reset(
-        seen: KeyContext? = nil, options: RequestOptions = RequestOptions()
+        seen: KeyContext? = nil, id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> TypedUpdate<Int64> {
-        try await update(.reset, seen: try await self.seen(seen, options), options: options)
+        try await update(.reset, seen: try await self.seen(seen, options), id: id, options: options)
     }
 }
 
@@ -40,19 +40,20 @@ extension TypedKey where T == ReplicatedSet {
     /// Adds elements, all in one event.
     @discardableResult
     public func add<Element: ByteConvertible>(
-        _ elements: Element..., options: RequestOptions = RequestOptions()
+        _ elements: Element..., id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> TypedUpdate<[ByteBuffer]> {
-        try await update(SetOperation(adds: elements.map(\.storedBytes)), options: options)
+        try await update(SetOperation(adds: elements.map(\.storedBytes)), id: id, options: options)
     }
 
     /// Removes elements, all in one event: those additions that `seen` covers. One that is made meanwhile survives. Without
     /// `seen` the set is read first.
     @discardableResult
     public func remove<Element: ByteConvertible>(
-        _ elements: Element..., seen: KeyContext? = nil, options: RequestOptions = RequestOptions()
+        _ elements: Element..., seen: KeyContext? = nil, id: OperationID? = nil,
+        options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> TypedUpdate<[ByteBuffer]> {
         let operation = SetOperation(removes: elements.map(\.storedBytes))
-        return try await update(operation, seen: try await self.seen(seen, options), options: options)
+        return try await update(operation, seen: try await self.seen(seen, options), id: id, options: options)
     }
 
     /// The elements, ascending by their bytes.
@@ -67,9 +68,9 @@ extension TypedKey where T == GrowOnlySet {
     /// Adds elements, all in one event.
     @discardableResult
     public func add<Element: ByteConvertible>(
-        _ elements: Element..., options: RequestOptions = RequestOptions()
+        _ elements: Element..., id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> TypedUpdate<[ByteBuffer]> {
-        try await update(ElementList(elements.map(\.storedBytes)), options: options)
+        try await update(ElementList(elements.map(\.storedBytes)), id: id, options: options)
     }
 
     /// The elements, ascending by their bytes.
@@ -80,9 +81,9 @@ extension TypedKey where T == DistinctCount {
     /// Counts elements; one that was counted before changes nothing.
     @discardableResult
     public func add<Element: ByteConvertible>(
-        _ elements: Element..., options: RequestOptions = RequestOptions()
+        _ elements: Element..., id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> TypedUpdate<UInt64> {
-        try await update(ElementList(elements.map(\.storedBytes)), options: options)
+        try await update(ElementList(elements.map(\.storedBytes)), id: id, options: options)
     }
 }
 
@@ -90,15 +91,15 @@ extension TypedKey where T == ReplicatedFlag {
     /// Turns it on. That wins over a concurrent `disable`.
     @discardableResult
     public func enable(
-        options: RequestOptions = RequestOptions()
-    ) async throws(CoterieError) -> TypedUpdate<Bool> { try await update(true, options: options) }
+        id: OperationID? = nil, options: RequestOptions = RequestOptions()
+    ) async throws(CoterieError) -> TypedUpdate<Bool> { try await update(true, id: id, options: options) }
 
     /// Turns it off, as far as it was seen to be on. Without `seen` the flag is read first.
     @discardableResult
     public func disable(
-        seen: KeyContext? = nil, options: RequestOptions = RequestOptions()
+        seen: KeyContext? = nil, id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> TypedUpdate<Bool> {
-        try await update(false, seen: try await self.seen(seen, options), options: options)
+        try await update(false, seen: try await self.seen(seen, options), id: id, options: options)
     }
 }
 
@@ -106,9 +107,9 @@ extension TypedKey where T == ReplicatedRegister {
     /// Assigns bytes or text; of concurrent assignments the later one by hybrid time is shown.
     @discardableResult
     public func assign(
-        _ value: some ByteConvertible, options: RequestOptions = RequestOptions()
+        _ value: some ByteConvertible, id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> TypedUpdate<ByteBuffer?> {
-        try await update(value.storedBytes, options: options)
+        try await update(value.storedBytes, id: id, options: options)
     }
 }
 
@@ -116,16 +117,16 @@ extension TypedKey where T == ReplicatedMaximum {
     /// Offers a number: the greatest of all is kept.
     @discardableResult
     public func offer(
-        _ number: Int64, options: RequestOptions = RequestOptions()
-    ) async throws(CoterieError) -> TypedUpdate<Int64?> { try await update(number, options: options) }
+        _ number: Int64, id: OperationID? = nil, options: RequestOptions = RequestOptions()
+    ) async throws(CoterieError) -> TypedUpdate<Int64?> { try await update(number, id: id, options: options) }
 }
 
 extension TypedKey where T == ReplicatedMinimum {
     /// Offers a number: the least of all is kept.
     @discardableResult
     public func offer(
-        _ number: Int64, options: RequestOptions = RequestOptions()
-    ) async throws(CoterieError) -> TypedUpdate<Int64?> { try await update(number, options: options) }
+        _ number: Int64, id: OperationID? = nil, options: RequestOptions = RequestOptions()
+    ) async throws(CoterieError) -> TypedUpdate<Int64?> { try await update(number, id: id, options: options) }
 }
 
 extension TypedKey where T == ReplicatedMap {
@@ -146,9 +147,10 @@ extension TypedKey where T == ReplicatedMap {
     /// first.
     @discardableResult
     public func remove<F: ReplicatedType>(
-        _ field: String, _ type: F.Type, seen: KeyContext? = nil, options: RequestOptions = RequestOptions()
+        _ field: String, _ type: F.Type, seen: KeyContext? = nil, id: OperationID? = nil,
+        options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> TypedUpdate<MapValue> {
-        try await update(.remove(field, type), seen: try await self.seen(seen, options), options: options)
+        try await update(.remove(field, type), seen: try await self.seen(seen, options), id: id, options: options)
     }
 
     /// The value of one field; nil where the map has no such field.

@@ -16,9 +16,9 @@ import NIOCore
 ///
 /// The bucket type decides what a key is; this view must be of that type, else requests throw `wrong_type`.
 ///
-/// An update that may be repeated (additions to counters, offers, elements of sets that only grow) carries an operation id.
-/// What is retried inside of the client is recognised and counts once; and such an update that threw with the outcome
-/// `unknown` can be made again with the same id (``CoterieClient/newOperationID()``).
+/// An update with an operation id (``CoterieClient/newOperationID()``) counts once, however often the client or its caller
+/// tries it. An addition to a counter always has one. Any other update that is given one is an ordered command, and needs a
+/// majority of the key's owners.
 public struct TypedKey<T: ReplicatedType>: Sendable {
     let bucket: Bucket
     let key: ByteBuffer
@@ -52,8 +52,7 @@ public struct TypedKey<T: ReplicatedType>: Sendable {
     /// - Parameters:
     ///   - seen: what a removing operation acts on: all that this context has seen, and nothing else. Without one it acts on
     ///     what the owner holds that takes the update.
-    ///   - id: a name of this operation, the same whenever it is tried again; nil: a new one. Of no use to operations that
-    ///     may not be repeated (`ReplicatedType.mayRepeat`): removals, assignments.
+    ///   - id: a name of this operation, the same whenever it is tried again.
     @discardableResult
     public func update(
         _ operation: T.Operation, seen: KeyContext? = nil, id: OperationID? = nil,
@@ -69,39 +68,25 @@ public struct TypedKey<T: ReplicatedType>: Sendable {
         let vector = try seen?.vector(for: object)
         try await bucket.learnLayout(through: object)
         try checkType(nil)
-        // With a name the client would try it again through another owner; where the type does not recognise it there, it
-        // would be done twice.
-        var name = T.mayRepeat(operation) ? id ?? bucket.client.newOperationID() : nil
-        let stored: (context: VersionVector, object: CausalObject?, receipt: Receipt)
-        do throws(CoterieError) {
-            stored = try await bucket.storeObject(object, .update(bytes, context: vector, id: name), options)
-        } catch {
-            guard error.outcome == .notApplied, id == nil else { throw error }
-            if error.code == .operationTooOld {
-                // The client has heard of no round for long. Nothing was applied, and it has heard now.
-                name = bucket.client.newOperationID()
-            } else if error.code == .operationRefused, error.message.contains(ReplicatedCounter.noRoomForID) {
-                // Without an id it is never tried at a second owner, so it still counts at most once.
-                name = nil
-            } else {
-                throw error
-            }
-            stored = try await bucket.storeObject(object, .update(bytes, context: vector, id: name), options)
-        }
+        let stored = try await bucket.storeObject(
+            object, .update(bytes, context: vector, id: nil), traits: T.traits(of: operation), id: id, options)
         return TypedUpdate(
             value: try stored.object.map { (found) throws(CoterieError) in try value(of: found, object) },
-            floor: KeyContext(key: object, vector: stored.receipt.floor(stored.context)), id: name,
+            floor: KeyContext(key: object, vector: stored.receipt.floor(stored.context)), id: stored.id,
             receipt: stored.receipt)
     }
 
     /// Deletes the key: what `seen` covers, or without it what a quorum read finds. What was updated meanwhile stays.
+    /// With a `condition`, such as `.unchanged(since:)`, it is an ordered command.
     @discardableResult
     public func delete(
-        seen: KeyContext? = nil, options: RequestOptions = RequestOptions()
+        seen: KeyContext? = nil, condition: Condition? = nil, id: OperationID? = nil,
+        options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> KeyContext {
         let object = try bucket.objectKey(key)
         let stored = try await bucket.storeObject(
-            object, .delete(context: try seen?.vector(for: object), condition: nil), options)
+            object, .delete(context: try seen?.vector(for: object), condition: try condition?.checked(for: object)),
+            id: id, options)
         return KeyContext(key: object, vector: stored.context)
     }
 
@@ -148,7 +133,7 @@ public struct TypedUpdate<Value: Hashable & Sendable>: Hashable, Sendable {
     /// What a read must have seen to show this update: for `TypedKey.read(atLeast:)`. It may cover what its client has not
     /// seen, so it says nothing to a removing operation.
     public let floor: KeyContext
-    /// The name under which it may be made again; nil of an update that may not, and where a counter had no room for it.
+    /// The name under which it may be made again; nil of an update that had none, and where a counter had no room for it.
     public let id: OperationID?
     public let receipt: Receipt
 }

@@ -41,40 +41,70 @@ public struct ValueBucket<Value: Sendable>: Sendable {
     @discardableResult
     public func put(
         _ key: some ByteConvertible, _ value: Value, context: KeyContext? = nil, condition: Condition? = nil,
-        options: RequestOptions = RequestOptions()
+        id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> Stored {
-        try await bucket.put(key, try encode(value), context: context, condition: condition, options: options)
+        try await bucket.put(key, try encode(value), context: context, condition: condition, id: id, options: options)
     }
 
-    /// Reads, merges siblings, changes and writes back, as `Bucket.update`.
+    /// Reads, changes and writes back so that no concurrent update is lost, as `Bucket.update` without a resolver.
+    ///
+    /// - Parameter change: from the present value, nil where there is none, to the new one; nil deletes the key.
+    /// - Throws: what `change` throws, or `CoterieError`.
+    @discardableResult
+    public func update(
+        _ key: some ByteConvertible, attempts: Int = 5, conflicts: Int = 100,
+        options: RequestOptions = RequestOptions(), _ change: (Value?) async throws -> Value?
+    ) async throws -> Updated {
+        try await bucket.update(key, attempts: attempts, conflicts: conflicts, options: options) {
+            content -> Content? in
+            try await change(content.map(decode)).map(encode)
+        }
+    }
+
+    /// Reads, merges siblings, changes and writes back, as `Bucket.update` with a resolver. It needs no majority.
     ///
     /// - Parameters:
     ///   - merge: one value of two concurrent ones; the same whichever comes first, and however three are taken together.
+    ///     What it does not keep of either is lost.
     ///   - change: from the present value, nil where there is none, to the new one; nil deletes the key.
+    /// - Throws: what `merge` or `change` throws, or `CoterieError`.
     @discardableResult
     public func update(
-        _ key: some ByteConvertible, merging merge: @escaping @Sendable (Value, Value) throws -> Value,
-        attempts: Int = 5, isIdempotent: Bool = false, options: RequestOptions = RequestOptions(),
+        _ key: some ByteConvertible, merging merge: (Value, Value) throws -> Value, attempts: Int = 5,
+        isIdempotent: Bool = false, options: RequestOptions = RequestOptions(),
         _ change: (Value?) async throws -> Value?
+    ) async throws -> Updated {
+        try await ReadModifyWrite(
+            bucket, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options
+        )
+        .run { try await change(Self.merged($0.values.map(decode), by: merge)).map(encode) }.get()
+    }
+
+    /// The same where neither function can fail, so that every error is a `CoterieError`.
+    @discardableResult
+    public func update(
+        _ key: some ByteConvertible, merging merge: (Value, Value) -> Value, attempts: Int = 5,
+        isIdempotent: Bool = false, options: RequestOptions = RequestOptions(), _ change: (Value?) async -> Value?
     ) async throws(CoterieError) -> Updated {
-        let resolver = ClosureResolver { siblings in
-            let values = try siblings.map { try self.decode($0) }
-            guard let first = values.first else { throw ResolverError.noSiblings }
-            return try self.encode(try values.dropFirst().reduce(first, merge))
-        }
-        return try await bucket.update(
-            key, resolving: resolver, attempts: attempts, isIdempotent: isIdempotent, options: options
-        ) { content -> Content? in
-            try await change(try content.map { try self.decode($0) }).map { try self.encode($0) }
-        }
+        try await ReadModifyWrite(
+            bucket, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options
+        )
+        .run { fetched throws(CoterieError) in
+            try await change(Self.merged(fetched.values.map(decode), by: merge)).map(encode)
+        }.get()
     }
 
     /// Deletes the values that `context` has seen; without a context, those that a quorum read finds.
     @discardableResult
     public func delete(
-        _ key: some ByteConvertible, context: KeyContext? = nil, options: RequestOptions = RequestOptions()
+        _ key: some ByteConvertible, context: KeyContext? = nil, condition: Condition? = nil, id: OperationID? = nil,
+        options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> Stored {
-        try await bucket.delete(key, context: context, options: options)
+        try await bucket.delete(key, context: context, condition: condition, id: id, options: options)
+    }
+
+    private static func merged(_ values: [Value], by merge: (Value, Value) throws -> Value) rethrows -> Value? {
+        try values.first.map { try values.dropFirst().reduce($0, merge) }
     }
 
     private func encode(_ value: Value) throws(CoterieError) -> Content {
@@ -107,8 +137,8 @@ public struct FetchedValues<Value: Sendable>: Sendable {
     public let receipt: Receipt
 
     public var isEmpty: Bool { values.isEmpty }
-    /// The value where there is exactly one.
-    public var only: Value? { values.count == 1 ? values[0] : nil }
+    /// The one value; nil where there is none. Throws `has_siblings` where there are several.
+    public var only: Value? { get throws(CoterieError) { try values.only(of: context.key, receipt) } }
 }
 
 extension Bucket {

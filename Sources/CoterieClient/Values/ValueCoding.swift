@@ -27,16 +27,16 @@ public struct ValueCoding<Value: Sendable>: Sendable {
 }
 
 extension ValueCoding where Value: Codable {
-    /// JSON, its keys sorted; dates as ISO 8601.
+    /// JSON, its keys sorted; dates as ISO 8601, with the digits that they need to come back equal.
     public static var json: ValueCoding {
         ValueCoding(contentType: "application/json") { value in
             let encoder = JSONEncoder()
             encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-            encoder.dateEncodingStrategy = .iso8601
+            encoder.dateEncodingStrategy = .custom(ExactDate.encode)
             return ByteBuffer(bytes: try encoder.encode(value))
         } decode: { bytes in
             let decoder = JSONDecoder()
-            decoder.dateDecodingStrategy = .iso8601
+            decoder.dateDecodingStrategy = .custom(ExactDate.decode)
             return try decoder.decode(Value.self, from: Data(bytes.readableBytesView))
         }
     }

@@ -4,6 +4,7 @@ import ArgumentParser
 import CoterieClient
 import CoterieCommandSupport
 import CoterieServer
+import CoterieWire
 
 struct DeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -30,6 +31,12 @@ struct DeleteCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "Show the values that are there afterwards.")
     var returnBody = false
 
+    @OptionGroup var operation: OperationFlag
+
+    @Option(
+        name: .long, help: ArgumentHelp("Delete only if the key still has exactly this context.", valueName: "context"))
+    var ifUnmodified: String?
+
     func run() async throws {
         try await DataSession.run(cluster, flags, isWrite: true) { try await perform($0) }
     }
@@ -39,7 +46,9 @@ struct DeleteCommand: AsyncParsableCommand {
         var options = flags.options
         options.returnBody = returnBody
         let stored = try await handle.delete(
-            key, context: try context.map { try handle.context($0, for: key) }, options: options)
+            key, context: try context.map { try handle.context($0, for: key) },
+            condition: try ifUnmodified.map { .unchanged(since: try handle.context($0, for: key)) },
+            id: try operation.id, options: options)
         try WriteOutput(
             name: KeyName(type: flags.type, bucket: bucket, key: key), flags: flags, cluster: cluster,
             names: MemberNames(session.client.layout)

@@ -106,7 +106,7 @@ struct GetCommand: AsyncParsableCommand {
     private var name: KeyName { KeyName(type: flags.type, bucket: bucket, key: key) }
 
     private func show(_ fetched: Fetched) {
-        if let value = fetched.only {
+        if fetched.values.count == 1, let value = fetched.values.first {
             Output.standard.write(value: Array(value.value.readableBytesView))
         } else if !fetched.isEmpty {
             let lines = DataText.siblings(

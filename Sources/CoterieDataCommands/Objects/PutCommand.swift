@@ -16,11 +16,16 @@ struct PutCommand: AsyncParsableCommand {
             With --context, the value replaces the values that the context covers. Without it, an existing value \
             stays as a sibling. The value - is read from standard input.
 
+            With --if-absent or --if-unmodified, the put is an ordered command: of those that race, one wins, and the \
+            others end with exit code 6. It needs a majority of the key's owners. Its receipt has a position, which \
+            serves as a fencing token.
+
             Examples:
               coterie put carts alice milk
               coterie put carts alice "milk, eggs" --context AQEB…
               coterie put photos cat - --content-type image/jpeg < cat.jpg
               coterie put carts alice milk --w all --receipt
+              coterie put locks report worker-1 --if-absent --receipt
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -42,14 +47,14 @@ struct PutCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "Show the values as they are afterwards.")
     var returnBody = false
 
-    @Flag(
-        name: .long, help: "Store only if a preceding quorum read finds no value. Two concurrent puts can both succeed."
-    )
+    @OptionGroup var operation: OperationFlag
+
+    @Flag(name: .long, help: "Store only if the key has no value.")
     var ifAbsent = false
 
     @Option(
         name: .long,
-        help: ArgumentHelp("Store only if a preceding quorum read finds exactly this context.", valueName: "context"))
+        help: ArgumentHelp("Store only if the key still has exactly this context.", valueName: "context"))
     var ifUnmodified: String?
 
     func validate() throws {
@@ -73,7 +78,7 @@ struct PutCommand: AsyncParsableCommand {
             }
         let stored = try await handle.put(
             key, content, context: try context.map { try handle.context($0, for: key) }, condition: condition,
-            options: options)
+            id: try operation.id, options: options)
         try WriteOutput(
             name: KeyName(type: flags.type, bucket: bucket, key: key), flags: flags, cluster: cluster,
             names: MemberNames(session.client.layout)

@@ -48,6 +48,17 @@ package struct RequestFlags: ParsableArguments {
         name: .long, inversion: .prefixedNo, help: "Whether fallbacks count for unavailable owners (a sloppy quorum).")
     var sloppy: Bool?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Whether the request is an ordered command: all, default or off (default: as the bucket says).",
+            valueName: "mode"),
+        transform: { text in
+            guard let mode = OrderedMode(rawValue: text) else { throw ValidationError("give \(OrderedMode.allowed)") }
+            return mode
+        })
+    var ordered: OrderedMode?
+
     @Flag(name: .long, help: "Show the quorum requested and met, and which nodes answered.")
     var receipt = false
 
@@ -76,6 +87,7 @@ package struct RequestFlags: ParsableArguments {
         options.nodeConfirms = nodeConfirms
         options.timeout = timeout?.span
         options.sloppy = sloppy
+        options.ordered = ordered
         return options
     }
 }

@@ -39,12 +39,11 @@ struct CounterCommand: AsyncParsableCommand {
 
         @OptionGroup var arguments: TypedKeyArguments
         @OptionGroup var updating: UpdateFlags
-        @OptionGroup var operation: OperationFlag
         @Argument(help: "How much.") var amount: Int64 = 1
 
         func run() async throws {
             try await CounterCommand.request(arguments).update(
-                updating, operation, done: amount < 0 ? "\(amount)" : "+\(amount)"
+                updating, done: amount < 0 ? "\(amount)" : "+\(amount)"
             ) {
                 try await $0.increment(by: amount, id: $1, options: $2)
             }
@@ -61,11 +60,10 @@ struct CounterCommand: AsyncParsableCommand {
 
         @OptionGroup var arguments: TypedKeyArguments
         @OptionGroup var updating: UpdateFlags
-        @OptionGroup var operation: OperationFlag
         @Argument(help: "How much.") var amount: Int64 = 1
 
         func run() async throws {
-            try await CounterCommand.request(arguments).update(updating, operation, done: "taken \(amount)") {
+            try await CounterCommand.request(arguments).update(updating, done: "taken \(amount)") {
                 try await $0.decrement(by: amount, id: $1, options: $2)
             }
         }

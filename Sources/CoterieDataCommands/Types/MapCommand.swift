@@ -50,7 +50,6 @@ struct MapCommand: AsyncParsableCommand {
 
         @OptionGroup var arguments: TypedKeyArguments
         @OptionGroup var updating: UpdateFlags
-        @OptionGroup var operation: OperationFlag
         @Argument(
             help: ArgumentHelp(
                 "Fields and what is added or assigned: visits_counter=1; or one JSON object: {\"visits_counter\": 1}.",
@@ -61,7 +60,7 @@ struct MapCommand: AsyncParsableCommand {
             let update = try MapCommand.operation("{\"update\": \(try MapWords.json(fields))}")
             let count = update.updates.count
             let done = count == 1 ? "updated 1 field" : "updated \(count) fields"
-            try await MapCommand.request(arguments).update(updating, operation, done: done) {
+            try await MapCommand.request(arguments).update(updating, done: done) {
                 try await $0.update(update, id: $1, options: $2)
             }
         }

@@ -23,27 +23,8 @@ struct TypedKeyArguments: ParsableArguments {
 struct UpdateFlags: ParsableArguments {
     @Flag(name: .long, help: "Show the value as it is afterwards.")
     var returnBody = false
-}
 
-/// The flag of an update that may be tried again.
-struct OperationFlag: ParsableArguments {
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "An idempotency key: a retry with the same id counts once (default: a new id).",
-            valueName: "id"))
-    var operationId: String?
-
-    /// Nil where none is given.
-    var id: OperationID? {
-        get throws {
-            guard let operationId else { return nil }
-            guard let id = OperationID(text: operationId) else {
-                throw CommandFailure(.usage, "--operation-id: \(OperationID.allowedText), not \"\(operationId)\"")
-            }
-            return id
-        }
-    }
+    @OptionGroup var operation: OperationFlag
 }
 
 /// The flag of what removes.
@@ -104,10 +85,10 @@ struct TypedRequest<T: ReplicatedType> {
 
     /// Performs what `body` does with the key, and says so in the words of `done`.
     func update(
-        _ updating: UpdateFlags, _ operation: OperationFlag? = nil, done: String,
+        _ updating: UpdateFlags, done: String,
         _ body: (TypedKey<T>, OperationID?, RequestOptions) async throws -> TypedUpdate<T.Value>
     ) async throws {
-        try await update(updating, operation) { (try await body($0, $1, $2), done) }
+        try await update(updating) { (try await body($0, $1, $2), done) }
     }
 
     /// Removes `names`, and says which of them were there where the key had to be read first.
@@ -128,13 +109,13 @@ struct TypedRequest<T: ReplicatedType> {
     }
 
     private func update(
-        _ updating: UpdateFlags, _ operation: OperationFlag? = nil,
+        _ updating: UpdateFlags,
         _ body: (TypedKey<T>, OperationID?, RequestOptions) async throws -> (TypedUpdate<T.Value>, done: String)
     ) async throws {
         try await DataSession.run(arguments.cluster, flags, isWrite: true) { session in
             var options = flags.options
             options.returnBody = updating.returnBody
-            let (updated, done) = try await body(key(session), try operation?.id, options)
+            let (updated, done) = try await body(key(session), try updating.operation.id, options)
             if flags.json {
                 let names = MemberNames(session.client.layout)
                 let report = TypedReport(
