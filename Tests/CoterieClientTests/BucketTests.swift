@@ -8,8 +8,8 @@ import Testing
             let carts = client.bucket("carts")
             let stored = try await carts.put("alice", "milk")
             let cart = try await carts.get("alice")
-            #expect(cart.only.map { String(buffer: $0.value) } == "milk")
-            #expect(cart.only?.contentType == "text/plain; charset=utf-8")
+            #expect(try cart.only.map { String(buffer: $0.value) } == "milk")
+            #expect(try cart.only?.contentType == "text/plain; charset=utf-8")
             #expect(cart.context == stored.context)
             #expect(cart.receipt.met == 2)
             #expect(client.layout?.members.count == 3)
@@ -19,7 +19,7 @@ import Testing
     @Test func aKeyThatWasNeverWrittenIsEmptyAndNotDeleted() async throws {
         try await withToys { client, _ in
             let nothing = try await client.bucket("carts").get("nobody")
-            #expect(nothing.isEmpty && !nothing.isDeleted && nothing.context.isEmpty && nothing.only == nil)
+            #expect(try nothing.isEmpty && !nothing.isDeleted && nothing.context.isEmpty && nothing.only == nil)
         }
     }
 
@@ -139,7 +139,7 @@ import Testing
             }
             #expect(updated.isWritten && updated.attempts == 1)
             let cart = try await carts.get("alice")
-            #expect(cart.only.map { String(buffer: $0.value) } == "eggs\nmilk\nbread")
+            #expect(try cart.only.map { String(buffer: $0.value) } == "eggs\nmilk\nbread")
         }
     }
 

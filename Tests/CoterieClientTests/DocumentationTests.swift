@@ -56,12 +56,12 @@ import Testing
 
         let profiles = client.bucket("profiles").values(of: Profile.self)
         try await profiles.put("alice", Profile(name: "Alice", visits: 1))
-        try await profiles.update("alice", merging: { $0.visits > $1.visits ? $0 : $1 }) { profile in
+        try await profiles.update("alice") { profile in
             Profile(name: profile?.name ?? "Alice", visits: (profile?.visits ?? 0) + 1)
         }
         let alice = try await profiles.get("alice")
-        print(alice.only?.visits ?? 0)
-        #expect(alice.only?.visits == 2)
+        print(try alice.only?.visits ?? 0)
+        #expect(try alice.only?.visits == 2)
     }
 
     private func session(_ client: CoterieClient) async throws {
@@ -123,8 +123,11 @@ import Testing
         let here = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         let article = here.appending(path: "../../\(page)")
         let text = try String(contentsOf: article, encoding: .utf8)
-        let run = try ["DocumentationTests.swift", "BucketTests.swift", "ServiceTests.swift"]
-            .map { try String(contentsOf: here.appending(path: $0), encoding: .utf8) }.joined()
+        let run = try [
+            "DocumentationTests.swift", "BucketTests.swift", "ServiceTests.swift",
+            "../CoterieCommandLineTests/OrderedClientTests.swift",
+        ]
+        .map { try String(contentsOf: here.appending(path: $0), encoding: .utf8) }.joined()
         let blocks = text.components(separatedBy: "```swift\n").dropFirst()
             .compactMap { $0.components(separatedBy: "\n```").first }
         #expect(blocks.count >= least)

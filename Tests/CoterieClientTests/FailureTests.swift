@@ -215,7 +215,7 @@ import Testing
                     group.addTask {
                         let stored = try await bucket.put("k\(i)", "v\(i)")
                         let read = try await bucket.get("k\(i)", atLeast: stored.context)
-                        #expect(read.only.map { String(buffer: $0.value) } == "v\(i)")
+                        #expect(try read.only.map { String(buffer: $0.value) } == "v\(i)")
                     }
                 }
                 try await group.waitForAll()

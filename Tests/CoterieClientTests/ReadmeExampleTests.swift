@@ -20,8 +20,8 @@ import Testing
         // A write with the context of a read replaces what was read, and nothing else.
         try await carts.put("carol", "milk and bread", context: cart.context)
 
-        // Or in one step: read, bring siblings together, change, write back.
-        let updated = try await carts.update("carol", resolving: .latest) { cart in
+        // Or in one step, which loses no concurrent update: read, change, write back if unchanged.
+        let updated = try await carts.update("carol") { cart in
             (cart.map { String(buffer: $0.value) } ?? "") + " and eggs"
         }
         print("written in \(updated.attempts) attempt, by \(updated.receipt.met) owners")

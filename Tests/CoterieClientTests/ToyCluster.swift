@@ -30,6 +30,8 @@ final class ToyCluster: @unchecked Sendable {
     private var nodes: [ToyNode?] = []
     fileprivate var objects: [ObjectKey: CausalObject] = [:]
     fileprivate var counter: UInt64 = 0
+    /// The answers of ordered commands, which every node knows.
+    fileprivate var answers: [OperationID: ClientReply] = [:]
     fileprivate var conduct: @Sendable (Int, Request) -> Conduct = { _, _ in .serve }
     fileprivate var served: [Int: Int] = [:]
     /// How many pages of listings were asked for; nil: they are not answered.
@@ -209,7 +211,7 @@ private final class ToyNode: NetworkReceiver, @unchecked Sendable {
         let receipt = Receipt(coordinator: network.local.number, epoch: cluster.layout.epoch, met: 2)
         switch cluster.conduct(index, request) {
         case .serve:
-            let reply = ClientReply(result: apply(request.request), receipt: receipt)
+            let reply = perform(request.request, receipt)
             remembered[request.id] = reply
             return reply
         case .fail(let code, let outcome):
@@ -217,14 +219,32 @@ private final class ToyNode: NetworkReceiver, @unchecked Sendable {
         case .beSilent: return nil
         case .refuse(let why): return ClientReply(result: .failed(Failure(.operationRefused, why)), receipt: receipt)
         case .applyAndDie:
-            _ = apply(request.request)
+            _ = perform(request.request, receipt)
             cluster.killNow(index)
             return nil
         }
     }
 
+    private func perform(_ request: ClientRequest, _ receipt: Receipt) -> ClientReply {
+        guard let id = request.options.operationID else { return ClientReply(result: apply(request), receipt: receipt) }
+        if let known = cluster.answers[id] { return known }
+        var reply = ClientReply(result: apply(request), receipt: receipt)
+        reply.receipt.position = cluster.counter
+        cluster.answers[id] = reply
+        return reply
+    }
+
+    private func holds(_ operation: CoterieWire.Operation, _ object: CausalObject) -> Bool {
+        switch operation {
+        case .put(_, _, .absent?): object.siblings.isEmpty
+        case .put(_, _, .unmodified(let seen, _)?), .delete(_, .unmodified(let seen, _)?): object.context == seen
+        default: true
+        }
+    }
+
     private func apply(_ request: ClientRequest) -> ClientResult {
         var object = cluster.objects[request.key] ?? CausalObject()
+        guard holds(request.operation, object) else { return .failed(Failure(.preconditionFailed, "modified")) }
         if request.operation == .get { return .object(object) }
         if case .delete(nil, _) = request.operation, object.siblings.isEmpty { return .object(object) }
         cluster.counter += 1

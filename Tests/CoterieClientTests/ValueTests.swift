@@ -15,7 +15,9 @@ import Testing
             try await profiles.put("alice", Profile(name: "Alice", friends: ["bob"]))
             try await profiles.put("alice", Profile(name: "Alice", friends: ["carol"]))
             let both = try await profiles.get("alice")
-            #expect(both.values.count == 2 && both.only == nil)
+            #expect(both.values.count == 2)
+            let several = #expect(throws: CoterieError.self) { try both.only }
+            #expect(several?.code == .hasSiblings)
             let written = try await profiles.update("alice") { a, b in
                 Profile(name: max(a.name, b.name), friends: Set(a.friends + b.friends).sorted())
             } _: { profile in

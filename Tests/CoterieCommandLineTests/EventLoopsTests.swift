@@ -4,7 +4,6 @@ import CoteriePrimitives
 import CoterieRing
 import Foundation
 import NIOCore
-import NIOPosix
 import Testing
 
 @testable import CoterieCommandSupport
@@ -72,21 +71,5 @@ struct EventLoopsTests {
         var frame = ByteBuffer(integer: UInt32(body.readableBytes))
         frame.writeImmutableBuffer(body)
         return frame
-    }
-
-    /// Sends frames, says that there are no more, and returns all that is answered.
-    private func askRiak(_ port: Int, _ frames: [ByteBuffer]) async throws -> ByteBuffer {
-        let connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .connect(host: "127.0.0.1", port: port) { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try NIOAsyncChannel<ByteBuffer, ByteBuffer>(
-                        wrappingChannelSynchronously: channel, configuration: .init(isOutboundHalfClosureEnabled: true))
-                }
-            }
-        return try await connection.executeThenClose { inbound, outbound in
-            try await outbound.write(contentsOf: frames)
-            outbound.finish()
-            return try await inbound.reduce(into: ByteBuffer()) { $0.writeImmutableBuffer($1) }
-        }
     }
 }

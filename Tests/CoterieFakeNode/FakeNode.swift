@@ -306,6 +306,7 @@ extension FakeNode {
                 previous = replicated?.projecting?.entries(foundBy: operation, in: object, at: now) ?? object
             }
             if isOrdered { (state.position, receipt.position) = (state.position + 1, state.position + 1) }
+            let id = id ?? request.options.operationID
             switch update(&object, type, operation, context, id, isOrdered: isOrdered, &state) {
             case .success(let last): receipt.written = last
             case .failure(let refusal):

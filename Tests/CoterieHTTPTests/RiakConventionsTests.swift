@@ -83,6 +83,37 @@ import Testing
         #expect(try await update(type, remove, [.operationID: "retried"]).status == .noContent)
     }
 
+    @Test func onlyTheRefusalOfARemovalTakesAnOrderedRead() async throws {
+        _ = try await update("sets", #"{"add":"a"}"#)
+        #expect(try await update("sets", #"{"remove":"a"}"#).status == .noContent)
+        #expect(node.requests.map(\.options.decidesWrite) == [false, false, false])
+        #expect(try await update("sets", #"{"remove":"a"}"#).status == .conflict)
+        #expect(node.requests.suffix(2).map(\.options.decidesWrite) == [false, true])
+    }
+
+    @Test(arguments: [HTTPRequest.Method.put, .delete])
+    func aWriteTakesAnOperationIDAndTheOptionOrdered(method: HTTPRequest.Method) async throws {
+        _ = try await node.answer(method, "/riak/b/k?ordered=all", [.contentType: "a/b", .operationID: "order-1"])
+        let options = try #require(node.requests.last?.options)
+        #expect(options.ordered == .all && options.operationID == OperationID(text: "order-1"))
+        let refused = try await node.answer(method, "/riak/b/k?ordered=yes", [.contentType: "a/b"])
+        #expect(refused.status == .badRequest && String(buffer: refused.body).contains("all, default or off"))
+    }
+
+    @Test func thePropertyOrderedIsSetAndRemoved() async throws {
+        func set(_ value: String) async throws -> Answer {
+            try await node.answer(
+                .put, "/buckets/b/props", [.contentType: "application/json"], body: #"{"props":{"ordered":\#(value)}}"#)
+        }
+        for mode in OrderedMode.allCases {
+            _ = try await set("\"\(mode)\"")
+            #expect(try await text("/buckets/b/props").contains(#""ordered":"\#(mode)""#))
+        }
+        #expect(String(buffer: try await set("true").body).contains("must be all, default or off"))
+        _ = try await set("null")
+        #expect(try await !text("/buckets/b/props").contains("ordered"))
+    }
+
     @Test func aQuorumOfZeroIsTheBuckets() async throws {
         _ = try await node.answer(.put, "/riak/b/k?w=0&dw=0&r=0", [.contentType: "a/b"])
         #expect(node.requests.last?.options == RequestOptions())

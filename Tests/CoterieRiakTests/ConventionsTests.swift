@@ -82,6 +82,35 @@ struct ConventionsTests {
         #expect(try Fields(try put { $0.writePresent(9, bool: true) }.body).text(1) == word)
     }
 
+    @Test func everyWriteTakesAnOperationIDAndTheOptionOrdered() throws {
+        let writes: [((inout ByteBuffer) -> Void) throws -> RiakFrame] = [
+            { try put($0) }, { try ask(.delete, $0) }, { try updateSet(2, $0) },
+        ]
+        for write in writes {
+            let answer = try write {
+                $0.text(100, "all")
+                $0.text(101, "order-1")
+            }
+            #expect(answer.code != 0)
+            #expect(lastOptions?.ordered == .all && lastOptions?.operationID == OperationID(text: "order-1"))
+            #expect(try Fields(write { $0.text(100, "yes") }.body).text(1)?.contains("all, default or off") == true)
+            #expect(try Fields(write { $0.text(101, "a b") }.body).text(1)?.contains("visible ASCII") == true)
+        }
+    }
+
+    @Test func theRefusalOfARemovalTakesAnOrderedRead() throws {
+        #expect(try updateSet(2).code == 0)
+        #expect(client.node.fake.requests.map(\.options.decidesWrite) == [false, true])
+    }
+
+    @Test func thePropertyOrderedIsSetAndShown() throws {
+        _ = try client.ask(.setBucket) { out in
+            out.text(1, "b")
+            out.writeField(2) { $0.text(100, "off") }
+        }
+        #expect(try Fields(client.ask(.getBucket) { $0.text(1, "b") }.body).message(1).text(100) == "off")
+    }
+
     @Test func aContextIsTakenAsHTTPGaveIt() throws {
         _ = try updateSet(1)
         let bytes = try #require(try Fields(try ask(.fetchTyped) { $0.text(3, "sets") }.body).all(1).first)
