@@ -54,7 +54,7 @@ public enum PlanError: Error, Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .layout(let error): error.description
         case .wouldLose(let loss):
-            "\(loss); bring one of them back, or accept the loss (--accept-loss)"
+            "\(loss); ordered commands may be lost too, so that a condition is won twice; bring one of them back, or accept the loss (--accept-loss)"
         }
     }
 }

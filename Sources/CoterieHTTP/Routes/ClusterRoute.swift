@@ -158,6 +158,8 @@ extension Routes {
               - writes that no other owner has: those acknowledged by them alone, as with w=1, or on partitions whose other \
             owners are lost too
               - changes of members and bucket types behind layout \(epoch.rawValue), if they had decided any
+              - ordered commands that no other owner has: a lock may then be won twice, and a number or a fencing token \
+            given twice
             If one of them comes back it must not be started on its old data.
             """
     }

@@ -14,8 +14,8 @@ struct ClusterWriteOffCommand: AsyncParsableCommand {
             An unreadable record is restored from the other owners automatically. That fails if it was the only copy \
             or two owners lost it: the key then returns errors, and can block tombstone collection. With \
             --accept-loss what the other owners have takes its place, or nothing; all of them must answer. Writes and \
-            deletes that only the lost records had are then gone for ever. A node lists what it has found since its \
-            start, by reads and by its scrub.
+            deletes that only the lost records had are then gone for ever, ordered commands too, so a condition on \
+            such a key may be won twice. A node lists what it has found since its start, by reads and by its scrub.
 
             Examples:
               coterie cluster write-off                  what is lost, and where
