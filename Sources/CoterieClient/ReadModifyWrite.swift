@@ -44,6 +44,8 @@ struct ReadModifyWrite {
         _ change: (Fetched) async throws(Failure) -> Content?
     ) async throws(CoterieError) -> Result<Updated, Failure> {
         var attempt = 0
+        // An idempotent update begins again after an unknown outcome. If it then fails, its outcome is still unknown.
+        var doubt: CoterieError?
         while true {
             attempt += 1
             do throws(CoterieError) {
@@ -56,8 +58,9 @@ struct ReadModifyWrite {
                         value: next, isWritten: stored != nil, context: stored?.context ?? fetched.context,
                         attempts: attempt, receipt: stored?.receipt ?? fetched.receipt))
             } catch {
-                guard mayBeginAgain(after: error) else { throw error }
-                try await pause(outcome: error.outcome)
+                if error.outcome == .unknown { doubt = error }
+                guard mayBeginAgain(after: error) else { throw doubt ?? error }
+                try await pause(outcome: (doubt ?? error).outcome)
             }
         }
     }

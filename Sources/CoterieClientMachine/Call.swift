@@ -62,6 +62,9 @@ struct Call: Equatable, Sendable {
     /// Whether the id names the present attempt.
     func isNamed(by id: RequestID) -> Bool { id.sequence & Self.maxRefusals == refusals }
 
+    /// Whether the key's first owner performs it: a write, or a read that asks to be ordered.
+    var prefersFirstOwner: Bool { isWrite || request.options.decidesWrite || request.options.ordered == .all }
+
     /// Whether this refusal holds for all attempts: an ordered command's answer is remembered under its id.
     func isSettled(by failure: Failure, _ receipt: Receipt) -> Bool {
         request.options.operationID != nil && receipt.isOrdered && !failure.code.mayPassElsewhere

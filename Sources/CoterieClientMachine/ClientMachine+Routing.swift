@@ -1,6 +1,6 @@
 // To whom a call goes. Writes go to the first owner in the order of the preference list that can take them: one key's
-// writes then come from one owner, which keeps its contexts short. Reads go to the owner with the least to do. A node
-// that is no owner passes requests on, so without a layout, or without an owner, any node will do.
+// writes then come from one owner, which keeps its contexts short. So do ordered reads, since that owner orders them.
+// Other reads go to the owner with the least to do. A node that is no owner passes requests on, so without a layout, or without an owner, any node will do.
 
 import CoteriePrimitives
 import CoterieRing
@@ -97,13 +97,14 @@ extension ClientMachine {
         var best = Candidate()
         turn &+= 1
         if settings.routing == .owners, let owners = routes?.owners(of: call.request.key) {
+            let takesFirst = call.prefersFirstOwner
             // Among equals the reads take turns. Older processors take much longer to divide 64 bits.
-            let shift = call.isWrite ? 0 : Int(UInt32(truncatingIfNeeded: turn) % UInt32(owners.count))
+            let shift = takesFirst ? 0 : Int(UInt32(truncatingIfNeeded: turn) % UInt32(owners.count))
             for i in 0 ..< owners.count {
                 let place = i + shift < owners.count ? i + shift : i + shift - owners.count
                 guard let node = routes?[owners.lowerBound + place] else { continue }
-                best.improve(nodes[node], node, isOwner: true, byLoad: !call.isWrite, call.avoided, limit: laneLimit)
-                if call.isWrite, best.tier == .owner { break }
+                best.improve(nodes[node], node, isOwner: true, byLoad: !takesFirst, call.avoided, limit: laneLimit)
+                if takesFirst, best.tier == .owner { break }
             }
         }
         if best.tier >= .other {

@@ -71,6 +71,12 @@ import Testing
         #expect(rig.stored(owners[1], 1) == ["1 stored by \(owners[1])"])
     }
 
+    @Test func orderedReadsGoToTheFirstOwner() {
+        var (rig, options) = (Rig.connected(), RequestOptions())
+        options.ordered = .all
+        for number in 1 ... 3 { #expect(rig.call("k", .get, nil, options) == ["get #\(number) → \(owners[0])"]) }
+    }
+
     @Test func aNamedPutThatIsNotOrderedStaysWithItsNode() {
         var rig = Rig.connected()
         _ = rig.namedPut(ordered: .off)

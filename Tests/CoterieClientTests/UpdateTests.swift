@@ -71,6 +71,22 @@ import Testing
             })
     }
 
+    @Test func anIdempotentUpdateStaysUnknownWhenItsRepeatIsRefused() async throws {
+        try await withToys(nodes: 1) { client, toys in
+            let writes = Counter()
+            try await toys.conducts { _, request in
+                guard request.request.operation.isWrite else { return .serve }
+                return .fail(.ownerLost, writes.next() == 1 ? .unknown : .notApplied)
+            }
+            let error = await #expect(throws: CoterieError.self) {
+                try await client.bucket("b").update("k", resolving: CartUnion(), attempts: 2, isIdempotent: true) { _ in
+                    "v"
+                }
+            }
+            #expect(error?.outcome == .unknown && writes.next() == 3)
+        }
+    }
+
     @Test func siblingsAreLeftAsTheyAre() async throws {
         try await withToys { client, _ in
             let bucket = client.bucket("b")
