@@ -36,6 +36,11 @@ public struct ReplicaID: Hashable, Comparable, Sendable, CustomStringConvertible
         ReplicaID(member: member, incarnation: Incarnation(nonce: incarnation.nonce, sub: incarnation.sub | 1 << 30))
     }
 
+    /// The identity whose `ordered` this is.
+    package var plain: ReplicaID {
+        ReplicaID(member: member, incarnation: Incarnation(nonce: incarnation.nonce, sub: incarnation.sub & ~(1 << 30)))
+    }
+
     public var description: String { "\(member):\(incarnation)" }
 }
 

@@ -16,9 +16,9 @@ enum LawHistory {
     /// Of a type that folds every fourth history is made for that: steps that are drawn alike seldom have two replicas fold at once.
     /// Likewise another fourth is an outage, if the type folds during one.
     static func steps<T: Lawful>(
-        of type: T.Type, seed: UInt64, upTo longest: Int
+        of type: T.Type, seed: UInt64, upTo longest: Int, orders: Bool
     ) -> (replicas: [ReplicaID], steps: [NumberedStep<T.Operation>]) {
-        var draws = StepDraws<T>(seed: seed)
+        var draws = StepDraws<T>(seed: seed, orders: orders)
         if T.folds, seed % 8 >= 6 { draws.append(.makeUpIDs) }
         if T.self is any OutageFolding.Type, seed % 4 == 0 {
             draws.draw(longest, from: .outage)
@@ -80,8 +80,10 @@ private struct StepDraws<T: Lawful> {
     private(set) var steps: [NumberedStep<T.Operation>] = []
     /// The steps that mint events, for those that refer to one.
     private var minting: [Int] = []
+    private let orders: Bool
 
-    init(seed: UInt64) {
+    init(seed: UInt64, orders: Bool) {
+        self.orders = orders
         random = SeededGenerator(seed: seed)
         replicas = LawHistory.replicas(random.chance(1, in: 3) ? 2 : 3)
     }
@@ -95,7 +97,12 @@ private struct StepDraws<T: Lawful> {
     }
 
     mutating func draw(_ count: Int, from mix: StepMix) {
-        for _ in 0 ..< max(0, count) { append(next(from: mix)) }
+        for _ in 0 ..< max(0, count) {
+            if orders, random.chance(1, in: 3) {
+                append(.order(at: random.below(replicas.count), random.chance(2, in: 3)))
+            }
+            append(next(from: mix))
+        }
     }
 
     private mutating func next(from mix: StepMix) -> LawStep<T.Operation> {

@@ -23,6 +23,8 @@ enum LawStep<Operation: Sendable>: Sendable {
     case outage(at: Int, absent: Int)
     /// From here on ids have no round, and expire as soon as they can.
     case makeUpIDs
+    /// From here on each operation and delete of this replica is an ordered command, or none is any more.
+    case order(at: Int, Bool)
     /// A replica takes a new identity, and may have lost something.
     case restart(at: Int, loses: Loss)
     /// What was named before is not retried any more, and what nobody has arrives no more.

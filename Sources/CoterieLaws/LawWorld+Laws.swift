@@ -132,11 +132,11 @@ extension LawWorld {
     /// Replicas are a, b, c.
     func name(_ at: Int) -> String { at < 3 ? ["a", "b", "c"][at] : "r\(at)" }
 
-    /// a1 is the first dot of a, a'1 the first one after a restart.
+    /// a1 is the first dot of a, a'1 the first one after a restart, a*1 the first ordered one.
     func name(_ dot: Dot) -> String {
         guard let at = replicas.firstIndex(where: { $0.identity.member == dot.replica.member }) else { return "\(dot)" }
-        let lives = String(repeating: "'", count: Int(min(8, dot.replica.incarnation.sub)))
-        return "\(name(at))\(lives)\(dot.counter)"
+        let lives = String(repeating: "'", count: Int(min(8, dot.replica.plain.incarnation.sub)))
+        return "\(name(at))\(lives)\(dot.replica.isOrdered ? "*" : "")\(dot.counter)"
     }
 
     func show(_ object: CausalObject) -> String {

@@ -22,6 +22,8 @@ struct LawWorld<T: Lawful> {
     struct Replica {
         var identity: ReplicaID
         var counter: UInt64 = 0
+        var orderedCounter: UInt64 = 0
+        var orders = false
         var state = State()
         /// What each replica had seen when this one last took in its whole state.
         var known: [EventSet]
@@ -33,6 +35,9 @@ struct LawWorld<T: Lawful> {
             known = Array(repeating: EventSet(), count: count)
             durable = (State(), known)
         }
+
+        /// The first dot of its next operation or delete.
+        var next: Dot { orders ? Dot(identity.ordered, orderedCounter + 1) : Dot(identity, counter + 1) }
 
         mutating func tell() { durable = (state, known) }
     }
@@ -62,6 +67,8 @@ struct LawWorld<T: Lawful> {
     /// Moves with each quiet time. What has a name from an earlier round is not retried.
     var round: UInt64 = 1
     var makesUpIDs = false
+    /// The state after the latest ordered command, which the next one sees.
+    var lastOrdered = State()
     let outageFolding = T.self as? any OutageFolding.Type
     /// Identities that ended, and in which round. What they wrote, and nobody has, arrives only within that round.
     var ended: [ReplicaID: UInt64] = [:]
@@ -137,6 +144,7 @@ struct LawWorld<T: Lawful> {
             try hearOfAll(without: absent)
             try fold(at, LawHistory.foldSteps + 8 * step.number + at, without: absent)
         case .makeUpIDs: makesUpIDs = true
+        case .order(let at, let orders): replicas[at].orders = orders
         case .restart(let at, let loses): try restart(at, loses)
         case .round:
             round += 1
@@ -155,9 +163,9 @@ struct LawWorld<T: Lawful> {
     private mutating func restart(_ at: Int, _ loss: Loss) throws(LawFailure) {
         report.restarts += 1
         let identity = replicas[at].identity
-        ended[identity] = round
+        (ended[identity], ended[identity.ordered]) = (round, round)
         replicas[at].identity = ReplicaID(member: identity.member, incarnation: identity.incarnation.next)
-        replicas[at].counter = 0
+        (replicas[at].counter, replicas[at].orderedCounter) = (0, 0)
         switch loss {
         case .nothing: tell(at) { "\($0.name(at)) restarts" }
         case .tail:
@@ -201,9 +209,10 @@ struct LawWorld<T: Lawful> {
         _ operation: T.Operation, _ at: Int, _ step: Int, context slot: Int?, id: OperationID?, clock: Int
     ) throws(LawFailure) {
         if encoded.operations.insert(operation).inserted { try checkCodec(operation) }
+        try catchUpToOrder(at)
         let context = slot.flatMap { contexts[$0] }
         let occasion = Occasion(
-            minter: replicas[at].identity, observed: context?.object.context,
+            minter: replicas[at].next.replica, observed: context?.object.context,
             now: WallTime(milliseconds: Int64(clock)), id: id)
         var event = try event(of: operation, at, occasion)
         if event == .behind, let context {
@@ -220,6 +229,19 @@ struct LawWorld<T: Lawful> {
                     + (context == nil ? "" : " on context \((slot ?? 0) + 1)")
             }
         }
+    }
+
+    private mutating func catchUpToOrder(_ at: Int) throws(LawFailure) {
+        guard replicas[at].orders else { return }
+        try take(lastOrdered, of: nil, at) { "\($0.name(at)) takes in the last ordered command" }
+    }
+
+    /// An ordered command is durable at a majority before it shows.
+    private mutating func choose(at: Int) throws(LawFailure) {
+        let acceptor = (at + 1) % replicas.count
+        lastOrdered = replicas[at].state
+        try take(lastOrdered, of: nil, acceptor) { "\($0.name(acceptor)) accepts it" }
+        for owner in [at, acceptor] { replicas[owner].tell() }
     }
 
     /// The client has but the context: what it stands for comes from a replica, or is lost. False if it is lost.
@@ -255,10 +277,8 @@ struct LawWorld<T: Lawful> {
     private func event(
         of operation: T.Operation, on object: CausalObject, _ at: Int, _ occasion: Occasion
     ) throws(LawFailure) -> Outcome {
-        let replica = replicas[at]
         do throws(TypeFault) {
-            let event = try T.event(
-                of: operation, on: object, first: Dot(replica.identity, replica.counter + 1), occasion)
+            let event = try T.event(of: operation, on: object, first: replicas[at].next, occasion)
             return event.map { .event($0) } ?? .repeated
         } catch {
             switch error {
@@ -270,6 +290,7 @@ struct LawWorld<T: Lawful> {
     }
 
     private mutating func delete(_ at: Int, _ step: Int, context slot: Int?) throws(LawFailure) {
+        try catchUpToOrder(at)
         let context = slot.flatMap { contexts[$0] }
         if outageFolding != nil, let context, !replicas[at].state.object.context.descends(context.object.context) {
             guard try takeIn(context, at) else { return }
@@ -283,7 +304,7 @@ struct LawWorld<T: Lawful> {
         }
         let observed = context?.object.context ?? replica.state.object.context
         let event = CausalEvent(
-            run: DotRun(Dot(replica.identity, replica.counter + 1)), base: replica.state.object.context,
+            run: DotRun(replica.next), base: replica.state.object.context,
             dropped: replica.state.object.liveDots.filter { observed.covers($0) }, payloads: [], joined: observed)
         try mint(event, .delete, at, step, context, id: nil, WallTime(milliseconds: 0)) {
             "\($0.name(at)) deletes the key" + (context == nil ? "" : " on context \((slot ?? 0) + 1)")
@@ -322,7 +343,9 @@ struct LawWorld<T: Lawful> {
         let object = at == 0 ? paged(replicas[at].state.object) : replicas[at].state.object
         let isSettled = { self.isSettled($0, at, without: absent) }
         if let absent {
-            let outage = Outage(minter: minter, absent: [replicas[absent].identity.member], isSettled: isSettled)
+            let outage = Outage(
+                minter: minter, absent: [replicas[absent].identity.member],
+                nextOrdered: replicas[at].orderedCounter + 1, isSettled: isSettled)
             return try outageFolding?.fold(object, during: outage)
         }
         var occasion = FoldOccasion(minter: minter, closedBefore: round, isSettled: isSettled, isOver: isOver)
@@ -363,9 +386,11 @@ struct LawWorld<T: Lawful> {
         let number = events.count
         events.append(
             PastEvent(
-                number: number, deed: deed, minter: replicas[at].identity, dot: event.run.first, id: id, now: now,
+                number: number, deed: deed, minter: event.run.replica, dot: event.run.first, id: id, now: now,
                 seen: before.seen, observed: context?.seen ?? before.seen, hasContext: context != nil))
-        replicas[at].counter = event.run.last.counter
+        let isOrdered = event.run.replica.isOrdered
+        let last = event.run.last.counter
+        if isOrdered { replicas[at].orderedCounter = last } else { replicas[at].counter = last }
         replicas[at].state.seen.insert(number)
         if !event.joined.isEmpty, let context {
             named.formUnion(context.seen.subtracting(before.seen))
@@ -375,6 +400,7 @@ struct LawWorld<T: Lawful> {
         report.events += 1
         tell(at) { "\(line($0)): " + event.run.dots.map($0.name).joined(separator: ", ") }
         try checkState(at)
+        if isOrdered { try choose(at: at) }
     }
 
     /// `at` takes in a whole state, of replica `of` if it is known whose.

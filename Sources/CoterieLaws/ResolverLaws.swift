@@ -25,11 +25,18 @@ public enum ResolverLaws {
     public static func check<T: Lawful>(
         _ type: T.Type, histories: Int = 1000, seed: UInt64 = 1, steps longest: Int = 30
     ) throws(LawBreach) -> LawReport {
+        try check(type, histories: histories, seed: seed, steps: longest, orders: false)
+    }
+
+    /// - Parameter orders: some operations are ordered commands, whose minters are `ReplicaID.isOrdered`.
+    package static func check<T: Lawful>(
+        _ type: T.Type, histories: Int, seed: UInt64, steps longest: Int, orders: Bool
+    ) throws(LawBreach) -> LawReport {
         var report = LawReport()
         var encoded = EncodedBefore<T>()
         for number in 0 ..< histories {
             let seed = seed &+ UInt64(number)
-            let (replicas, steps) = LawHistory.steps(of: type, seed: seed, upTo: longest)
+            let (replicas, steps) = LawHistory.steps(of: type, seed: seed, upTo: longest, orders: orders)
             var world = LawWorld<T>(replicas, encoded)
             // Not shared any more, so that it is not copied.
             encoded = EncodedBefore()

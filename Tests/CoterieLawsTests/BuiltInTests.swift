@@ -49,6 +49,23 @@ import Testing
         #expect(report.repeats > 100 && report.folds > 200 && report.outageFolds > 5, "\(report)")
     }
 
+    @Test func typesAreLawfulWithOrderedCommands() throws {
+        @discardableResult
+        func check<T: Lawful>(_ type: T.Type, steps: Int = 24) throws -> LawReport {
+            try ResolverLaws.check(type, histories: 300 * seedsFactor, seed: 1, steps: steps, orders: true)
+        }
+        try check(ReplicatedSiblings.self)
+        try check(LastWriterWins.self)
+        try check(ReplicatedRegister.self)
+        try check(ReplicatedFlag.self)
+        try check(ReplicatedSet.self)
+        try check(ReplicatedMap.self)
+        #expect(try check(BoundedCounter.self, steps: 40).folds > 0)
+        for report in [try check(ReplicatedCounter.self, steps: 60), try check(ReplicatedMaximum.self, steps: 48)] {
+            #expect(report.folds > 50 && report.outageFolds > 0, "\(report)")
+        }
+    }
+
     /// A client had seen a reset that was then lost, with the tail of a log: nobody could bring it to a fold of what it had taken.
     @Test func whatIsLostComesFromNoClient() throws {
         try ResolverLaws.check(ReplicatedCounter.self, histories: 1, seed: 431_293_556_437, steps: 60)

@@ -16,6 +16,9 @@ struct Keeper<T: ReplicatedType> {
     let identity: ReplicaID
     private(set) var object = CausalObject()
     private var counter: UInt64 = 0
+    private(set) var orderedCounter: UInt64 = 0
+    /// Who gets a share of what it adds to a bounded counter.
+    var otherOwners: [ReplicaID] = []
 
     init(_ member: UInt32, _ type: T.Type, life: UInt64 = 1, isOrdered: Bool = false) {
         let plain = ReplicaID(member: MemberNumber(member), incarnation: Incarnation(nonce: life))
@@ -35,12 +38,23 @@ struct Keeper<T: ReplicatedType> {
         _ operation: T.Operation, seen: VersionVector? = nil, at clock: Int64 = 0, as number: UInt64? = nil,
         in round: UInt64 = 1
     ) throws(TypeFault) -> CausalEvent? {
-        let occasion = Occasion(
+        var occasion = Occasion(
             minter: identity, observed: seen, now: WallTime(milliseconds: clock),
             id: number.map { OperationID(client: 1, number: $0, round: round) })
+        occasion.otherOwners = otherOwners
         let event = try T.event(of: operation, on: object, first: Dot(identity, counter + 1), occasion)
         if let event { take(event) }
         return event
+    }
+
+    /// Performs an operation as an ordered command.
+    mutating func order(_ operation: T.Operation, at clock: Int64 = 0, maxBytes: Int = .max) throws(TypeFault) {
+        var occasion = Occasion(minter: identity.ordered, now: WallTime(milliseconds: clock), maxObjectBytes: maxBytes)
+        occasion.otherOwners = otherOwners
+        let first = Dot(identity.ordered, orderedCounter + 1)
+        guard let event = try T.event(of: operation, on: object, first: first, occasion) else { return }
+        T.apply(event, to: &object)
+        orderedCounter = event.run.last.counter
     }
 
     /// Deletes the key, on what a client saw or on all that is here.

@@ -146,11 +146,11 @@ extension ReplicaReport {
 
     /// The one live dot that a type of one value shows; nil of types that all live dots have a part in.
     private static func shown(of object: CausalObject, _ type: AnyReplicatedType) -> Dot? {
-        guard type.name == LastWriterWins.name || type.name == ReplicatedRegister.name else { return nil }
-        return object.siblings.max { a, b in
-            let (x, y) = (PayloadSummary(of: a, type: type).written, PayloadSummary(of: b, type: type).written)
-            return x != y ? (x?.rawValue ?? 0) < (y?.rawValue ?? 0) : a.dot < b.dot
-        }?.dot
+        switch type.name {
+        case LastWriterWins.name: LastWriterWins.latest(in: object)?.dot
+        case ReplicatedRegister.name: ReplicatedRegister.latest(in: object)?.dot
+        default: nil
+        }
     }
 
     /// The value that this dot would make if it were alone.

@@ -17,7 +17,7 @@ extension Action {
             switch try? BoundedCounterOperation(decoding: operation, as: "an operation") {
             case .add(let amount)?: self = .increment(amount)
             case .take(let amount)?: self = .increment(-amount)
-            case .give?, nil: return
+            case .give?, .spare?, nil: return
             }
         case .set:
             guard let operation = try? SetOperation(decoding: operation, as: "an operation") else { return }

@@ -76,7 +76,8 @@ extension BoundedCounter: Lawful {
         return switch random.below(6) {
         case 0 ..< 2: .add(amount + 2)
         case 2 ..< 4: .take(amount)
-        default: .give(amount, to: replicas[random.below(replicas.count)])
+        case 4: .give(amount, to: replicas[random.below(replicas.count)])
+        default: .give(amount, to: (replicas + [orderedAccount])[random.below(replicas.count + 1)])
         }
     }
 
@@ -95,11 +96,13 @@ extension BoundedCounter: Lawful {
         var rights: [ReplicaID: Int64] = [:]
         for (event, operation) in past.operations {
             switch operation {
-            case .add(let amount): rights[event.minter, default: 0] += amount
-            case .take(let amount): rights[event.minter, default: 0] -= amount
+            case .add(let amount): rights[account(of: event.minter), default: 0] += amount
+            case .take(let amount): rights[account(of: event.minter), default: 0] -= amount
             case .give(let amount, let replica):
-                rights[event.minter, default: 0] -= amount
+                rights[account(of: event.minter), default: 0] -= amount
                 rights[replica, default: 0] += amount
+            // How much it gives depends on what its minter has inherited.
+            case .spare: return nil
             }
         }
         return BoundedCounterValue(

@@ -7,27 +7,28 @@ import NIOCore
 
 extension Past {
     /// The hybrid time of each event by its number: after all that was live at its minter.
-    func times(isLive: (PastEvent<Operation>, Past) -> Bool) -> [Int: HybridTime] {
+    ///
+    /// - Parameter asRanks: an ordered event gets the greatest of those times instead.
+    func times(asRanks: Bool = false, isLive: (PastEvent<Operation>, Past) -> Bool) -> [Int: HybridTime] {
         var times: [Int: HybridTime] = [:]
         for (event, _) in whole.operations {
             let before = before(event)
             let live = before.operations.filter { isLive($0.event, before) }
             let latest = live.compactMap { times[$0.event.number] }.max()
-            times[event.number] = .next(at: event.now, after: latest)
+            let inherits = asRanks && event.minter.isOrdered
+            times[event.number] = inherits ? latest ?? HybridTime(rawValue: 0) : .next(at: event.now, after: latest)
         }
         return times
     }
 
-    /// Of the live operations the one with the latest time, of equal times that with the greater dot.
+    /// Of the live operations the one with the greatest rank; of equal ranks a plain one, and then that with the greater dot.
     fileprivate func latest(
-        isLive: (PastEvent<Operation>, Past) -> Bool
-    ) -> (operation: Operation, time: HybridTime?)? {
-        let times = times(isLive: isLive)
-        let latest = operations.filter { isLive($0.event, self) }.max {
-            let (a, b) = (times[$0.event.number], times[$1.event.number])
-            return a != b ? (a?.rawValue ?? 0) < (b?.rawValue ?? 0) : $0.event.dot < $1.event.dot
+        by ranks: [Int: HybridTime], isLive: (PastEvent<Operation>, Past) -> Bool
+    ) -> (event: PastEvent<Operation>, operation: Operation)? {
+        func order(_ event: PastEvent<Operation>) -> (UInt64, Int, Dot) {
+            (ranks[event.number]?.rawValue ?? 0, event.minter.isOrdered ? 0 : 1, event.dot)
         }
-        return latest.map { ($0.operation, times[$0.event.number]) }
+        return operations.filter { isLive($0.event, self) }.max { order($0.event) < order($1.event) }
     }
 }
 
@@ -59,9 +60,17 @@ extension LastWriterWins: Lawful {
 
     /// Of the puts that no put's minter or client, and no delete, had observed: the latest.
     public static func expected(after past: Past<Content>) throws -> Content?? {
-        guard let latest = past.latest(isLive: isLive) else { return .some(nil) }
+        let times = past.times(isLive: isLive)
+        // A plain put's rank is its time, which is later than the time of an ordered put that it replaces.
+        var ranks = times
+        for (event, _) in past.whole.operations where event.minter.isOrdered {
+            let before = past.before(event)
+            ranks[event.number] =
+                before.operations.filter { isLive($0.event, before) }.compactMap { ranks[$0.event.number] }.max()
+        }
+        guard let latest = past.latest(by: ranks, isLive: isLive) else { return .some(nil) }
         var content = latest.operation
-        content.written = latest.time
+        content.written = times[latest.event.number]
         return content
     }
 
@@ -80,7 +89,7 @@ extension ReplicatedRegister: Lawful {
 
     /// Of the assignments that no other one's minter had seen, and no delete: the latest.
     public static func expected(after past: Past<ByteBuffer>) throws -> ByteBuffer?? {
-        .some(past.latest(isLive: isLive)?.operation)
+        .some(past.latest(by: past.times(asRanks: true, isLive: isLive), isLive: isLive)?.operation)
     }
 
     private static func isLive(_ event: PastEvent<ByteBuffer>, _ past: Past<ByteBuffer>) -> Bool {

@@ -12,7 +12,8 @@
 // alone. The anchor is the addition that the closing names, or nothing is summed: an older one may have become the least of its
 // name by a delete since, and a life that has not heard of that delete drops it with its own.
 //
-// The additions of former owners and of fallbacks are folded by one owner only, since two folds of them would both count.
+// The additions of former owners and of fallbacks are folded by one owner only, since two folds of them would both count. Ordered
+// additions are folded by the plain identity of the member that ran them.
 //
 // Names of which a retry may still come are left as they are (Counter+Retention.swift). While an owner is away that is every name: a retry
 // may have been applied there, and only the name tells it from a new addition.
@@ -33,7 +34,7 @@ extension ReplicatedCounter {
     ) throws(TypeFault) -> TypeChange? {
         let entries = try LiveCounterEntry.all(in: object)
         let lives = Set(entries.map(\.dot.replica)).sorted().filter {
-            occasion.mayFold($0) || occasion.isHeir && occasion.hasLeft($0.member)
+            occasion.mayFoldPrefix(of: $0) || occasion.isHeir && occasion.hasLeft($0.member)
         }
         guard let first = lives.first else { return nil }
         var fold = CounterFold(entries, taken: try taken(in: object), of: first, occasion)
@@ -76,7 +77,7 @@ extension ReplicatedCounter: OutageFolding {
     package static func fold(_ object: CausalObject, during outage: Outage) throws(TypeFault) -> TypeChange? {
         try foldBehindExclusion(
             object, outage, payload: { CounterEntry.exclusion($0).encoded(by: outage.minter) },
-            where: { $0.kind == 1 || $0.kind == 3 || $0.kind == 6 })
+            where: { $0.kind == 1 || $0.kind == 3 || $0.kind == 5 || $0.kind == 6 })
     }
 }
 

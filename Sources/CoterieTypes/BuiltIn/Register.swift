@@ -26,12 +26,15 @@ public enum ReplicatedRegister: ReplicatedType {
 
     /// Nil where nothing is live.
     public static func value(of object: CausalObject) throws(TypeFault) -> ByteBuffer? {
-        guard let latest = LastWriterWins.latest(in: object, time: time) else { return nil }
+        guard let latest = latest(in: object) else { return nil }
         var reader = TypeReader(latest.payload, of: "a payload of the type register")
         try reader.version(newest: 1)
         _ = try reader.fixed64("time")
         return reader.rest()
     }
+
+    /// The assignment that is shown.
+    package static func latest(in object: CausalObject) -> Sibling? { LastWriterWins.latest(in: object, time: time) }
 
     /// See `LastWriterWins.outranked`.
     package static func outranked(by observed: VersionVector, in object: CausalObject) -> [Dot] {

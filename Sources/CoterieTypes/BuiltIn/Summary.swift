@@ -11,6 +11,7 @@
 //     kind 1: a closing; rest: a version vector
 //     kind 2: a fold; rest: a version vector, the summary
 //     kind 3: an exclusion (Outage.swift)
+//     kinds 4 and 5: as 1 and 2, with an anchor of the minter's ordered identity
 
 import CoterieCausality
 import CoteriePrimitives
@@ -21,11 +22,23 @@ package protocol Summary: Canonical, Hashable, Sendable {
     mutating func merge(_ other: Self)
 }
 
-/// The payload behind one live dot. A vector covers what is folded; its entry for the minter is the anchor.
+/// The offers that a closing or a fold stands for.
+package struct FoldedOffers: Hashable {
+    var covered: VersionVector
+    /// Whether the anchor is the last covered offer of the minter's ordered identity, and not of the minter.
+    let hasOrderedAnchor: Bool
+
+    func anchor(of minter: ReplicaID) -> Dot {
+        let replica = hasOrderedAnchor ? minter.ordered : minter
+        return Dot(replica, covered[replica])
+    }
+}
+
+/// The payload behind one live dot.
 package enum SummaryEntry<Part: Summary>: Hashable {
     case offer(Part)
-    case closing(VersionVector)
-    case fold(VersionVector, Part)
+    case closing(FoldedOffers)
+    case fold(FoldedOffers, Part)
     case exclusion(Exclusion)
 
     static var bookkeepingVersion: UInt8 { 2 }
@@ -38,7 +51,7 @@ package enum SummaryEntry<Part: Summary>: Hashable {
         }
     }
 
-    var folded: VersionVector? {
+    var folded: FoldedOffers? {
         switch self {
         case .closing(let folded), .fold(let folded, _): folded
         case .offer, .exclusion: nil
@@ -46,18 +59,18 @@ package enum SummaryEntry<Part: Summary>: Hashable {
     }
 
     /// The offer without which a closing or a fold under this dot is void.
-    package func anchor(under dot: Dot) -> Dot? { folded.map { Dot(dot.replica, $0[dot.replica]) } }
+    package func anchor(under dot: Dot) -> Dot? { folded?.anchor(of: dot.replica) }
 
     package func encoded() -> ByteBuffer {
         var out = ByteBuffer()
         switch self {
         case .offer(let part): part.append(to: &out)
         case .closing(let folded):
-            out.writeBytes([Self.bookkeepingVersion, 1])
-            out.writeVersionVector(folded)
+            out.writeBytes([Self.bookkeepingVersion, folded.hasOrderedAnchor ? 4 : 1])
+            out.writeVersionVector(folded.covered)
         case .fold(let folded, let part):
-            out.writeBytes([Self.bookkeepingVersion, 2])
-            out.writeVersionVector(folded)
+            out.writeBytes([Self.bookkeepingVersion, folded.hasOrderedAnchor ? 5 : 2])
+            out.writeVersionVector(folded.covered)
             part.append(to: &out)
         case .exclusion(let exclusion):
             out.writeBytes([Self.bookkeepingVersion, 3])
@@ -76,22 +89,26 @@ extension SummaryEntry {
         }
         var reader = TypeReader(sibling.payload, of: what)
         try reader.version(newest: Self.bookkeepingVersion)
-        switch try reader.byte("kind") {
-        case 1: self = .closing(try reader.folded(before: sibling.dot))
-        case 2: self = .fold(try reader.folded(before: sibling.dot), try Part(from: &reader))
+        let kind = try reader.byte("kind")
+        switch kind {
+        case 1, 4: self = .closing(try reader.folded(before: sibling.dot, hasOrderedAnchor: kind == 4))
+        case 2, 5:
+            self = .fold(try reader.folded(before: sibling.dot, hasOrderedAnchor: kind == 5), try Part(from: &reader))
         case 3: self = .exclusion(try Exclusion(from: &reader))
-        case let other: throw reader.fault("there is no entry \(other)")
+        default: throw reader.fault("there is no entry \(kind)")
         }
         try reader.expectEnd()
     }
 }
 
 extension TypeReader {
-    fileprivate mutating func folded(before dot: Dot) throws(TypeFault) -> VersionVector {
-        guard let folded = take({ $0.readVersionVector() }), (1 ..< dot.counter).contains(folded[dot.replica]) else {
+    fileprivate mutating func folded(before dot: Dot, hasOrderedAnchor: Bool) throws(TypeFault) -> FoldedOffers {
+        guard let covered = take({ $0.readVersionVector() }),
+            hasOrderedAnchor ? covered[dot.replica.ordered] > 0 : (1 ..< dot.counter).contains(covered[dot.replica])
+        else {
             throw fault("there is no version vector with an anchor before \(dot)")
         }
-        return folded
+        return FoldedOffers(covered: covered, hasOrderedAnchor: hasOrderedAnchor)
     }
 }
 
@@ -102,11 +119,11 @@ package protocol SummaryType: OutageFolding {
 
 extension SummaryType {
     /// An offer replaces its minter's latest entry if that is an offer which it includes: a removal that sees the new one has seen both.
-    /// That entry is no anchor, because a closing or a fold would follow it.
+    /// That entry is no anchor, because a closing or a fold would follow it. An ordered offer replaces none: another identity folds those.
     static func change(offering part: Part, to object: CausalObject, _ occasion: Occasion) -> TypeChange {
         var change = TypeChange(payloads: [SummaryEntry.offer(part).encoded()])
         let end = object.siblings.position(of: Dot(occasion.minter, Dot.maximumCounter))
-        if let latest = object.siblings[..<end].last, latest.dot.replica == occasion.minter,
+        if !occasion.minter.isOrdered, let latest = object.siblings[..<end].last, latest.dot.replica == occasion.minter,
             case .offer(var both) = try? SummaryEntry<Part>(latest)
         {
             both.merge(part)
@@ -154,8 +171,8 @@ extension SummaryType {
     }
 
     public static func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool {
-        object.siblings.candidates(kinds: bookkeepingKinds, by: Self.self).allSatisfy {
-            bookkeeping($0)?.folded.map(observed.descends) ?? true
+        object.siblings.candidates(kinds: bookkeepingKinds, by: Self.self).allSatisfy { entry in
+            bookkeeping(entry)?.folded.map { observed.descends($0.covered) } ?? true
         }
     }
 

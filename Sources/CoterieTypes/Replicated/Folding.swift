@@ -44,10 +44,15 @@ public struct FoldOccasion {
         return occasion
     }
 
-    /// Whether the minter may fold what this life has written: its own, or an earlier one's of its member.
+    /// Whether the minter may fold what this life has written: its own, or an earlier one's of its member. The identity under which
+    /// the minter runs ordered commands is neither: it goes on writing, and its latest write may not be in the object yet.
     public func mayFold(_ life: ReplicaID) -> Bool {
-        life == minter || (life.member == minter.member && isOver(life))
+        life == minter || (life.member == minter.member && life != minter.ordered && isOver(life))
     }
+
+    /// The same for a fold that leaves later entries of that life alone, so that it may go on writing. An ordered identity writes no
+    /// folds of its own.
+    func mayFoldPrefix(of life: ReplicaID) -> Bool { life == minter.ordered || mayFold(life) }
 }
 
 extension ReplicatedType {

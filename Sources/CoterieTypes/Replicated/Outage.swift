@@ -23,8 +23,12 @@ package struct Outage {
     /// As `FoldOccasion.isSettled`, among the other owners.
     let isSettled: (Dot) -> Bool
 
-    package init(minter: ReplicaID, absent: [MemberNumber], isSettled: @escaping (Dot) -> Bool) {
-        (self.minter, self.absent, self.isSettled) = (minter, Exclusion(members: absent.sorted()), isSettled)
+    /// - Parameter nextOrdered: the counter of the next dot that the minter's ordered identity mints.
+    package init(
+        minter: ReplicaID, absent: [MemberNumber], nextOrdered: UInt64 = .max, isSettled: @escaping (Dot) -> Bool
+    ) {
+        (self.minter, self.isSettled) = (minter, isSettled)
+        self.absent = Exclusion(members: absent.sorted(), firstOrdered: nextOrdered)
     }
 
     /// Whether the object is too large to wait for the absent owners. A short outage should exclude nobody.
@@ -37,12 +41,15 @@ package struct Outage {
 package struct Exclusion: Hashable {
     /// Ascending.
     let members: [MemberNumber]
+    /// The minter's ordered entries lie behind the exclusion from this counter on. An earlier one may enter the object later.
+    let firstOrdered: UInt64
 
     static let refusal = "the key was compacted while this owner was away, so another owner must take the removal"
 
     func append(to out: inout ByteBuffer) {
         out.writeVarint(UInt64(members.count))
         for member in members { out.writeVarint(UInt64(member.rawValue)) }
+        out.writeVarint(firstOrdered)
     }
 }
 
@@ -56,7 +63,7 @@ extension Exclusion {
             members.append(MemberNumber(number))
         }
         try reader.expectAscending(members, "members", by: <)
-        self.members = members
+        self.init(members: members, firstOrdered: try reader.varint("first ordered counter"))
     }
 }
 
@@ -106,12 +113,13 @@ extension OutageFolding {
         where mayFold: (Sibling) -> Bool = { _ in true }
     ) throws(TypeFault) -> TypeChange? {
         let own = exclusions(in: object).last { $0.dot.replica == outage.minter }
-        var entries: [Sibling] = []
-        object.siblings.visit {
-            guard $0.dot.replica == outage.minter, $0.dot.counter > own?.dot.counter ?? 0, mayFold($0) else { return }
-            entries.append($0)
+        func isBehind(_ dot: Dot) -> Bool {
+            if dot.replica == outage.minter { return dot.counter > own?.dot.counter ?? 0 }
+            return dot.replica == outage.minter.ordered && dot.counter >= own?.exclusion.firstOrdered ?? 0
         }
-        if own?.exclusion == outage.absent {
+        var entries: [Sibling] = []
+        object.siblings.visit { if isBehind($0.dot), mayFold($0) { entries.append($0) } }
+        if own?.exclusion.members == outage.absent.members {
             let occasion = FoldOccasion(
                 minter: outage.minter, closedBefore: 0, isSettled: outage.isSettled, isOver: { _ in false })
             return try fold(object.keeping(entries), occasion)

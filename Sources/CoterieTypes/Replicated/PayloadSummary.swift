@@ -26,7 +26,8 @@ public struct PayloadSummary: Hashable, Sendable {
             written = Content.written(in: sibling.payload)
         case ReplicatedRegister.name:
             text = nil
-            written = ReplicatedRegister.time(of: sibling.payload)
+            // An ordered assignment has only the rank of what it replaced.
+            written = sibling.dot.replica.isOrdered ? nil : ReplicatedRegister.time(of: sibling.payload)
         case ReplicatedCounter.name:
             text = (try? CounterEntry(sibling)).map(Self.text)
             written = nil
