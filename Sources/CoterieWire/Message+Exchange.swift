@@ -10,10 +10,13 @@ public struct Adverts: Hashable, Sendable {
     public struct Advert: Hashable, Sendable {
         public var group: Group
         public var clock: PartitionClock
+        /// Events that ordered commands may have minted before some in `clock`, and that are not durable in the sender's objects.
+        public var pending: PartitionClock
 
-        public init(group: Group, clock: PartitionClock) {
+        public init(group: Group, clock: PartitionClock, pending: PartitionClock = PartitionClock()) {
             self.group = group
             self.clock = clock
+            self.pending = pending
         }
     }
     public var epoch: Epoch

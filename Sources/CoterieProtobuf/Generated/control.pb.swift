@@ -616,11 +616,22 @@ package nonisolated struct ProtoAdverts: Sendable {
     /// Clears the value of `clock`. Subsequent reads from it will return its default value.
     package mutating func clearClock() {self._clock = nil}
 
+    /// set of dots: ordered writes that are not durable in the sender's objects; absent: none
+    package var pending: Data {
+      get {_pending ?? Data()}
+      set {_pending = newValue}
+    }
+    /// Returns true if `pending` has been explicitly set.
+    package var hasPending: Bool {self._pending != nil}
+    /// Clears the value of `pending`. Subsequent reads from it will return its default value.
+    package mutating func clearPending() {self._pending = nil}
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
 
     fileprivate var _clock: Data? = nil
+    fileprivate var _pending: Data? = nil
   }
 
   package init() {}
@@ -2127,7 +2138,7 @@ nonisolated extension ProtoAdverts: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension ProtoAdverts.Advert: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoAdverts.protoMessageName + ".Advert"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}partition\0\u{1}n\0\u{1}clock\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}partition\0\u{1}n\0\u{1}clock\0\u{1}pending\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2138,6 +2149,7 @@ nonisolated extension ProtoAdverts.Advert: SwiftProtobuf.Message, SwiftProtobuf.
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.partition) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.n) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self._clock) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self._pending) }()
       default: break
       }
     }
@@ -2157,6 +2169,9 @@ nonisolated extension ProtoAdverts.Advert: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._clock {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._pending {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2164,6 +2179,7 @@ nonisolated extension ProtoAdverts.Advert: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.partition != rhs.partition {return false}
     if lhs.n != rhs.n {return false}
     if lhs._clock != rhs._clock {return false}
+    if lhs._pending != rhs._pending {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

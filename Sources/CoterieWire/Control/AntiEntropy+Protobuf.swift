@@ -23,12 +23,14 @@ extension Adverts.Advert: ProtobufConvertible {
         try require(proto.hasClock, field: 3)
         try self.init(
             group: Group(proto: (proto.partition, proto.n)),
-            clock: PartitionClock(ByteBuffer(proto: proto.clock), field: 3))
+            clock: PartitionClock(ByteBuffer(proto: proto.clock), field: 3),
+            pending: proto.hasPending ? PartitionClock(ByteBuffer(proto: proto.pending), field: 4) : PartitionClock())
     }
 
     package func fill(_ proto: inout ProtoAdverts.Advert) {
         (proto.partition, proto.n) = group.proto
         proto.clock = clock.encoded().proto
+        if pending != PartitionClock() { proto.pending = pending.encoded().proto }
     }
 }
 
