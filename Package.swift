@@ -26,7 +26,9 @@ let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", packa
 /// too, and keeps their assertions and exclusivity checks.
 let footing: Set = ["Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage"]
 /// These change often and are slow to optimise, so only a build that is made once does it (`make test ONCE=yes`).
-let simulated: Set = ["NodeBase", "Control", "Replica", "Coordinator", "Repair", "Replication", "Simulation"]
+let simulated: Set = [
+    "NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Replication", "Simulation",
+]
 let isBuiltOnce = Context.environment["COTERIE_OPTIMISE_FOR_TESTS"] != nil
 
 /// From tools version 6.2 on, SwiftPM lets other packages depend by version on one that has unsafe flags.
@@ -107,7 +109,7 @@ let package = Package(
             "Wire", uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring"], [nioCore],
             exclude: ["control.proto", "coterie.proto"]),
         module("Storage", uses: ["Primitives", "C_CZlib"], [nioCore]),
-        // A node: four machines on a common vocabulary, and the router between them.
+        // A node: five machines on a common vocabulary, and the router between them.
         module(
             "NodeBase", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"],
             [nioCore, containers, deque]),
@@ -122,6 +124,10 @@ let package = Package(
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
             [nioCore, deque, histogram]),
         module(
+            "Ordering",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
+            [nioCore, deque]),
+        module(
             "Repair",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
             [nioCore, deque]),
@@ -130,7 +136,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
-                "Replica", "Coordinator", "Repair",
+                "Replica", "Coordinator", "Ordering", "Repair",
             ], [nioCore]),
         module(
             "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],

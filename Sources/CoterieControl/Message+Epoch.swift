@@ -27,6 +27,7 @@ extension Message {
         case .storeBatch(let batch): batch.stores.first.map { ($0.epoch, .request) }
         case .fetchBatch(let batch): batch.fetches.first.map { ($0.epoch, .request) }
         case .contextQuery(let query): (query.epoch, .request)
+        case .ordering(let ordering): (ordering.epoch, .request)
         case .request(let request): (request.epoch, .request)
         case .listPage(let page): (page.epoch, .request)
         // A successor may be the first to learn the version that makes it one.

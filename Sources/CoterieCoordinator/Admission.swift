@@ -33,7 +33,7 @@ final class Admission: NodePart {
         let rule: TypeRule
         do {
             if let timeLeft { try checkTime(timeLeft, now) }
-            (plan, rule) = try self.plan(request)
+            (plan, rule) = try self.plan(&request)
         } catch {
             let reply = requests.refuse(target, error, &effects)
             if let writeID { requests.deduplication.remember(writeID, reply) }
@@ -100,8 +100,8 @@ final class Admission: NodePart {
         throw Failure(.overloaded, "this node is \(waited) behind, and the request had \(timeLeft) left")
     }
 
-    /// Where the request goes. Throws what is wrong with it.
-    func plan(_ request: borrowing ClientRequest) throws(Failure) -> (RequestPlan, TypeRule) {
+    /// Where the request goes. Throws what is wrong with it. Afterwards `options.operationID` is left only for the ledger.
+    func plan(_ request: inout ClientRequest) throws(Failure) -> (RequestPlan, TypeRule) {
         if view.isStopping { throw Failure(.shuttingDown, "this node is stopping") }
         if requests.underWay >= limits.maxRequestsInFlight {
             throw Failure(
@@ -110,6 +110,9 @@ final class Admission: NodePart {
         }
         if view.newestToldEpoch > layout.epoch { try checkDiskForLayout() }
         try checkSizes(request)
+        if request.key.isReserved {
+            throw Failure(.badRequest, "the bucket's name is reserved for the store's own keys")
+        }
         guard let place = layout.typeIndex(of: request.key) else {
             let known = layout.bucketTypes.map(\.name).joined(separator: ", ")
             throw Failure(
@@ -117,10 +120,18 @@ final class Admission: NodePart {
             )
         }
         let (type, rule) = (layout.bucketTypes[place], view.rules[place])
+        let traits = try rule.check(request.operation)
         let options = try ResolvedOptions.resolve(
-            request, type: type, properties: view.properties.effective(for: request.key, of: type),
+            request, traits: traits, type: type, properties: view.properties.effective(for: request.key, of: type),
             durability: settings.durability, limits: limits)
-        try rule.check(request.operation)
+        if let id = request.options.operationID,
+            !options.isOrdered || !request.operation.isWrite || traits?.keepsID == true
+        {
+            request.options.operationID = nil
+            if case .update(let operation, let context, _) = request.operation {
+                request.operation = .update(operation, context: context, id: id)
+            }
+        }
         return (
             view.plan(for: layout.group(for: request.key, n: type.n), options, isRead: !request.operation.isWrite), rule
         )

@@ -76,6 +76,8 @@ final class Coordination {
         indirect case forwarded(Forwarding)
         /// Another owner was asked for what an update needs. Can transition to: `loading`, `writing`, `demanding` (the next owner).
         indirect case demanding(Demanding)
+        /// The ordering machine has it. Can transition to: `forwarded`, `demanding`, `arrived`.
+        case ordered
     }
 
     /// What a read has found for a write, to be merged before the write is minted.
@@ -133,6 +135,18 @@ final class Coordination {
 
     var isWrite: Bool { request.operation.isWrite }
 
+    /// Whether it is carried out at one owner, to which other nodes forward it.
+    var isForOneOwner: Bool { isWrite || plan.options.isOrdered }
+
+    /// Whether it may go to another owner although the first one may have applied it.
+    var mayRepeat: Bool { !isWrite || request.options.operationID != nil || rule.mayRepeat(request.operation) }
+
+    /// The object for a read that has asked for no values.
+    func omittingUnwantedValues(of object: CausalObject) -> CausalObject {
+        guard request.options.head, !object.siblings.isEmpty else { return object }
+        return request.options.projection.flatMap { rule.project(object, $0) } ?? rule.omittingValues(of: object)
+    }
+
     /// How many owners fit. It goes by their places, because an iterator would count a reference.
     @inline(__always)
     func owners(where fits: (MemberNumber) -> Bool) -> Int { plan.owners.indices.count { fits(plan.owners[$0]) } }
@@ -153,8 +167,13 @@ struct WritePreparation {
     /// Whether what the client saw was read. That is done once.
     var hasFetched = false
     var hasReadMajority = false
-    /// The owners that were asked for something that the update needs (`TypeDemand`).
-    var demanded: [MemberNumber] = []
+    /// The owners that were asked for something that the update needs (`TypeDemand`), and have not given it. Nil stands for
+    /// the account of ordered commands.
+    var demanded: [MemberNumber?] = []
+    /// The owners that have not taken an ordered command, when it came to this node's turn.
+    var passedOver: [MemberNumber] = []
+    /// The object before the write, if the answer is to bring that.
+    var previous: Coordination.Found?
 }
 
 /// What another owner was asked for, so that an update can be performed here.

@@ -28,6 +28,7 @@ package final class Coordinator: NodePart {
     private let ranker: Ranker
     private let reads: QuorumReads
     private let writes: QuorumWrites
+    private let ordered: OrderedRequests
     private let forwarder: Forwarder
     private let ownerWrites: OwnerWrites
     /// For when the timer `deadlines` is set.
@@ -40,11 +41,12 @@ package final class Coordinator: NodePart {
         admission = Admission(view, replica, requests)
         peers = Peers(view, replica, requests)
         parking = Parking(view, replica, requests, peers)
-        ranker = Ranker(view, requests, peers)
+        ranker = Ranker(view, replica.acceptors, requests, peers)
         reads = QuorumReads(view, replica, events, requests, peers)
         writes = QuorumWrites(view, replica, events, requests, peers)
-        forwarder = Forwarder(view, replica, requests, peers, writes)
-        ownerWrites = OwnerWrites(view, replica, requests, peers, ranker, reads, writes, forwarder)
+        ordered = OrderedRequests(view, replica, events, requests)
+        forwarder = Forwarder(view, replica, requests, peers, writes, ordered)
+        ownerWrites = OwnerWrites(view, replica, events, requests, peers, ranker, reads, writes, forwarder)
     }
 
     package func handle(_ input: CoordinatorInput, _ now: Now, _ effects: inout Effects) {
@@ -75,6 +77,10 @@ package final class Coordinator: NodePart {
         case .sendWrites: peers.sendWrites(&effects)
         case .resumeRequests: resumeRequests(now, &effects)
         case .flush: flush(now, &effects)
+        case .ordered(let id, let outcome, let acceptors):
+            if let coordination = requests[id] { orderingEnded(coordination, outcome, acceptors, now, &effects) }
+        case .batchSettled(let id):
+            if let coordination = requests[id] { reads.batchSettled(coordination, now, &effects) }
         case .acknowledged(let ids, let answer):
             ids.visit {
                 if let coordination = requests[$0] { writes.acknowledged(coordination, by: me, answer, now, &effects) }
@@ -138,7 +144,9 @@ package final class Coordinator: NodePart {
 
     private func begin(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         if parking.park(coordination, now) { return }
-        if !coordination.isWrite {
+        if coordination.plan.options.isOrdered {
+            forwarder.order(coordination, now, &effects)
+        } else if !coordination.isWrite {
             reads.start(coordination, coordination.plan.options, .answer, now, &effects)
         } else if peers.servesAsOwner(coordination) {
             ownerWrites.start(coordination, now, &effects)
@@ -149,12 +157,32 @@ package final class Coordinator: NodePart {
         }
     }
 
-    /// The removal of an expired key is an update like others: a majority is read, and only then does the type look at the TTL.
+    private func orderingEnded(
+        _ coordination: Coordination, _ outcome: OrderedOutcome, _ acceptors: [MemberNumber], _ now: Now,
+        _ effects: inout Effects
+    ) {
+        coordination.phase = .arrived
+        switch outcome {
+        case .answered(let reply, let object):
+            ordered.answer(coordination, reply, showing: object, acceptors: acceptors, now, &effects)
+        case .failed(let failure): requests.reject(coordination, failure, now, &effects)
+        case _ where coordination.deadline <= now.monotonic: requests.expire(coordination, nil, now, &effects)
+        case _ where coordination.plan.epoch != layout.epoch: restart(coordination, now, &effects)
+        case .elsewhere(let refusal): forwarder.order(coordination, after: refusal, now, &effects)
+        case .demands(let why, let demands): ownerWrites.demand(demands, why, coordination, now, &effects)
+        }
+    }
+
+    /// The removal of an expired key is an update like others: it is ordered, or else reads a majority, and only then does the type
+    /// look at the TTL. An urgent one drops what plain writes have left, and is plain itself.
     private func expire(_ kept: KeptKey, isUrgent: Bool, _ now: Now, _ effects: inout Effects) {
-        guard view.owns(kept.group), case .typed(let type) = view.rule(of: kept.key), let operation = type.ending,
-            case let request = ClientRequest(key: kept.key, operation: .update(operation, context: nil, id: nil)),
-            let (plan, rule) = try? admission.plan(request)
+        guard view.owns(kept.group), case .typed(let type) = view.rule(of: kept.key), let operation = type.ending
         else { return isUrgent ? () : events.append(.expiryEnded) }
+        var request = ClientRequest(key: kept.key, operation: .update(operation, context: nil, id: nil))
+        if isUrgent || omits(.orderedExpiry) { request.options.ordered = .off }
+        guard let (plan, rule) = try? admission.plan(&request) else {
+            return isUrgent ? () : events.append(.expiryEnded)
+        }
         let coordination = Coordination(
             target: .none, request: request, plan: plan, rule: rule, started: now.monotonic,
             deadline: now.monotonic + plan.options.timeout)
@@ -162,6 +190,7 @@ package final class Coordinator: NodePart {
         if isUrgent { return ownerWrites.load(coordination, now, &effects) }
         (coordination.isExpiry, coordination.preparation.hasReadMajority) = (true, true)
         counters.endings += 1
+        if plan.options.isOrdered { return forwarder.order(coordination, now, &effects) }
         reads.start(coordination, plan.options.readBefore(), .write, now, &effects)
     }
 
@@ -247,7 +276,7 @@ package final class Coordinator: NodePart {
             }
         case .write(let id):
             if let coordination = requests[id] { ownerWrites.loaded(coordination, local, now, &effects) }
-        case .control, .repair: preconditionFailure("\(token) is no token of the coordinator")
+        case .control, .repair, .ordering: preconditionFailure("\(token) is no token of the coordinator")
         }
     }
 
@@ -301,7 +330,7 @@ package final class Coordinator: NodePart {
 
     private func followLayout(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         switch coordination.phase {
-        case .forwarded: break
+        case .forwarded, .ordered: break
         case .writing(let machine):
             if !coordination.isFallback { writes.respread(coordination, machine, now, &effects) }
         case .reading(let machine, let purpose) where machine.isDecided || !purpose.needsQuorum:
@@ -309,7 +338,7 @@ package final class Coordinator: NodePart {
         case .demanding(let demanding):
             let isAwaited =
                 view.owners(of: coordination.plan.group).contains(demanding.owner)
-                && view.isResponsive(demanding.owner, now)
+                && (demanding.owner == me || view.isResponsive(demanding.owner, now))
             if !isAwaited { demandEnded(coordination, demanding, nil, now, &effects) }
         // A queue knows its requests by their ids, so a queued request follows when its turn has come.
         case .reading, .loading, .arrived, .parked, .ranking, .queued:
@@ -423,6 +452,7 @@ package final class Coordinator: NodePart {
                 Failure(.timeout, "request timed out: no majority of the owners answered; nothing was written"), now,
                 &effects)
         case .loading, .arrived, .ranking, .queued, .forwarded: requests.expire(coordination, nil, now, &effects)
+        case .ordered: break  // Only the ordering machine knows whether it was proposed.
         }
     }
 

@@ -30,7 +30,11 @@ package enum CoordinatorInput {
     case resumeRequests
     case flush
 
+    /// What the ordering machine has made of a command.
+    case ordered(UInt64, OrderedOutcome, acceptors: [MemberNumber])
+
     // The local replica's events.
+    case batchSettled(read: UInt64)
     case acknowledged(Exchanges, Responder.Answer)
     case loaded(WaitToken, ObjectKey, ReadResult)
     case roomChanged(write: UInt64)
@@ -50,6 +54,7 @@ package enum CoordinatorEvent {
     /// Requests have timed out that these members did not answer.
     case timedOut([MemberNumber])
     case toItself(Message)
+    case order(OrderedCommand)
     /// A read has found something to repair, or was made for repair. The result is nil if the read was given up or never began.
     case readEnded(ObjectKey, OwnersReadPurpose, FinishedRead?)
     /// A removal that was not urgent has ended, or could not begin.

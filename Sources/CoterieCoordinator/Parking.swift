@@ -47,7 +47,7 @@ final class Parking: NodePart {
     private func waitForQuorum(_ coordination: Coordination, _ now: Now) -> Instant? {
         // A forwarded write needs one owner from here.
         let needed =
-            coordination.isWrite && !peers.servesAsOwner(coordination) ? 1 : coordination.plan.options.asked.most
+            coordination.isForOneOwner && !peers.servesAsOwner(coordination) ? 1 : coordination.plan.options.asked.most
         guard coordination.owners(where: { canAnswer($0) }) < needed, !fallbacksCanHelp(coordination),
             coordination.owners(where: { canAnswer($0) || view.mayComeBack($0) }) >= needed
         else { return nil }
@@ -56,7 +56,8 @@ final class Parking: NodePart {
     }
 
     private func fallbacksCanHelp(_ coordination: Coordination) -> Bool {
-        coordination.isWrite && !coordination.request.operation.needsRead && peers.outOfReach(coordination) == nil
+        coordination.isWrite && !coordination.plan.options.isOrdered && !coordination.request.operation.needsRead
+            && peers.outOfReach(coordination) == nil
             && (peers.servesAsOwner(coordination) || peers.mayWriteAsFallback(coordination))
     }
 

@@ -169,6 +169,7 @@ final class RequestTable: NodePart {
         case .listener(let token): effects.append(.reply(token, reply))
         case .connection(let connection, let id):
             effects.append(.answer(.response(Response(id: id, reply: reply)), to: connection))
+        case .member(me, let id): events.append(.toItself(.response(Response(id: id, reply: reply))))
         case .member(let member, let id): effects.append(.send(.response(Response(id: id, reply: reply)), to: member))
         case .none: break
         }
@@ -182,7 +183,10 @@ final class RequestTable: NodePart {
         precondition(!coordination.isAnswered, "a request is answered once")
         coordination.isAnswered = true
         keyQueues.release(coordination.key, &coordination.turn)
-        if coordination.isInDoubt, case .failed(var failure) = result, failure.outcome == .notApplied {
+        // An ordered refusal has looked the operation id up, and so speaks for the earlier try too.
+        if coordination.isInDoubt, !receipt.isOrdered, case .failed(var failure) = result,
+            failure.outcome == .notApplied
+        {
             failure.outcome = .unknown
             failure.message += " (and the owner that had it first is lost)"
             result = .failed(failure)
@@ -194,6 +198,14 @@ final class RequestTable: NodePart {
         let reply = ClientReply(result: result, receipt: receipt)
         if coordination.isWrite, let id = coordination.target.requestID { deduplication.finish(id, with: reply) }
         deliver(reply, to: coordination.target, &effects)
+    }
+
+    /// The result of a write whose answer brings an object.
+    func stored(showing object: CausalObject, to coordination: Coordination) -> ClientResult {
+        // This process's listeners share the object's pages.
+        let projection = coordination.target.requestID == nil ? nil : coordination.request.options.projection
+        let part = replica.store.project(object, of: coordination.key, projection)
+        return .stored(context: object.context, object: part ?? coordination.rule.shown(object))
     }
 
     /// Answers with a failure that rests on no owner's answer, and ends the request.

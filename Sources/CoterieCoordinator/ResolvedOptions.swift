@@ -3,6 +3,7 @@
 import CoterieNodeBase
 import CoteriePrimitives
 import CoterieRing
+import CoterieTypes
 import CoterieWire
 
 /// What one request asks, in numbers.
@@ -17,10 +18,13 @@ struct ResolvedOptions: Equatable {
     var returnBody: Bool
     var head: Bool
     var timeout: TimeSpan
+    /// Whether the request is an ordered command. Its quorum is then a majority of the owners, whatever was asked.
+    var isOrdered = false
 
     /// Throws a failure that names the parameter, what was given and what is allowed.
     static func resolve(
-        _ request: ClientRequest, type: BucketType, properties: BucketProperties, durability: Durability,
+        _ request: ClientRequest, traits: OperationTraits? = nil, type: BucketType, properties: BucketProperties,
+        durability: Durability,
         limits: Limits
     ) throws(Failure) -> ResolvedOptions {
         let options = request.options
@@ -53,15 +57,31 @@ struct ResolvedOptions: Equatable {
         if let limit = options.timeLimit, limit <= .zero {
             throw Failure(.timeout, "request timed out before it began")
         }
-        return ResolvedOptions(
+        let mode = options.ordered ?? properties.ordered ?? .default
+        var resolved = ResolvedOptions(
             asked: AskedQuorum(
                 n: n, quorum: quorum, primary: primary, durable: durable, nodeConfirms: confirms),
             notfoundOK: options.notfoundOK ?? properties.notfoundOK ?? true,
             basicQuorum: options.basicQuorum ?? properties.basicQuorum ?? false,
-            sloppy: options.sloppy ?? properties.sloppy ?? true,
+            sloppy: options.sloppy ?? properties.sloppy ?? (mode == .off || traits?.ordering != .ownersOnly),
             durableOwnersOnly: (options.dw ?? properties.dw) != nil,
             returnBody: options.returnBody || properties.returnBody ?? false, head: options.head,
             timeout: min(timeout, options.timeLimit ?? timeout))
+        guard mode == .all || mode == .default && dependsOnKey(request, traits) else { return resolved }
+        let majority = n / 2 + 1
+        resolved.asked = AskedQuorum(n: n, quorum: majority, primary: majority, durable: isWrite ? majority : 0)
+        (resolved.isOrdered, resolved.sloppy, resolved.durableOwnersOnly) = (true, false, true)
+        return resolved
+    }
+
+    /// Design, section 10, rule 1: whether the request's answer or effect depends on what the key held.
+    private static func dependsOnKey(_ request: borrowing ClientRequest, _ traits: OperationTraits?) -> Bool {
+        switch request.operation {
+        case .get: request.options.decidesWrite
+        case .put(_, _, let condition), .delete(_, let condition):
+            condition != nil || request.options.operationID != nil
+        case .update: traits?.ordering == .ordered || request.options.operationID != nil && traits?.keepsID != true
+        }
     }
 
     /// The quorums of the read before a write that has a condition, or a delete without a context. A majority of the owners decides,

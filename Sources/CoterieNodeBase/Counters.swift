@@ -22,6 +22,15 @@ public struct Counters: Equatable, Sendable {
     public var endings = 0
     /// Requests to other owners for something that an update needs (`TypeDemand`).
     public var demands = 0
+    /// Ordered commands that this node has answered as a holder, and the batches that it has had chosen.
+    public var orderedCommands = 0
+    public var orderedBatches = 0
+    /// Batches that were run again because another owner held more than their base.
+    public var withdrawnBatches = 0
+    /// Takeovers of groups that this node has begun. `adoptedBatches`, `droppedBatches`: the unapplied batches that they found.
+    public var groupTakeovers = 0
+    public var adoptedBatches = 0
+    public var droppedBatches = 0
     /// Stores that were sent in a batch of several. `storeBatches`: batches received from other coordinators.
     public var batchedWrites = 0
     public var storeBatches = 0

@@ -1,5 +1,7 @@
 // Machines never call upwards or sideways. A machine reports what has happened as an event, and the node routes the event.
 
+import CoteriePrimitives
+
 /// The events of one machine that the node has yet to route.
 @usableFromInline package final class EventQueue<Event> {
     @usableFromInline var events: [Event] = []
@@ -21,4 +23,6 @@ package enum WaitToken: Equatable {
     /// The coordinator's read or write with this request id.
     case read(UInt64)
     case write(UInt64)
+    /// A group of the ordering machine, and the number of its vote; 0 for a load.
+    case ordering(Group, UInt64)
 }

@@ -103,6 +103,8 @@ public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
     case hintPauses
     /// The adverts that a tick left to a busy owner's turns are sent, unless the turns have continued.
     case adverts
+    /// Ordered commands time out, steps are sent again, and takeovers begin.
+    case ordering
 }
 
 /// A change of properties by an operator.

@@ -36,6 +36,18 @@ package enum MetadataName {
 
     /// The epoch and the attempt (8 bytes each) in which this owner's successor had everything.
     package static func handover(_ partition: PartitionIndex) -> String { "handover/\(partition.rawValue)" }
+
+    /// An `AcceptorRecord`.
+    package static func acceptor(_ group: Group) -> String { "acceptor/\(group.partition.rawValue)/\(group.n)" }
+
+    /// The group of such a name; nil for any other name.
+    package static func acceptorGroup(of name: String) -> Group? {
+        let parts = name.split(separator: "/")
+        guard parts.count == 3, parts[0] == "acceptor", let partition = UInt16(parts[1]), let n = UInt8(parts[2]) else {
+            return nil
+        }
+        return Group(partition: PartitionIndex(partition), n: n)
+    }
 }
 
 extension MetadataChange {

@@ -73,6 +73,14 @@ package enum TypeRule: Sendable {
         }
     }
 
+    /// Whether updates are told the key's other owners (`Occasion.otherOwners`).
+    package var sharesOut: Bool {
+        switch self {
+        case .siblings, .lastWriterWins: false
+        case .typed(let type): type.name == BoundedCounter.name
+        }
+    }
+
     /// How payloads are labelled in the pages of a large object; nil if the type is not paged.
     package var labelling: (any Labelling.Type)? {
         switch self {
@@ -151,10 +159,12 @@ package enum TypeRule: Sendable {
     }
 
     /// Throws if the type does not accept the operation. The failure names the type and what it accepts.
-    package func check(_ operation: Operation) throws(Failure) {
+    /// - Returns: the traits of an update.
+    @discardableResult
+    package func check(_ operation: Operation) throws(Failure) -> OperationTraits? {
         switch (self, operation) {
         case (_, .get), (.siblings, .put), (.siblings, .delete), (.lastWriterWins, .put), (.lastWriterWins, .delete):
-            return
+            return nil
         case (.siblings, .update), (.lastWriterWins, .update):
             throw Failure(
                 .wrongType, "a key of the type \(name) holds values: it takes put and delete, and no operations")
@@ -165,7 +175,8 @@ package enum TypeRule: Sendable {
             guard type.allowsDelete else {
                 throw Failure(.operationRefused, "a key of the type \(name) cannot be deleted")
             }
-        case (.typed, .update(let bytes, _, _)): _ = try traits(of: bytes)
+            return nil
+        case (.typed, .update(let bytes, _, _)): return try traits(of: bytes)
         }
     }
 

@@ -114,6 +114,14 @@ package final class Barriers: NodePart {
         acknowledge(.ownWrites(Exchanges(id)), of: group, isDurable: isDurable)
     }
 
+    /// The token comes back behind an fsync, whatever the durability policy, and behind the fence of the group's slot if `isFenced`.
+    package func awaitVote(_ token: WaitToken, in group: Group, isFenced: Bool) {
+        if isFenced { acknowledge(.token(token), of: group, isDurable: true) } else { add(.token(token), .durable) }
+    }
+
+    /// Like `request`, but the fsync may wait for that of another write.
+    package func requestSoon() { add(.nothing, strength(forcedDurable: false), mayLinger: true) }
+
     /// Asks for a barrier of the configured durability, for which nobody waits.
     package func request() { add(.nothing, strength(forcedDurable: false)) }
 

@@ -89,6 +89,30 @@ package final class Merger: NodePart {
         return outcome(of: incoming, over: local, also: dots, isScanned: true, member, now, &effects)
     }
 
+    /// Applies one key's part of a chosen ordered batch. The clocks tell whether that has worked.
+    package func apply(
+        _ write: OrderedBatch.Write, round: UInt64, in group: Group, _ now: Now, _ effects: inout Effects
+    ) {
+        let key = write.key
+        if let object = write.object {
+            let incoming = Store(
+                exchange: 0, epoch: layout.epoch, round: round, group: group, key: key, object: object, event: nil,
+                durable: false)
+            return merge(incoming, over: store.pinned(key), also: write.runs.flatMap(\.dots), from: me, now, &effects)
+        }
+        for bytes in write.events where !view.isTooOld(round) {
+            guard case .object(let own) = store.pinned(key), let event = try? CausalEvent(decoding: bytes).detached,
+                own.context.descends(event.base)
+            else { return }
+            if own.context.covers(event.run.last) { continue }
+            do throws(StorageFailure) {
+                try keep(performing(event, on: own, key, group), by: event, key, group)
+            } catch {
+                return effects.append(.note(.writesRefused(error)))
+            }
+        }
+    }
+
     /// Records events that the key's stored object holds or covers. False if the store refuses that.
     package func handle(_ dots: [Dot], of key: ObjectKey, _ group: Group, _ effects: inout Effects) -> Bool {
         let fresh = store.clocks.unhandled(dots, in: group)
@@ -318,11 +342,7 @@ package final class Merger: NodePart {
         _ effects: inout Effects
     ) -> MergeOutcome {
         let (incoming, member, group) = (early.store, early.member, early.store.group)
-        let rule = view.rule(of: incoming.key)
-        var merged = own
-        merged.perform(event)
-        counters.discardedSiblings += rule.settle(&merged, since: own)
-        store.reportLeavings(of: merged, rule, group, incoming.key)
+        let merged = performing(event, on: own, incoming.key, group)
         if merged.context == event.contextAfter, !omits(.base) {
             let patch = merged.patch(since: own, by: event) ?? merged.patch(since: own)
             guard patch?.digest(after: store.digest(of: own, group, incoming.key), own.context) == digest else {
@@ -334,14 +354,31 @@ package final class Merger: NodePart {
             return incoming.exchange == 0 ? .notStored : .handled
         }
         do throws(StorageFailure) {
-            let fresh = store.clocks.unhandled(event.run.dots + merged.context.lastDots, in: group)
-            try store.apply(merged, by: event, fresh, group, incoming.key)
-            counters.eventsTaken += 1
+            try keep(merged, by: event, incoming.key, group)
             answers.acknowledge(incoming, to: member, &effects)
         } catch {
             answers.refuse(incoming, error.code, member, &effects)
         }
         return .handled
+    }
+
+    private func performing(_ event: CausalEvent, on own: CausalObject, _ key: ObjectKey, _ group: Group)
+        -> CausalObject
+    {
+        let rule = view.rule(of: key)
+        var merged = own
+        merged.perform(event)
+        counters.discardedSiblings += rule.settle(&merged, since: own)
+        store.reportLeavings(of: merged, rule, group, key)
+        return merged
+    }
+
+    private func keep(_ merged: CausalObject, by event: CausalEvent, _ key: ObjectKey, _ group: Group)
+        throws(StorageFailure)
+    {
+        let fresh = store.clocks.unhandled(event.run.dots + merged.context.lastDots, in: group)
+        try store.apply(merged, by: event, fresh, group, key)
+        counters.eventsTaken += 1
     }
 
     @discardableResult

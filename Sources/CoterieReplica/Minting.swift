@@ -68,6 +68,15 @@ package enum WriteOutcome {
     case lacksRoom(RoomDemand)
 }
 
+/// What an ordered command makes of its object. Nothing is stored, and no dot is spent.
+package enum OrderedDraft {
+    /// `event`: all that was done, if the object was large and has stayed so.
+    case changed(CausalObject, DotRun, event: CausalEvent?)
+    case unchanged
+    /// Never `applied`.
+    case other(WriteOutcome)
+}
+
 /// Mints and applies this node's own writes.
 package final class Minting: NodePart {
     /// What a write has done to its object, before its dots are minted.
@@ -77,6 +86,10 @@ package final class Minting: NodePart {
         var discarded = 0
         /// All that was done, if an update did it to a large object and nothing was settled besides.
         var event: CausalEvent?
+        /// The update was applied before, or changes nothing.
+        var isRepeat = false
+
+        var asRepeat: WriteOutcome { .applied(AppliedWrite(object, nil, encoded: object.encoded())) }
     }
 
     package let view: ClusterView
@@ -112,6 +125,7 @@ package final class Minting: NodePart {
         let first = try freshDot(intent, over: local, asFallback: false, &effects)
         var draft = Draft(object: local, run: DotRun(first))
         if let other = try perform(intent, on: &draft, over: local, asFallback: false, now, &effects) { return other }
+        if draft.isRepeat { return draft.asRepeat }
         ownWrites += 1
         do throws(StorageFailure) {
             return .applied(try commit(draft, over: local, intent.rule, intent.group, intent.key))
@@ -128,7 +142,9 @@ package final class Minting: NodePart {
         let first = try freshDot(intent, over: local, asFallback: true, &effects)
         var draft = Draft(object: local, run: DotRun(first))
         var outcome = try perform(intent, on: &draft, over: local, asFallback: true, now, &effects)
-        if outcome == nil {
+        if draft.isRepeat {
+            outcome = draft.asRepeat
+        } else if outcome == nil {
             let event = event(of: draft, minted: hints.minter.mint(draft.run.count, in: intent.group), over: local)
             outcome = .applied(AppliedWrite(draft.object, event, encoded: draft.object.encoded()))
         }
@@ -136,6 +152,32 @@ package final class Minting: NodePart {
         try hints.keepOwn(write.encoded, over: found, for: target, intent.key, intent.group.partition, now, &effects)
         return .applied(write)
     }
+
+    /// Performs an ordered command on a copy of its object, with dots from `first` on.
+    package func draft(
+        _ intent: WriteIntent, over object: CausalObject, first: Dot, _ now: Now, _ effects: inout Effects
+    )
+        throws(Failure) -> OrderedDraft
+    {
+        guard object.canMint(first, observed: intent.operation.context ?? VersionVector()) else {
+            throw Self.madeUpContext
+        }
+        if case .update = intent.operation { reportIfWorthFolding(object, intent) }
+        var draft = Draft(object: object, run: DotRun(first))
+        if let other = try perform(intent, on: &draft, over: object, asFallback: false, now, &effects) {
+            return .other(other)
+        }
+        return draft.isRepeat
+            ? .unchanged : .changed(draft.object, draft.run, event: store.isLarge(object) ? draft.event : nil)
+    }
+
+    /// The first dot of the group's next ordered batch.
+    package func nextOrderedDot(in group: Group) -> Dot {
+        omits(.orderedIdentity) ? store.minter.next(in: group) : store.minter.nextOrdered(in: group)
+    }
+
+    /// No later batch of this identity has a dot up to this one.
+    package func spend(upTo dot: Dot, in group: Group) { store.minter.spend(upTo: dot, in: group) }
 
     /// Writes a change that makes the object smaller as an event of this node. Nil if the change does not fit the object.
     package func fold(_ change: TypeChange, over local: CausalObject, _ type: AnyReplicatedType, _ kept: KeptKey)
@@ -166,10 +208,12 @@ package final class Minting: NodePart {
                 store.renewIdentity("an event of its own that it does not know came back", &effects)
             }
         }
-        throw Failure(
-            .badRequest,
-            "the context names events that were never written: read the key and write with the context of the answer")
+        throw Self.madeUpContext
     }
+
+    private static let madeUpContext = Failure(
+        .badRequest,
+        "the context names events that were never written: read the key and write with the context of the answer")
 
     private static let mostRenewals = 4
 
@@ -225,8 +269,14 @@ package final class Minting: NodePart {
             if id != nil {
                 occasion.hasRoomForID = ReplicatedCounter.hasRoomForID(local, maxObjectBytes: limits.maxObjectBytes)
             }
+            if rule.sharesOut {
+                occasion.otherOwners = view.otherOwners(of: intent.group).filter(view.isWell).compactMap { owner in
+                    view.peers[owner].map { ReplicaID(member: owner, incarnation: Incarnation(nonce: $0.nonce)) }
+                }
+            }
             if let other = try update(operation, &draft, over: local, occasion, rule) { return other }
-            try checkAge(of: id)
+            if draft.isRepeat { return nil }
+            try view.checkAge(of: id)
         }
         try checkSize(of: draft.object, over: local, rule, intent.key, &effects)
         if let demand = disk.roomLacking(for: draft.object, over: local, intent.key) { return .lacksRoom(demand) }
@@ -260,7 +310,8 @@ package final class Minting: NodePart {
         do throws(TypeFault) {
             guard let event = try type.event(of: operation, on: local, first: draft.run.first, occasion) else {
                 counters.repeatedUpdates += 1
-                return .applied(AppliedWrite(local, nil, encoded: local.encoded()))
+                draft.isRepeat = true
+                return nil
             }
             guard !hasTooManyEntries(event) else {
                 throw TypeFault.refused(
@@ -353,15 +404,6 @@ package final class Minting: NodePart {
     /// Room for each further entry, and for what a type keeps for that incarnation.
     private static let bytesPerEntry = 128
 
-    /// An operation whose id is older than the replicas remember may have been applied and folded.
-    private func checkAge(of id: OperationID?) throws(Failure) {
-        guard let id, id.round > 0, view.isTooOld(id.round) else { return }
-        throw Failure(
-            .operationTooOld,
-            "the operation's id \(id) is of round \(id.round), and it is round \(view.rounds.current): an earlier try may have been "
-                + "applied; this one was not. If there was none, give it a new id")
-    }
-
     /// Beyond the limit an update may write one entry for each incarnation whose entries it removes.
     private func hasTooManyEntries(_ event: CausalEvent) -> Bool {
         let excess = event.run.count - limits.maxUpdateEntries
@@ -412,5 +454,24 @@ package final class Minting: NodePart {
     private func addsSibling(_ object: CausalObject, over local: CausalObject) -> Bool {
         func own(_ object: CausalObject) -> Int { object.siblings.count { $0.dot.replica.member == me } }
         return object.siblings.count > local.siblings.count || own(object) > max(limits.maxSiblings, own(local))
+    }
+}
+
+extension ClusterView {
+    /// An operation whose id is older than the replicas remember may have been applied and folded.
+    package func checkAge(of id: OperationID?) throws(Failure) {
+        guard let id, id.round > 0, isTooOld(id.round) else { return }
+        throw Failure(
+            .operationTooOld,
+            "the operation's id \(id) is of round \(id.round), and it is round \(rounds.current): an earlier try may have been "
+                + "applied; this one was not. If there was none, give it a new id")
+    }
+
+    package static let unconfirmedClock = Failure(
+        .notInSync, "the key has a TTL, and a majority of the members has not confirmed this node's clock")
+
+    /// Whether the write would have to judge this object's TTL by a clock that no majority has confirmed. A `SET` judges none.
+    package func needsClock(for operation: Operation, over object: CausalObject, _ rule: TypeRule) -> Bool {
+        !isClockAgreed && rule.end(of: object) != nil && rule.judgesExpiry(operation)
     }
 }

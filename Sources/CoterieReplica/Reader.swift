@@ -16,6 +16,7 @@ package final class Reader: NodePart {
     private let store: LocalStore
     private let state: ServiceState
     private let disk: DiskHealth
+    private let acceptors: AcceptorRecords
     /// Replies without content, each for all fetches of this tick that get the same answer.
     private var open: [(member: MemberNumber, reply: FetchReply)] = []
 
@@ -24,11 +25,15 @@ package final class Reader: NodePart {
     /// And a reply to so many fetches.
     private static let mostInReply = 4_096
 
-    init(_ view: ClusterView, _ store: LocalStore, _ state: ServiceState, _ disk: DiskHealth) {
+    init(
+        _ view: ClusterView, _ store: LocalStore, _ state: ServiceState, _ disk: DiskHealth,
+        _ acceptors: AcceptorRecords
+    ) {
         self.view = view
         self.store = store
         self.state = state
         self.disk = disk
+        self.acceptors = acceptors
     }
 
     /// Why this replica is not read now, whatever the key.
@@ -47,6 +52,11 @@ package final class Reader: NodePart {
         let (group, key) = (fetch.group, fetch.key)
         if let code = objection(to: group, key, epoch: fetch.epoch) {
             return answer(fetch, .refused(code), member, &effects)
+        }
+        switch acceptors.verdict(onReading: key, in: group, fetch.wait) {
+        case .proceed: break
+        case .wait: return acceptors.add(.fetch(fetch, from: member), in: group)
+        case .refuse: return answer(fetch, .refused(.notInSync), member, &effects)
         }
         // A coordinator that sends a digest has checked the size of its own replica.
         if fetch.digest == nil, let allowance = fetch.allowance {
@@ -158,10 +168,12 @@ package final class Reader: NodePart {
             ))
     }
 
-    /// Nil if this replica is not to be read, or the record is not in memory.
+    /// Nil if this replica is not to be read, an ordered command may have written more, or the record is not in memory.
     private func context(of asked: ContextQuery.Key, epoch: Epoch) -> VersionVector? {
         let group = view.group(of: asked.key, in: asked.partition)
-        guard objection(to: group, asked.key, epoch: epoch) == nil else { return nil }
+        guard objection(to: group, asked.key, epoch: epoch) == nil,
+            acceptors.verdict(onReading: asked.key, in: group, .forAnyBatch) == .proceed
+        else { return nil }
         return switch store.engine.find(group, asked.key.bytes, pagedBy: { nil }) {
         case .known(let object, _): object.context
         case .read(.absent): VersionVector()

@@ -23,6 +23,7 @@ package final class Replica: NodePart {
     package let merger: Merger
     package let writer: Minting
     package let reader: Reader
+    package let acceptors: AcceptorRecords
     private let acknowledger: Acknowledger
     /// What the engine has reported, and what has waited for a completed barrier, until `resume` has gone through them.
     private var storageEvents: [StorageEvent] = []
@@ -40,7 +41,8 @@ package final class Replica: NodePart {
         hints = HintStore(view, events, store, barriers, state, disk, acknowledger)
         merger = Merger(view, events, store, barriers, state, acknowledger)
         writer = Minting(view, events, store, disk, hints, merger)
-        reader = Reader(view, store, state, disk)
+        acceptors = AcceptorRecords(view, store)
+        reader = Reader(view, store, state, disk, acceptors)
     }
 
     package func handle(_ input: ReplicaInput, _ now: Now, _ effects: inout Effects) {
@@ -73,6 +75,7 @@ package final class Replica: NodePart {
             state.look(at: now.monotonic)
         case .layoutAdopted:
             store.followLayout()
+            acceptors.followLayout()
             state.lag.prolong()
             barriers.releaseFenced()
         case .fencesFell: barriers.releaseFenced()
@@ -124,6 +127,8 @@ package final class Replica: NodePart {
         while events.isEmpty {
             if let passed = barriers.nextPassed(at: now.monotonic) {
                 resume(passed, &effects)
+            } else if let waiter = acceptors.nextReleased() {
+                resume(waiter, &effects)
             } else if nextStorageEvent < storageEvents.count {
                 nextStorageEvent += 1
                 resume(storageEvents[nextStorageEvent - 1], now, &effects)
@@ -145,6 +150,15 @@ package final class Replica: NodePart {
         case .store(let store, let member): receive(store, from: member, now, &effects)
         }
         return true
+    }
+
+    private func resume(_ waiter: AcceptorRecords.Waiter, _ effects: inout Effects) {
+        switch waiter {
+        case .own(let id): events.append(.batchSettled(read: id))
+        case .fetch(var fetch, let member):
+            fetch.wait = .none
+            reader.receive(fetch, from: member, &effects)
+        }
     }
 
     private func resume(_ event: StorageEvent, _ now: Now, _ effects: inout Effects) {
@@ -231,7 +245,9 @@ extension Replica: ControlStore {
     package var isDoubtful: Bool { state.isDoubtful }
     package var hasUnrecordedMark: Bool { state.hasUnrecordedMark }
     package var hintCount: Int { hints.table.count }
-    package var oldestHintRound: UInt64? { hints.table.oldestRound }
+    package var oldestHintRound: UInt64? {
+        [hints.table.oldestRound, acceptors.oldestUnappliedRound].compactMap(\.self).min()
+    }
     package var hasLeftovers: Bool { state.incoming.hasLeftovers }
     package var awaitsNextLayout: Bool { state.incoming.awaitsNextLayout }
 

@@ -63,6 +63,8 @@ package enum ReplicaEvent {
     case acknowledged(Exchanges, Responder.Answer)
     /// A record has come from the disk, and is current. `isOvertaken`: the layout has changed since the read began.
     case loaded(WaitToken, Group, ObjectKey, ReadResult, isOvertaken: Bool)
+    /// The batch that the coordinator's read with this request id has waited for is applied, or let go.
+    case batchSettled(read: UInt64)
     /// Follows each load. A scan may have waited for it.
     case loadEnded(Group)
     /// The write with this request id may try again to get room on the disk.

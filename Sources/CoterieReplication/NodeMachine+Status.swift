@@ -76,7 +76,7 @@ extension NodeMachine {
         }
         return (introduction ?? replica.state.waiting(at: now)) + replica.disk.waiting(at: now)
             + coordinator.waiting(at: now)
-            + repair.waiting(at: now) + control.waiting(at: now)
+            + ordering.waiting(at: now) + repair.waiting(at: now) + control.waiting(at: now)
     }
 
     /// Traps if a structure of the node is broken. O(all that it knows).
@@ -85,6 +85,9 @@ extension NodeMachine {
         replica.checkInvariants()
         repair.checkInvariants()
     }
+
+    /// Whether ordered commands wait, a batch is unapplied, or an acceptor is to be restored.
+    public var hasOrderingWork: Bool { ordering.hasWork }
 
     // MARK: Control
 

@@ -1,6 +1,6 @@
 // A node as a pure state machine, the same in production and in the simulator: inputs in, effects out.
 //
-// The node decides nothing. It routes each input to one of four machines, and each machine's events to the machines that they concern
+// The node decides nothing. It routes each input to one of five machines, and each machine's events to the machines that they concern
 // (docs/internals/architecture.md). Events are routed depth first: all that follows from one event is done before the next one.
 
 import CoteriePrimitives
@@ -13,6 +13,7 @@ import CoterieWire
 @_exported import CoterieControl
 @_exported import CoterieCoordinator
 @_exported import CoterieNodeBase
+@_exported import CoterieOrdering
 @_exported import CoterieRepair
 @_exported import CoterieReplica
 
@@ -22,6 +23,7 @@ public final class NodeMachine {
     let control: ControlMachine
     let replica: Replica
     let coordinator: Coordinator
+    let ordering: OrderingMachine
     let repair: RepairMachine
     private let phase: Int
     /// Messages of this node to itself. They are delivered at the end of the tick.
@@ -43,6 +45,7 @@ public final class NodeMachine {
             fsyncLinger: TimeSpan(nanoseconds: configuration.linger.nanoseconds / 2))
         control = ControlMachine(view, store: replica)
         coordinator = Coordinator(view, replica)
+        ordering = OrderingMachine(view, replica)
         repair = RepairMachine(view, replica)
         phase = configuration.phase
     }
@@ -95,7 +98,7 @@ public final class NodeMachine {
         routeReplicaEvents(now, &effects)
     }
 
-    /// The coordinator and repair call the replica, so the replica's events come before their own.
+    /// The coordinator, ordering and repair call the replica, so the replica's events come before their own.
     @inline(__always)
     private func tell(coordinator input: CoordinatorInput, _ now: Now, _ effects: inout Effects) {
         coordinator.handle(input, now, &effects)
@@ -103,6 +106,19 @@ public final class NodeMachine {
         let events = coordinator.events.take()
         routeReplicaEvents(now, &effects)
         for event in events { route(event, now, &effects) }
+    }
+
+    private func tell(ordering input: OrderingInput, _ now: Now, _ effects: inout Effects) {
+        ordering.handle(input, now, &effects)
+        let events = ordering.events.take()
+        routeReplicaEvents(now, &effects)
+        for event in events {
+            switch event {
+            case .ended(let id, let outcome, let acceptors):
+                tell(coordinator: .ordered(id, outcome, acceptors: acceptors), now, &effects)
+            case .roundWanted(let round): tell(control: .roundWanted(round), now, &effects)
+            }
+        }
     }
 
     private func tell(repair input: RepairInput, _ now: Now, _ effects: inout Effects) {
@@ -151,7 +167,11 @@ public final class NodeMachine {
         case .fetchBatch(let batch):
             let lateness = coordinator.lateness(at: now.monotonic)
             for fetch in batch.fetches { tell(replica: .fetch(fetch, from: member, lateness: lateness), now, &effects) }
-        case .contextQuery(let query): tell(replica: .contextQuery(query, from: member), now, &effects)
+        case .contextQuery(let query):
+            // The reply to a listing's query must arrive behind the word that a batch is chosen.
+            if query.exchange != 0 { tell(ordering: .sendSteps, now, &effects) }
+            tell(replica: .contextQuery(query, from: member), now, &effects)
+        case .ordering(let steps): tell(ordering: .message(steps, from: member), now, &effects)
         case .storeReply(let reply) where repair.isDeliveringHints:
             // One reply may answer writes and hints.
             for exchange in [reply.exchange] + reply.others {
@@ -183,6 +203,7 @@ public final class NodeMachine {
             tell(repair: .unsent(message, to: member), now, &effects)
         case .store, .storeBatch, .fetch, .fetchBatch, .contextQuery, .request:
             tell(coordinator: .unsent(message, to: member), now, &effects)
+        case .ordering: break  // Holders repeat their steps.
         case .fetchReply(let reply): tell(replica: .unsent(reply, to: member), now, &effects)
         case .gossip, .roundReport: tell(control: .unsent(message, to: member), now, &effects)
         default: tell(repair: .unsent(message, to: member), now, &effects)
@@ -193,6 +214,7 @@ public final class NodeMachine {
         guard view.peers[member] != nil else { return }
         tell(control: .connected(member, nonce: nonce), now, &effects)
         tell(coordinator: .connected(member, nonce: nonce), now, &effects)
+        tell(ordering: .connected(member), now, &effects)
         tell(repair: .connected(member), now, &effects)
     }
 
@@ -200,6 +222,7 @@ public final class NodeMachine {
         guard view.isConnected(member) else { return }
         tell(control: .disconnected(member), now, &effects)
         tell(coordinator: .disconnected(member), now, &effects)
+        tell(ordering: .review, now, &effects)
         tell(repair: .disconnected(member), now, &effects)
     }
 
@@ -209,6 +232,7 @@ public final class NodeMachine {
         switch event {
         case .peersChanged:
             tell(coordinator: .peersChanged, now, &effects)
+            tell(ordering: .review, now, &effects)
             tell(repair: .peersChanged, now, &effects)
         case .layoutIsDurable(let layout): adopt(layout, now, &effects)
         case .mayHaveMissedWrites: tell(replica: .mayHaveMissedWrites, now, &effects)
@@ -237,6 +261,11 @@ public final class NodeMachine {
         case .hintsCollected(let token, let found): tell(coordinator: .hintsCollected(token, found), now, &effects)
         case .needsRepair(let group, let key): tell(coordinator: .readAllOwners(group, key, .repair), now, &effects)
         case .loaded(.repair, _, _, _, _), .durable(.repair, _): tell(repair: .replica(event), now, &effects)
+        case .batchSettled(let id): tell(coordinator: .batchSettled(read: id), now, &effects)
+        case .loaded(.ordering, let group, let key, let result, _):
+            tell(ordering: .loaded(group, key, result), now, &effects)
+        case .durable(.ordering(let group, let vote), let failure):
+            tell(ordering: .durable(group, vote: vote, failure), now, &effects)
         case .loaded(let token, _, let key, let result, _):
             tell(coordinator: .loaded(token, key, result), now, &effects)
         case .durable(.control(let id), let failure): tell(control: .durable(id, failure), now, &effects)
@@ -248,6 +277,7 @@ public final class NodeMachine {
             effects.append(.stopped)
         case .serviceChanged(let service):
             tell(control: .serviceChanged(service), now, &effects)
+            tell(ordering: .reset, now, &effects)
             tell(repair: .replica(event), now, &effects)
         case .recordLost(let key):
             tell(coordinator: .recordLost(key), now, &effects)
@@ -267,6 +297,7 @@ public final class NodeMachine {
         case .answerOwed(let member): tell(control: .answerOwed(by: member), now, &effects)
         case .timedOut(let members): tell(control: .timedOut(members), now, &effects)
         case .toItself(let message): toItself.append(message)
+        case .order(let command): tell(ordering: .command(command), now, &effects)
         case .readEnded(let key, let purpose, let read): tell(repair: .readEnded(key, purpose, read), now, &effects)
         case .expiryEnded: tell(repair: .expiryEnded, now, &effects)
         case .foreground(let verdict, let span): tell(repair: .foreground(verdict, span: span), now, &effects)
@@ -296,11 +327,13 @@ public final class NodeMachine {
         for member in view.otherMembers where newer.member(member) == nil { disconnected(member, now, &effects) }
         tell(control: .timedOut([]), now, &effects)
         tell(coordinator: .sendWrites, now, &effects)
+        tell(ordering: .sendSteps, now, &effects)
         let older = view.layout
         control.handle(.adopt(newer), now, &effects)
         // No request may go on before it has followed the layout.
         let deferred = control.events.take()
         tell(replica: .layoutAdopted, now, &effects)
+        tell(ordering: .reset, now, &effects)
         tell(repair: .layoutAdopted(after: older), now, &effects)
         tell(control: .announceLayout, now, &effects)
         tell(coordinator: .layoutAdopted, now, &effects)
@@ -346,6 +379,7 @@ public final class NodeMachine {
         case .flush, .linger: tell(replica: .timer(timer), now, &effects)
         case .membership, .chain, .transition: tell(control: .timer(timer), now, &effects)
         case .scrub, .reclaim, .hints, .background, .handover, .adverts: tell(repair: .timer(timer), now, &effects)
+        case .ordering: tell(ordering: .timer, now, &effects)
         case .stop: tell(replica: .stop, now, &effects)
         case .exchange:
             guard !view.hasStopped else { return }
@@ -353,6 +387,7 @@ public final class NodeMachine {
             tell(control: .tick, now, &effects)
             tell(coordinator: .tick, now, &effects)
             tell(replica: .tick, now, &effects)
+            tell(ordering: .review, now, &effects)
             tell(repair: .tick, now, &effects)
         case .retry:
             isRetryTimerSet = false
@@ -371,8 +406,11 @@ public final class NodeMachine {
         while replica.resumeWriteAwaitingRoom(now, &effects) { routeReplicaEvents(now, &effects) }
         tell(replica: .acknowledge, now, &effects)
         tell(coordinator: .resumeRequests, now, &effects)
-        while !toItself.isEmpty {
+        while !toItself.isEmpty || ordering.hasTickWork {
             for message in exchange(&toItself, with: []) { receive(message, from: view.node.me, now, &effects) }
+            guard ordering.hasTickWork else { continue }
+            tell(ordering: .tickEnding, now, &effects)
+            resumeReplica(now, &effects)
         }
         tell(coordinator: .flush, now, &effects)
         if view.isStopping, coordinator.underWay == 0 { tell(replica: .stop, now, &effects) }

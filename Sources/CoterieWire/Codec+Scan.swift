@@ -27,6 +27,7 @@ extension ScanReply {
         out.writeField(8, varint: keys)
         out.writeField(9, bool: hasLosses)
         out.writeField(10, bool: isRefilled)
+        if let acceptor { out.writeField(11) { acceptor.encode(into: &$0) } }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {
@@ -37,6 +38,7 @@ extension ScanReply {
         var vouching: UInt64 = 0
         var keys: UInt64 = 0
         var (hasLosses, isRefilled) = (false, false)
+        var acceptor: AcceptorRecord?
         while try reader.next() {
             switch reader.field {
             case 1: exchange = try reader.varint()
@@ -49,6 +51,7 @@ extension ScanReply {
             case 8: keys = try reader.varint()
             case 9: hasLosses = try reader.bool()
             case 10: isRefilled = try reader.bool()
+            case 11: acceptor = try reader.message(AcceptorRecord.init(decoding:))
             default: try reader.skip()
             }
         }
@@ -56,6 +59,7 @@ extension ScanReply {
         self.init(
             exchange: exchange, epoch: epoch, round: round, status: status, vouching: vouching, keys: keys,
             hasLosses: hasLosses, isRefilled: isRefilled)
+        self.acceptor = acceptor
     }
 }
 

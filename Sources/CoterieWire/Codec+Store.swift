@@ -167,6 +167,7 @@ extension Fetch {
                 abridgement.encode(into: &$0, fields: (projection: 10, seen: 11))
             }
         }
+        out.writeField(12, varint: UInt64(wait.rawValue))
         if let allowance { out.writePresent(15, varint: UInt64(allowance)) }
     }
 
@@ -182,6 +183,7 @@ extension Fetch {
         var timeLeft = TimeSpan.zero
         var abridgement: Abridgement?
         var allowance: UInt32?
+        var wait = Wait.none
         while try reader.next() {
             switch reader.field {
             case 1: exchange = try reader.varint()
@@ -195,6 +197,7 @@ extension Fetch {
             case 9: timeLeft = try reader.span()
             case 10: abridgement = .projection(try reader.message(Projection.init(decoding:)))
             case 11: abridgement = .delta(beyond: try reader.vector())
+            case 12: wait = try reader.choice()
             case 15: allowance = try reader.integer()
             default: try reader.skip()
             }
@@ -204,7 +207,7 @@ extension Fetch {
         self.init(
             exchange: exchange, epoch: epoch, group: Group(partition: partition, n: n), key: key, digest: digest,
             floor: floor, hints: hints, timeLeft: timeLeft, abridgement: abridgement)
-        self.allowance = allowance
+        (self.allowance, self.wait) = (allowance, wait)
     }
 }
 

@@ -45,6 +45,7 @@ extension Message {
         case .fetchBatch(let batch): out.writeFrame(.fetchBatch) { batch.encode(into: &$0) }
         case .contextQuery(let query): out.writeFrame(.contextQuery) { query.encode(into: &$0) }
         case .contextReply(let reply): out.writeFrame(.contextReply) { reply.encode(into: &$0) }
+        case .ordering(let ordering): out.writeFrame(.ordering) { ordering.encode(into: &$0) }
         case .request(let request): out.writeFrame(.request) { request.encode(into: &$0) }
         case .response(let response): out.writeFrame(.response) { response.encode(into: &$0) }
         case .hello(let hello): out.writeFrame(.hello) { hello.encode(into: &$0) }
@@ -91,6 +92,7 @@ extension Message {
             case .fetchBatch: return .fetchBatch(try FetchBatch(decoding: reader))
             case .contextQuery: return .contextQuery(try ContextQuery(decoding: reader))
             case .contextReply: return .contextReply(try ContextReply(decoding: reader))
+            case .ordering: return .ordering(try Ordering(decoding: reader))
             case .request: return .request(try Request(decoding: reader))
             case .response: return .response(try Response(decoding: reader))
             case .hello: return .hello(try Hello(decoding: reader))

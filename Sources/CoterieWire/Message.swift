@@ -25,6 +25,8 @@ public indirect enum Message: Hashable, Sendable {
     case fetchBatch(FetchBatch)
     case contextQuery(ContextQuery)
     case contextReply(ContextReply)
+    // Owners of a group among each other: ordered commands.
+    case ordering(Ordering)
     // Anyone to a node.
     case layoutRequest(LayoutRequest)
     case layoutReply(LayoutReply)
@@ -291,6 +293,17 @@ public struct Fetch: Hashable, Sendable {
     /// The replica neither loads nor sends more bytes than this, and reports the size instead; nil: any size.
     package var allowance: UInt32?
 
+    package var wait = Wait.none
+
+    /// What a read waits for, so that it misses no ordered command that was answered (design, section 10, rule 12).
+    package enum Wait: UInt8, Hashable, Sendable {
+        case none = 0
+        /// An unapplied batch that writes the key.
+        case forBatch = 1
+        /// The same, and a replica that may have forgotten such a batch refuses.
+        case forAnyBatch = 2
+    }
+
     public init(
         exchange: UInt64, epoch: Epoch, group: Group, key: ObjectKey, digest: UInt64?,
         floor: VersionVector = VersionVector(), hints: Bool = false, timeLeft: TimeSpan,
@@ -531,6 +544,8 @@ public struct ScanReply: Hashable, Sendable {
     public var hasLosses: Bool
     /// The source is refilled itself: what it tells vouches for nothing, and who does not take that is refused.
     public var isRefilled: Bool
+    /// With the first batch: what the source had promised and accepted for ordered commands, if anything.
+    public var acceptor: AcceptorRecord?
 
     public init(
         exchange: UInt64, epoch: Epoch, round: UInt64 = 0, status: Status, vouching: UInt64 = 0, keys: UInt64 = 0,

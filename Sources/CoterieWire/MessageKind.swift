@@ -35,6 +35,7 @@ public enum MessageKind: UInt8, Hashable, Sendable, CaseIterable {
     case contextQuery = 46
     case contextReply = 47
     case roundReport = 48
+    case ordering = 49
     case handoverDone = 50
     case transitionReport = 51
     case listPage = 60
@@ -56,6 +57,7 @@ extension Message {
         case .fetchBatch: .fetchBatch
         case .contextQuery: .contextQuery
         case .contextReply: .contextReply
+        case .ordering: .ordering
         case .layoutRequest: .layoutRequest
         case .layoutReply: .layoutReply
         case .heartbeat: .heartbeat

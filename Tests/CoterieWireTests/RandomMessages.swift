@@ -124,6 +124,9 @@ struct RandomMessages {
         options.head = flag()
         options.floor = maybe { $0.vector() }
         options.projection = projection()
+        options.ordered = maybe { $0.generator.pick(OrderedMode.allCases) ?? .all }
+        options.operationID = maybe { OperationID(client: $0.number(), number: $0.number(), round: $0.number()) }
+        (options.returnsPrevious, options.decidesWrite) = (flag(), flag())
         return options
     }
 
@@ -154,7 +157,8 @@ struct RandomMessages {
                 Responder(
                     member: $0.member(), role: $0.flag() ? .primary : .fallback,
                     answer: Responder.Answer(rawValue: UInt8(1 + $0.generator.below(5))) ?? .failed)
-            }, duration: span(), written: maybe { $0.dot() }, round: number(), isRanked: flag())
+            }, duration: span(), written: maybe { $0.dot() }, round: number(), isRanked: flag(),
+            position: maybe { $0.number() })
     }
 
     mutating func result() -> ClientResult {
@@ -228,11 +232,58 @@ struct RandomMessages {
             return .comparison(
                 Comparison(exchange: number(), epoch: epoch(), status: generator.pick(statuses) ?? .same))
         case .store, .storeBatch, .storeReply, .fetch, .fetchReply, .fetchBatch, .scan, .scanReply, .adverts,
-            .pull, .offer, .contextQuery, .contextReply,
+            .pull, .offer, .contextQuery, .contextReply, .ordering,
             .roundReport,
             .handoverDone, .transitionReport, .listPage, .listedPage:
             return nextOfReplicas(kind)
         case .prepare, .promised, .accept, .accepted, .joinRequest, .stagedUpdate: return nextOfChain(kind)
+        }
+    }
+
+    private mutating func stamp() -> Stamp {
+        Stamp(OrderingBallot(epoch: epoch(), number: number(), member: member(), nonce: number()), number())
+    }
+
+    private mutating func outline() -> BatchOutline {
+        BatchOutline(id: stamp(), position: number(), writes: list { .init(key: $0.key(), dot: $0.dot()) })
+    }
+
+    private mutating func batch() -> OrderedBatch {
+        OrderedBatch(
+            id: stamp(), slot: count(), round: number(), position: number(), isExempt: flag(),
+            predecessor: maybe { $0.outline() },
+            base: list { .init(key: $0.key(), context: $0.vector(), siblings: $0.count()) },
+            writes: list {
+                .init(
+                    key: $0.key(), runs: [DotRun($0.dot())], object: $0.maybe { $0.bytes() },
+                    events: $0.list { $0.bytes() })
+            })
+    }
+
+    private mutating func acceptor() -> AcceptorRecord {
+        var record = AcceptorRecord()
+        (record.promised, record.stamp, record.isLost) = (maybe { $0.stamp().ballot }, maybe { $0.stamp() }, flag())
+        if record.stamp != nil { record.accepted = flag() ? .unapplied(batch()) : .applied(outline()) }
+        return record
+    }
+
+    private mutating func step() -> OrderingStep {
+        let (keys, objects) = (
+            list { $0.key() }, list { KeyedObject(key: $0.key(), object: $0.bytes(), round: $0.number()) }
+        )
+        let (stamp, ballot) = (stamp(), stamp().ballot)
+        return switch generator.below(11) {
+        case 0: .prepare(ballot, keys: keys)
+        case 1: .promise(ballot, acceptor(), objects: objects, abandoned: list { $0.stamp() })
+        case 2: .accept(stamp, batch(), isRecorded: flag(), objects: objects)
+        case 3: .accepted(stamp)
+        case 4: .lacks(stamp, keys: keys)
+        case 5: .ahead(stamp, objects: objects)
+        case 6: .chosen(stamp, batch: self.stamp(), predecessor: maybe { $0.stamp() })
+        case 7: .superseded(by: ballot)
+        case 8: .unavailable(ballot, errorCode())
+        case 9: .read(stamp, keys: keys)
+        default: .found(stamp, objects: objects)
         }
     }
 
@@ -258,6 +309,7 @@ struct RandomMessages {
             reply.others = list { $0.generator.next() }
             reply.hasLosses = flag()
             return .fetchReply(reply)
+        case .ordering: return .ordering(Ordering(epoch: epoch(), items: list { Ordering.Item($0.group(), $0.step()) }))
         case .contextQuery:
             let keys = list { ContextQuery.Key(request: $0.number(), partition: $0.group().partition, key: $0.key()) }
             return .contextQuery(ContextQuery(epoch: epoch(), keys: keys))
@@ -274,13 +326,14 @@ struct RandomMessages {
                 ScannedObject(
                     key: random.key(), object: random.maybe { $0.bytes() }, dots: random.list { $0.dot() })
             }
-            return .scanReply(
-                ScanReply(
-                    exchange: number(), epoch: epoch(), round: number(),
-                    status: flag()
-                        ? .batch(batch, next: maybe { $0.bytes() }, clock: maybe { $0.clock() })
-                        : .refused(errorCode()), vouching: number(), keys: number(), hasLosses: flag(),
-                    isRefilled: flag()))
+            var reply = ScanReply(
+                exchange: number(), epoch: epoch(), round: number(),
+                status: flag()
+                    ? .batch(batch, next: maybe { $0.bytes() }, clock: maybe { $0.clock() })
+                    : .refused(errorCode()), vouching: number(), keys: number(), hasLosses: flag(),
+                isRefilled: flag())
+            reply.acceptor = maybe { $0.acceptor() }
+            return .scanReply(reply)
         case .adverts:
             let adverts = list { Adverts.Advert(group: $0.group(), clock: $0.clock()) }
             return .adverts(Adverts(epoch: epoch(), number: number(), round: number(), adverts: adverts))
@@ -346,9 +399,11 @@ struct RandomMessages {
     }
 
     private mutating func fetch() -> Fetch {
-        Fetch(
+        var fetch = Fetch(
             exchange: number(), epoch: epoch(), group: group(), key: key(), digest: maybe { $0.number() },
             floor: vector(), hints: flag(),
             timeLeft: span(), abridgement: abridgement())
+        fetch.wait = generator.pick([.none, .forBatch, .forAnyBatch]) ?? .none
+        return fetch
     }
 }

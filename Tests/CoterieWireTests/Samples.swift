@@ -315,6 +315,7 @@ enum Samples {
                         epoch: e,
                         answers: [object.context, VersionVector(), nil].map { .init(request: 300, context: $0) }))
             ),
+            ("ordering", .ordering(ordering)),
             ("scan", .scan(Scan(exchange: 1, epoch: e, group: group, start: ByteBuffer(), maxBytes: 65_536))),
             ("scan-from", .scan(Scan(exchange: 1, epoch: e, group: group, start: key.bytes, maxBytes: 1))),
             (
@@ -520,5 +521,34 @@ enum Samples {
                         known: [KnownStore(MemberNumber(1), store: 9), KnownStore(MemberNumber(300), store: 0)]))
             ),
         ]
+    }
+}
+
+extension Samples {
+    /// A promise brings an acceptor record, so these bytes hold the record's stored format too.
+    fileprivate static var ordering: Ordering {
+        let ballot = OrderingBallot(epoch: Epoch(7), number: 3, member: MemberNumber(2), nonce: 9)
+        let dot = Dot(ReplicaID(member: MemberNumber(2), incarnation: Incarnation(nonce: 9)).ordered, 5)
+        let outline = BatchOutline(id: Stamp(ballot, 1), position: 4, writes: [.init(key: key, dot: dot)])
+        var record = AcceptorRecord()
+        (record.promised, record.stamp) = (ballot, Stamp(ballot, 2))
+        record.accepted = .unapplied(
+            OrderedBatch(
+                id: Stamp(ballot, 2), slot: 1, round: 6, position: 5, isExempt: true, predecessor: outline,
+                base: [.init(key: key, context: VersionVector([dot]), siblings: 1)],
+                writes: [
+                    .init(
+                        key: key, runs: [DotRun(dot, count: 2)], object: ByteBuffer(string: "o"),
+                        events: [ByteBuffer(string: "e")])
+                ]))
+        var applied = record
+        (applied.accepted, applied.isLost) = (.applied(outline), true)
+        let steps: [OrderingStep] = [
+            .promise(
+                ballot, record, objects: [KeyedObject(key: key, object: ByteBuffer(string: "o"), round: 6)],
+                abandoned: []),
+            .promise(ballot, applied, objects: [], abandoned: [Stamp(ballot, 2)]),
+        ]
+        return Ordering(epoch: Epoch(7), items: steps.map { Ordering.Item(group, $0) })
     }
 }

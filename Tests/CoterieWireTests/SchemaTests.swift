@@ -80,6 +80,7 @@ extension MessageKind {
         case .storeBatch: ProtoStoreBatch.self
         case .contextQuery: ProtoContextQuery.self
         case .contextReply: ProtoContextReply.self
+        case .ordering: ProtoOrdering.self
         case .roundReport: ProtoRoundReport.self
         case .handoverDone: ProtoHandoverDone.self
         case .transitionReport: ProtoTransitionReport.self

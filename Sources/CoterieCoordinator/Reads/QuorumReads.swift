@@ -69,6 +69,8 @@ final class QuorumReads: NodePart {
             owners: coordination.plan.owners, fallbacks: options.sloppy ? coordination.plan.fallbacks : [],
             quorum: ReadQuorum(asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum),
             projection: purpose == .answer ? coordination.request.options.projection : nil)
+        // A repair must be able to read an owner whose acceptor record is lost: that owner may need the repaired key to return.
+        if options.asked.most * 2 > options.asked.n { machine.wait = purpose.needsQuorum ? .forAnyBatch : .forBatch }
         coordination.asked = now.monotonic
         coordination.phase = .reading(machine, purpose)
         if coordination.plan.owners.contains(me) {
@@ -112,8 +114,23 @@ final class QuorumReads: NodePart {
         start(coordination, options, .allOwners(purpose), now, &effects)
     }
 
-    private func readOwnReplica(_ machine: ReadMachine, _ coordination: Coordination, _ effects: inout Effects) {
+    /// The ordered batch that the own replica's answer has waited for is applied, or let go.
+    func batchSettled(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
+        guard case .reading(let machine, let purpose) = coordination.phase, machine.isWaiting(for: me) else { return }
+        readOwnReplica(machine, coordination, hasWaited: true, &effects)
+        progress(coordination, machine, purpose, now, &effects)
+    }
+
+    private func readOwnReplica(
+        _ machine: ReadMachine, _ coordination: Coordination, hasWaited: Bool = false, _ effects: inout Effects
+    ) {
         if let code = replica.reader.objection { return ownAnswered(.failed(code), machine, coordination) }
+        let wait = machine.wait == .forAnyBatch && !hasWaited ? machine.wait : .none
+        switch replica.acceptors.verdict(onReading: coordination.key, in: coordination.plan.group, wait) {
+        case .proceed: break
+        case .wait: return replica.acceptors.awaitBatch(in: coordination.plan.group, forRead: coordination.id)
+        case .refuse: return ownAnswered(.failed(.notInSync), machine, coordination)
+        }
         let local = replica.store.load(coordination.plan.group, coordination.key, &effects)
         guard case .pending(let ticket) = local else { return ownAnswered(ReplicaAnswer(local), machine, coordination) }
         replica.store.awaitLoad(ticket, coordination.plan.group, coordination.key, for: .read(coordination.id))
@@ -144,6 +161,7 @@ final class QuorumReads: NodePart {
             timeLeft: coordination.deadline - now.monotonic,
             abridgement: machine.projection.map { .projection($0) }
                 ?? (replica.store.isLarge(machine.merged) ? .delta(beyond: machine.merged.context) : nil))
+        fetch.wait = machine.wait
         if !coordination.isWrite { fetch.allowance = requests.allowance(of: coordination) }
         peers.outbox.add(fetch, for: owner)
     }
@@ -280,11 +298,7 @@ final class QuorumReads: NodePart {
         if machine.isConfirmed { counters.confirmedReads += 1 }
         if machine.projection == nil, !machine.owners.contains(me) { keepAsLastRead(machine, of: coordination.key) }
         var object = coordination.rule.shown(machine.merged)
-        if coordination.request.options.head, !machine.isProjected, !object.siblings.isEmpty {
-            object =
-                coordination.request.options.projection.flatMap { coordination.rule.project(object, $0) }
-                ?? coordination.rule.omittingValues(of: object)
-        }
+        if !machine.isProjected { object = coordination.omittingUnwantedValues(of: object) }
         requests.answer(coordination, .object(object), receipt(coordination, machine, now), &effects)
     }
 

@@ -91,6 +91,7 @@ final class ReadMachine {
     private(set) var leftOut = 0
     /// How many owners are away and have no fallback asked in their place yet.
     var missing = 0
+    var wait = Fetch.Wait.none
     /// The read was late while the hedging budget was used up.
     var isHedgePutOff = false
     /// Owners that were asked later than the others.

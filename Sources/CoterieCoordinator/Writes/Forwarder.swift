@@ -18,13 +18,18 @@ final class Forwarder: NodePart {
     private let requests: RequestTable
     private let peers: Peers
     private let writes: QuorumWrites
+    private let ordered: OrderedRequests
 
-    init(_ view: ClusterView, _ replica: Replica, _ requests: RequestTable, _ peers: Peers, _ writes: QuorumWrites) {
+    init(
+        _ view: ClusterView, _ replica: Replica, _ requests: RequestTable, _ peers: Peers, _ writes: QuorumWrites,
+        _ ordered: OrderedRequests
+    ) {
         self.view = view
         self.replica = replica
         self.requests = requests
         self.peers = peers
         self.writes = writes
+        self.ordered = ordered
     }
 
     func start(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
@@ -41,6 +46,22 @@ final class Forwarder: NodePart {
         requests.reject(coordination, failure, now, &effects)
     }
 
+    /// Sends an ordered command to its holder, which may be this node.
+    /// - Parameter refusal: this node's own, if it has had its turn.
+    func order(_ coordination: Coordination, after refusal: Failure? = nil, _ now: Now, _ effects: inout Effects) {
+        guard case .member = coordination.target else {
+            return forward(
+                coordination, id: coordination.target.requestID ?? requests.nextForwardID(),
+                avoiding: coordination.preparation.passedOver + (refusal == nil ? [] : [me]), after: refusal, now,
+                &effects)
+        }
+        if let refusal { return requests.reject(coordination, refusal, now, &effects) }
+        if ordered.canHold(coordination) { return ordered.submit(coordination) }
+        let code: ErrorCode = coordination.plan.owners.contains(me) ? .notInSync : .notOwner
+        requests.reject(
+            coordination, Failure(code, "\(view.name(of: me)) cannot order commands of the key now"), now, &effects)
+    }
+
     /// Tries responsive owners first, then silent ones, and suspects last.
     /// - Parameter refusal: of the owner that was asked last.
     private func forward(
@@ -51,8 +72,15 @@ final class Forwarder: NodePart {
         if coordination.plan.epoch != layout.epoch {
             coordination.plan = view.plan(for: coordination.plan.group, coordination.plan.options)
         }
-        let candidates = coordination.plan.owners.filter { view.isReachable($0) && !unreached.contains($0) }
-        let best = candidates.first { view.isResponsive($0, now) } ?? candidates.first { view.isWell($0) }
+        let owners =
+            coordination.plan.options.isOrdered
+            ? ordered.holders(for: coordination) : coordination.plan.owners.filter(view.isReachable)
+        let candidates = owners.filter { !unreached.contains($0) }
+        let best = candidates.first { $0 == me || view.isResponsive($0, now) } ?? candidates.first { view.isWell($0) }
+        if best == me {
+            coordination.preparation.passedOver = unreached
+            return ordered.submit(coordination)
+        }
         if best == nil, peers.mayWriteAsFallback(coordination) { return startAsFallback(coordination, now, &effects) }
         guard let owner = best ?? candidates.first, let nonce = view.peers[owner]?.nonce else {
             // If all owners have trouble with their disks, the client is told that.
@@ -127,11 +155,12 @@ final class Forwarder: NodePart {
         forward(coordination, id: forwarding.id, avoiding: forwarding.unreached + [forwarding.owner], now, &effects)
     }
 
-    /// The owner may come back in the same incarnation.
+    /// The owner may come back in the same incarnation. An ordered command that any owner may repeat does not wait for that.
     func ownerDisconnected(_ coordination: Coordination, _ forwarding: Forwarding, _ now: Now) {
         guard forwarding.lostUntil == nil else { return }
         var forwarding = forwarding
-        let until = min(coordination.deadline, now.monotonic + settings.reconnectGrace)
+        let grace = coordination.plan.options.isOrdered && coordination.mayRepeat ? .zero : settings.reconnectGrace
+        let until = min(coordination.deadline, now.monotonic + grace)
         (forwarding.lostUntil, forwarding.mayHaveArrived) = (until, true)
         requests.wake(coordination, at: until)
         coordination.phase = .forwarded(forwarding)
@@ -157,20 +186,24 @@ final class Forwarder: NodePart {
         requests.forwards[forwarding.id] = nil
         requests.noteTimeout(of: forwarding.owner)
         let text = "request timed out: owner \(view.name(of: forwarding.owner)) has not answered"
-        requests.reject(coordination, Failure(.timeout, text, outcome: .unknown), now, &effects)
+        requests.reject(
+            coordination, Failure(.timeout, text, outcome: coordination.isWrite ? .unknown : .notApplied), now, &effects
+        )
     }
 
     private func ownerIsGone(
         _ coordination: Coordination, _ forwarding: Forwarding, _ now: Now, _ effects: inout Effects
     ) {
         requests.forwards[forwarding.id] = nil
-        guard coordination.rule.mayRepeat(coordination.request.operation), coordination.deadline > now.monotonic else {
+        guard coordination.mayRepeat, coordination.deadline > now.monotonic else {
             let text = "owner \(view.name(of: forwarding.owner)) went away with the write"
-            return requests.reject(coordination, Failure(.ownerLost, text, outcome: .unknown), now, &effects)
+            return requests.reject(
+                coordination, Failure(.ownerLost, text, outcome: coordination.isWrite ? .unknown : .notApplied), now,
+                &effects)
         }
         // The operation's id makes it count once, wherever it is performed.
         counters.updatesElsewhere += 1
-        coordination.isInDoubt = true
+        coordination.isInDoubt = coordination.isWrite
         forward(coordination, id: forwarding.id, avoiding: forwarding.unreached + [forwarding.owner], now, &effects)
     }
 

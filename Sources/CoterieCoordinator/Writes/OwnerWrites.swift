@@ -23,6 +23,7 @@ import CoterieWire
 final class OwnerWrites: NodePart {
     let view: ClusterView
     private let replica: Replica
+    private let events: EventQueue<CoordinatorEvent>
     private let requests: RequestTable
     private let peers: Peers
     private let ranker: Ranker
@@ -31,12 +32,14 @@ final class OwnerWrites: NodePart {
     private let forwarder: Forwarder
 
     init(
-        _ view: ClusterView, _ replica: Replica, _ requests: RequestTable, _ peers: Peers, _ ranker: Ranker,
+        _ view: ClusterView, _ replica: Replica, _ events: EventQueue<CoordinatorEvent>, _ requests: RequestTable,
+        _ peers: Peers, _ ranker: Ranker,
         _ reads: QuorumReads,
         _ writes: QuorumWrites, _ forwarder: Forwarder
     ) {
         self.view = view
         self.replica = replica
+        self.events = events
         self.requests = requests
         self.peers = peers
         self.ranker = ranker
@@ -63,7 +66,9 @@ final class OwnerWrites: NodePart {
     private func resume(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         precondition(coordination.plan.epoch == layout.epoch, "a write goes on that has not followed the layout")
         coordination.phase = .arrived
-        if replica.service == .serving {
+        if coordination.plan.options.isOrdered, coordination.preparation.found == nil {
+            forwarder.order(coordination, now, &effects)
+        } else if replica.service == .serving {
             load(coordination, now, &effects)
         } else {
             forwarder.start(coordination, now, &effects)
@@ -115,11 +120,15 @@ final class OwnerWrites: NodePart {
         }
         do throws(Failure) {
             switch try replica.writer.write(coordination.intent, over: local, now, &effects) {
-            case .applied(let write): writes.spread(coordination, write, now, &effects)
+            case .applied(let write):
+                if coordination.request.options.returnsPrevious {
+                    coordination.preparation.previous = Coordination.Found(local, round: view.rounds.current)
+                }
+                writes.spread(coordination, write, now, &effects)
             case .behind(let observed): try readWhatWasSeen(observed, over: local, coordination, now, &effects)
             case .lacksRoom(let demand): awaitRoom(demand, coordination, now, &effects)
             case .elsewhere(let why): leaveToAnotherOwner(coordination, because: why, now, &effects)
-            case .demands(let why, let demands): try demand(demands, why, coordination, now, &effects)
+            case .demands(let why, let demands): demand(demands, why, coordination, now, &effects)
             }
         } catch {
             requests.reject(coordination, error, now, &effects)
@@ -219,25 +228,20 @@ final class OwnerWrites: NodePart {
     ) {
         let found = coordination.rule.shown(machine.merged)
         let isOfMajority = coordination.request.operation.needsRead
-        switch coordination.request.operation {
-        case .get: preconditionFailure("a get is not followed by a write")
-        case .put(_, _, let condition?), .delete(_, let condition?):
-            guard let failure = condition.unmet(by: found) else { break }
-            reads.fail(coordination, machine, failure, now, &effects)
+        do throws(Failure) {
+            guard let operation = try coordination.request.operation.resolved(against: found) else {
+                // There is nothing to delete, and the answer is what the client may know of the key.
+                reads.answer(coordination, machine, now, &effects)
+                return requests.end(coordination)
+            }
+            coordination.request.operation = operation
+        } catch {
+            reads.fail(coordination, machine, error, now, &effects)
             return requests.end(coordination)
-        case .put, .delete, .update: break
         }
         switch coordination.request.operation {
-        case .get: break
-        case .put(let content, let context, let condition):
-            coordination.request.operation = .put(
-                content, context: context ?? (condition?.replaces == true ? found.context : nil), condition: nil)
-        case .delete(nil, _) where found.siblings.isEmpty:
-            // There is nothing to delete, and the answer is what the client may know of the key.
-            reads.answer(coordination, machine, now, &effects)
-            return requests.end(coordination)
-        case .delete(let context, _):
-            coordination.request.operation = .delete(context: context ?? found.context, condition: nil)
+        case .get, .put: break
+        case .delete:
             if coordination.rule.outageFolding != nil, !machine.merged.isEmpty {
                 coordination.preparation.found = Coordination.Found(machine.merged, round: machine.round)
             }
@@ -281,27 +285,34 @@ final class OwnerWrites: NodePart {
 
     // MARK: Demands
 
-    /// Asks the first owner that has not been asked and can be reached, and silent owners last.
-    private func demand(
+    /// Asks the first owner that has not refused and can be reached, and silent owners last. An ordered command may ask this node,
+    /// which mints plain writes as another replica. What ordered commands hold is asked of the first owner.
+    func demand(
         _ demands: [TypeDemand], _ why: String, _ coordination: Coordination, _ now: Now, _ effects: inout Effects
-    ) throws(Failure) {
-        let open = demands.filter { demand in
-            let member = demand.replica.member
-            return coordination.plan.owners.contains(member) && view.isReachable(member)
-                && !coordination.preparation.demanded.contains(member)
+    ) {
+        func isResponsive(_ owner: MemberNumber) -> Bool { owner == me || view.isResponsive(owner, now) }
+        let open = demands.compactMap { demand -> (demand: TypeDemand, owner: MemberNumber)? in
+            let member = demand.replica.isOrdered ? nil : demand.replica.member
+            guard !coordination.preparation.demanded.contains(member) else { return nil }
+            guard let member else { return coordination.plan.owners.first(where: isResponsive).map { (demand, $0) } }
+            let isThere = member == me ? coordination.plan.options.isOrdered : view.isReachable(member)
+            return isThere && coordination.plan.owners.contains(member) ? (demand, member) : nil
         }
-        guard let next = open.first(where: { view.isResponsive($0.replica.member, now) }) ?? open.first else {
-            throw Failure(.operationRefused, why)
+        guard let (next, owner) = open.first(where: { isResponsive($0.owner) }) ?? open.first else {
+            return requests.reject(coordination, Failure(.rightsUnreachable, why), now, &effects)
         }
-        let (owner, id) = (next.replica.member, requests.nextForwardID())
+        let id = requests.nextForwardID()
         var options = coordination.request.options
+        (options.ordered, options.operationID, options.returnsPrevious) = (
+            next.replica.isOrdered ? .all : .off, nil, false
+        )
         // The answer is stored here, so it must be whole.
         (options.returnBody, options.floor, options.projection) = (true, nil, nil)
         (options.allowance, options.isAdmitted, options.timeLimit) = (nil, false, nil)
         let request = ClientRequest(
             key: coordination.key, operation: .update(next.operation, context: nil, id: nil), options: options)
         counters.demands += 1
-        coordination.preparation.demanded.append(owner)
+        coordination.preparation.demanded.append(next.replica.isOrdered ? nil : owner)
         coordination.phase = .demanding(Demanding(id: id, owner: owner, why: why, round: view.rounds.current))
         requests.noteOwedAnswer(of: owner)
         requests.forwards[id] = coordination.id
@@ -309,7 +320,11 @@ final class OwnerWrites: NodePart {
         let message = Request(
             id: id, epoch: layout.epoch, timeLeft: coordination.deadline - now.monotonic, forwarded: true,
             request: request)
-        effects.append(.send(.request(message), to: owner))
+        if owner == me {
+            events.append(.toItself(.request(message)))
+        } else {
+            effects.append(.send(.request(message), to: owner))
+        }
     }
 
     /// The update begins anew, and asks the next owner for what it still lacks.
@@ -320,6 +335,8 @@ final class OwnerWrites: NodePart {
     ) {
         requests.forwards[demanding.id] = nil
         if case .stored(_, let object?)? = result {
+            // Another update may take what was given, and the owner may have more.
+            coordination.preparation.demanded.removeLast()
             coordination.preparation.found = Coordination.Found(object, round: max(1, demanding.round) - 1)
         }
         resume(coordination, now, &effects)
@@ -371,16 +388,14 @@ final class OwnerWrites: NodePart {
         }
     }
 
-    /// Whether the write would have to judge this object's TTL by a clock that no majority has confirmed. A `SET` judges none.
     private func needsClock(_ coordination: Coordination, over object: CausalObject) -> Bool {
-        peers.lacksClock(for: coordination.rule) && coordination.rule.end(of: object) != nil
-            && coordination.rule.judgesExpiry(coordination.request.operation)
+        view.needsClock(for: coordination.request.operation, over: object, coordination.rule)
     }
 
     private func forwardForClock(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         leaveToAnotherOwner(
             coordination,
-            because: "the key has a TTL, and a majority of the members has not confirmed this node's clock", now,
+            because: ClusterView.unconfirmedClock.message, now,
             &effects)
     }
 

@@ -273,9 +273,6 @@ final class QuorumWrites: NodePart {
         guard coordination.plan.options.returnBody else {
             return .stored(context: machine.contextForClient, object: nil)
         }
-        // This process's listeners share the object's pages.
-        let projection = coordination.target.requestID == nil ? nil : coordination.request.options.projection
-        let part = replica.store.project(machine.object, of: coordination.key, projection)
-        return .stored(context: machine.object.context, object: part ?? coordination.rule.shown(machine.object))
+        return requests.stored(showing: coordination.preparation.previous?.object ?? machine.object, to: coordination)
     }
 }

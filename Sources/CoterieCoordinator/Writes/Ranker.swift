@@ -12,6 +12,7 @@ import CoterieCausality
 import CoterieControl
 import CoterieNodeBase
 import CoteriePrimitives
+import CoterieReplica
 import CoterieRing
 import CoterieWire
 import NIOCore
@@ -30,6 +31,7 @@ final class Ranker: NodePart {
     }
 
     let view: ClusterView
+    private let acceptors: AcceptorRecords
     private let requests: RequestTable
     private let peers: Peers
     private var queries: [Query] = []
@@ -38,8 +40,9 @@ final class Ranker: NodePart {
     /// How many writes have begun to ask.
     private(set) var begun: UInt64 = 0
 
-    init(_ view: ClusterView, _ requests: RequestTable, _ peers: Peers) {
+    init(_ view: ClusterView, _ acceptors: AcceptorRecords, _ requests: RequestTable, _ peers: Peers) {
         self.view = view
+        self.acceptors = acceptors
         self.requests = requests
         self.peers = peers
     }
@@ -47,7 +50,9 @@ final class Ranker: NodePart {
     /// Whether the write is to cover what a majority holds. A client that asks for a weaker quorum saves the round trip too.
     func wantsRank(_ coordination: Coordination) -> Bool {
         let asked = coordination.plan.options.asked
-        guard coordination.isWrite, coordination.target != .none, asked.most * 2 > asked.n else { return false }
+        guard coordination.isWrite, coordination.target != .none, asked.most * 2 > asked.n,
+            !coordination.plan.options.isOrdered
+        else { return false }
         return coordination.plan.options.returnBody || coordination.rule.overwrites(coordination.request.operation)
     }
 
@@ -74,6 +79,12 @@ final class Ranker: NodePart {
         let owners = coordination.plan.owners
         begun += 1
         (coordination.asked, coordination.phase) = (now.monotonic, .ranking)
+        // The own object counts as one answer, and may lack an ordered write that was answered.
+        guard acceptors.verdict(onReading: coordination.key, in: coordination.plan.group, .forAnyBatch) == .proceed
+        else {
+            coordination.ranking.stage = .mustRead
+            return markReady(coordination)
+        }
         guard owners.count > 1 else {
             coordination.ranking.stage = .answered
             return markReady(coordination)

@@ -4,6 +4,7 @@
 // Every acknowledgement, also the local one, follows a completed barrier. This type only counts.
 
 import CoterieCausality
+import CoterieNodeBase
 import CoteriePrimitives
 import CoterieWire
 
@@ -144,26 +145,7 @@ final class WriteMachine {
         }
     }
 
-    /// The context for the client's next write. It covers all that was replaced. Of the live siblings it covers only this write, and what
-    /// the client's own context covered.
-    ///
-    /// A version vector cannot skip an event below another of the same replica. In that case this write is left out too, so that no unseen
-    /// sibling is covered.
-    var contextForClient: VersionVector {
-        if object.siblings.count <= 1, !object.siblings.anySatisfy({ run?.contains($0.dot) != true }) {
-            return object.context.merged(with: observed)
-        }
-        var seen = observed
-        for (replica, last) in object.context.entries {
-            var unseen = object.liveDot(of: replica, after: observed[replica])
-            if let run, let dot = unseen, run.contains(dot) {
-                unseen = object.liveDot(of: replica, after: run.last.counter)
-            }
-            let counter = unseen.map { $0.counter - 1 } ?? last
-            if counter > 0 { seen.observe(Dot(replica, counter)) }
-        }
-        return seen
-    }
+    var contextForClient: VersionVector { object.context(forWriterOf: run, whoObserved: observed) }
 
     func hasAnswered(_ place: Int) -> Bool { answered & 1 << place != 0 }
 

@@ -127,6 +127,7 @@ final class Handover: RepairPart {
             layout.partitions.filter { layout.slots(of: $0).contains(me) && leftovers.exist(in: $0) })
         for partition in layout.partitions where !layout.slots(of: partition).contains(me) {
             if lasting.contains(partition), takeovers[partition]?.isCleared == true { continue }
+            unrecorded += replica.acceptors.forget(partition)
             let isEmpty = !leftovers.exist(in: partition)
             let move = layout.handover(in: partition).flatMap { $0.to == me ? $0 : nil }
             if let move, !lasting.contains(partition) { enter(move, isCleared: isEmpty, now) }
@@ -269,12 +270,28 @@ final class Handover: RepairPart {
             if reply.hasLosses { clocks.recordLost(in: scan.group) }
             let bytes = objects.reduce(0) { $0 + $1.key.bytes.readableBytes + ($1.object?.readableBytes ?? 0) }
             takeovers[partition]?.scans[place].batch = Takeover.Batch(next: next, keys: objects.count, bytes: bytes)
+            take(reply.acceptor, of: scan, &effects)
             for object in objects { take(object, of: scan, at: place, round: reply.round, now, &effects) }
             // A merge may have quarantined the replica, which voids the takeover.
             if service == .serving { settleBatches(of: partition, &effects) }
         }
         askForMore(now, &effects)
         return true
+    }
+
+    /// The acceptor record goes with the slot. What a lost owner had promised and accepted is lost with it.
+    private func take(_ acceptor: AcceptorRecord?, of scan: Takeover.Scan, _ effects: inout Effects) {
+        guard acceptor != nil, let move = layout.handover(in: scan.group) else { return }
+        do throws(StorageFailure) {
+            if scan.source == layout.owner(of: move.partition, slot: move.slot) {
+                try replica.acceptors.inherit(acceptor, of: scan.group)
+            } else {
+                try replica.acceptors.markLost(scan.group, sourceHas: acceptor)
+            }
+        } catch {
+            effects.append(.note(.writesRefused(error)))
+            failed(scan.group)
+        }
     }
 
     private func take(
@@ -453,6 +470,7 @@ final class Handover: RepairPart {
         takeovers[partition] = takeover
         asked = asked.filter { $0.value.partition != partition }
         leftovers.partitions.insert(partition)
+        unrecorded += replica.acceptors.forget(partition)
         unrecorded += clocks.begin(tenure: takeover.attempt, of: partition, replicas: layout.replicas)
         note(takeover)
     }

@@ -164,6 +164,14 @@ final class Rebuilder: RepairPart {
             rebuild?.unsent(reply.exchange)
         case .batch(let items, let next, let clock):
             rebuild?.receiving(reply.exchange, items, clock: clock, round: reply.round, isRebuilding: reply.isRefilled)
+            if service == .rebuilding {
+                do throws(StorageFailure) {
+                    try replica.acceptors.markLost(part.group, sourceHas: reply.acceptor)
+                } catch {
+                    effects.append(.note(.writesRefused(error)))
+                    return failed(part.group)
+                }
+            }
             for item in items where isCurrent {
                 guard let object = item.object else {
                     if service == .serving { isLostAtSource(item.key, part) }

@@ -16,6 +16,8 @@ struct ScanInProgress {
     let from: MemberNumber
     /// What the source had handled when the scan began; only with the first batch.
     let clock: PartitionClock?
+    /// Only with the first batch too.
+    let acceptor: AcceptorRecord?
     /// When the first object was read.
     let round: UInt64
     var items: [ScannedObject] = []
@@ -74,7 +76,8 @@ final class ScanSource: RepairPart {
         let clock = !replica.state.hasValidClocks ? PartitionClock() : isFirst ? clocks[scan.group].durable : nil
         collect(
             ScanInProgress(
-                scan: scan, from: member, clock: clock, round: view.rounds.current, keys: keys[...], next: next,
+                scan: scan, from: member, clock: clock, acceptor: isFirst ? replica.acceptors[scan.group] : nil,
+                round: view.rounds.current, keys: keys[...], next: next,
                 rebuilds: clocks.rebuilds), &effects)
     }
 
@@ -122,6 +125,8 @@ final class ScanSource: RepairPart {
             exchange: progress.scan.exchange, epoch: layout.epoch, round: progress.round,
             status: .batch(progress.items, next: next, clock: progress.clock),
             hasLosses: clocks.hasLosses(in: group), isRefilled: service != .serving)
+        // A rebuild asks only whether there is a record.
+        reply.acceptor = progress.acceptor.map { progress.scan.attempt != 0 ? $0 : AcceptorRecord() }
         if progress.scan.attempt != 0 {
             let clock = !omits(.startClock) ? progress.clock : next == nil ? clocks[group].durable : nil
             reply.status = .batch(withDots(progress.items, of: group), next: next, clock: clock)

@@ -7,6 +7,8 @@ import CoteriePrimitives
 package struct Minter {
     package private(set) var identity: ReplicaID
     private var counters = GroupTable<UInt64>()
+    /// Of the identity `identity.ordered`.
+    private var orderedCounters = GroupTable<UInt64>()
 
     init(member: MemberNumber, nonce: UInt64) {
         identity = ReplicaID(member: member, incarnation: Incarnation(nonce: nonce))
@@ -31,6 +33,18 @@ package struct Minter {
         return run
     }
 
+    /// The first dot of the next ordered batch.
+    func nextOrdered(in group: Group) -> Dot { Dot(identity.ordered, (orderedCounters[group] ?? 0) + 1) }
+
+    /// The dots up to this one are in a batch that was chosen, or may still be.
+    mutating func spend(upTo dot: Dot, in group: Group) {
+        if dot.replica == identity.ordered {
+            orderedCounters[group, default: 0] = max(orderedCounters[group] ?? 0, dot.counter)
+        } else if dot.replica == identity {
+            counters[group, default: 0] = max(last(in: group), dot.counter)
+        }
+    }
+
     /// Whether a vector names an event of this identity that was never minted: then state was lost (INV 2).
     package func isAhead(_ vector: VersionVector, in group: Group) -> Bool {
         let known = vector[identity]
@@ -40,6 +54,6 @@ package struct Minter {
     /// Takes a new incarnation. Earlier dots belong to another identity from now on.
     mutating func renew() {
         identity = ReplicaID(member: identity.member, incarnation: identity.incarnation.next)
-        counters = GroupTable()
+        (counters, orderedCounters) = (GroupTable(), GroupTable())
     }
 }

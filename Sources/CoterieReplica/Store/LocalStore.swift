@@ -37,6 +37,8 @@ package final class LocalStore: NodePart {
     package private(set) var lost = LostRecords()
     private(set) var loads = LoadTable()
     var earlyEvents = EarlyEvents()
+    /// Records that are kept at hand and current, for a step that needs several at once.
+    private var pins: [ObjectKey: LocalObject] = [:]
     /// What the next inputs will look at, until it is prefetched.
     private var expected: [Access] = []
     private var expectedKeys: [UInt8] = []
@@ -163,6 +165,39 @@ package final class LocalStore: NodePart {
         return nil
     }
 
+    // MARK: Pins
+
+    /// Keeps the key's record at hand until `unpin`. False while it is read: the token then comes in `ReplicaEvent.loaded`.
+    package func pin(_ key: ObjectKey, in group: Group, for token: WaitToken, _ effects: inout Effects) -> Bool {
+        if let known = pins[key] { if case .pending = known { return false } else { return true } }
+        let local = load(group, key, &effects)
+        pins[key] = local
+        guard case .pending(let ticket) = local else { return true }
+        awaitLoad(ticket, group, key, for: token)
+        return false
+    }
+
+    /// Takes the result of that read.
+    package func pin(_ key: ObjectKey, loaded result: ReadResult, _ effects: inout Effects) {
+        guard case .pending = pins[key] else { return }
+        let local = interpret(result, key, &effects)
+        pins[key] = local
+    }
+
+    /// Traps unless `pin` has returned true.
+    package func pinned(_ key: ObjectKey) -> LocalObject {
+        guard let local = pins[key] else { preconditionFailure("\(key) is not pinned") }
+        return local
+    }
+
+    package func unpin(_ key: ObjectKey) { pins[key] = nil }
+
+    @inline(__always)
+    private func changed(_ key: ObjectKey, to local: @autoclosure () -> LocalObject) {
+        loads.changed(key)
+        if !pins.isEmpty { pins[key]? = local() }
+    }
+
     // MARK: Writing
 
     func record(_ changes: [MetadataChange]) throws(StorageFailure) { try engine.apply(Batch(metadata: changes)) }
@@ -183,7 +218,7 @@ package final class LocalStore: NodePart {
         try engine.put(object, encoded, by: event, note: note, group, key.bytes)
         clocks.handle(fresh, of: key.bytes, in: group)
         recordReturn(of: fresh, in: group)
-        loads.changed(key)
+        changed(key, to: .object(object))
         earlyEvents.changed(key)
         lost.remove(key)
         if object.isTombstone {
@@ -236,13 +271,13 @@ package final class LocalStore: NodePart {
         }
         try engine.apply(Batch(changes))
         clocks.update(group) { $0.forget(key.bytes, coveredBy: context) }
-        loads.changed(key)
+        changed(key, to: .absent)
     }
 
     /// Removes records of a partition that this node has lost.
     package func removeLeftovers(_ keys: [ByteBuffer], in group: Group) throws(StorageFailure) {
         try engine.apply(Batch(keys.map { Change(group: group, key: $0, action: .remove) }))
-        for key in keys { if let key = ObjectKey(encoded: key) { loads.changed(key) } }
+        for key in keys { if let key = ObjectKey(encoded: key) { changed(key, to: .absent) } }
     }
 
     /// Drops live values that another owner knows to be deleted. No tombstone stays if `clock` has all events of the key.
@@ -279,6 +314,7 @@ package final class LocalStore: NodePart {
         let group = layout.group(of: key)
         // The copy in memory would hide the loss, and would be patched.
         if let group { engine.forget(group, key.bytes) }
+        pins[key]? = .corrupt
         guard !lost.contains(key) else { return }
         let key = key.detached
         let isNewLoss = lost.foundInPresentLoss == 0
@@ -302,7 +338,7 @@ package final class LocalStore: NodePart {
     /// Puts bytes that are no object in the place of the key's record, so that every reader finds the record lost.
     package func markLost(_ key: ObjectKey, _ group: Group) throws(StorageFailure) {
         try engine.apply(Batch([Change(group: group, key: key.bytes, action: .put(ByteBuffer(bytes: [0xff])))]))
-        loads.changed(key)
+        changed(key, to: .corrupt)
     }
 
     /// Replaces a lost record by what the other owners hold. Events that only the lost record had are not handled any more: a hint

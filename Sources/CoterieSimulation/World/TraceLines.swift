@@ -32,6 +32,7 @@ extension Message {
             case .same, .absent, .refused: "#\(reply.exchange) \(reply.status)"
             }
         case .fetchBatch(let batch): batch.fetches.map { Message.fetch($0).line }.joined(separator: "; ")
+        case .ordering(let ordering): ordering.description
         case .contextQuery(let query): "\(query.keys.count) keys"
         case .contextReply(let reply): reply.answers.map { $0.context?.description ?? "unknown" }.joined(separator: " ")
         case .layoutRequest(let request): "\(request.epoch)"

@@ -1329,6 +1329,9 @@ nonisolated struct ProtoFetch: Sendable {
   /// Clears the value of `seen`. Subsequent reads from it will return its default value.
   mutating func clearSeen() {self._seen = nil}
 
+  /// 1: for an unapplied ordered batch of the key; 2: and a lost acceptor record refuses
+  var wait: UInt32 = 0
+
   /// a larger object is neither loaded nor sent
   var allowance: UInt32 {
     get {_allowance ?? 0}
@@ -1606,6 +1609,16 @@ nonisolated struct ProtoScanReply: Sendable {
   /// the source is being rebuilt itself, so its clock vouches for nothing
   var isRebuilding: Bool = false
 
+  /// in the first batch, if the source has one
+  var acceptor: ProtoAcceptorRecord {
+    get {_acceptor ?? ProtoAcceptorRecord()}
+    set {_acceptor = newValue}
+  }
+  /// Returns true if `acceptor` has been explicitly set.
+  var hasAcceptor: Bool {self._acceptor != nil}
+  /// Clears the value of `acceptor`. Subsequent reads from it will return its default value.
+  mutating func clearAcceptor() {self._acceptor = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Status: Equatable, Sendable {
@@ -1687,6 +1700,8 @@ nonisolated struct ProtoScanReply: Sendable {
   }
 
   init() {}
+
+  fileprivate var _acceptor: ProtoAcceptorRecord? = nil
 }
 
 /// Kind 42.
@@ -1886,6 +1901,409 @@ nonisolated struct ProtoListedPage: Sendable {
   }
 
   init() {}
+}
+
+/// Kind 49. The steps by which the owners of a group order commands.
+nonisolated struct ProtoOrdering: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var epoch: UInt64 = 0
+
+  var steps: [ProtoOrdering.Step] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated struct Step: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    /// 1 prepare, 2 promise, 3 accept, 4 accept without a record, 5 accepted, 6 lacks, 7 ahead, 8 chosen, 9 superseded,
+    /// 10 unavailable, 11 read, 12 found
+    var kind: UInt32 = 0
+
+    var partition: UInt32 = 0
+
+    var n: UInt32 = 0
+
+    var stamp: ProtoStamp {
+      get {_stamp ?? ProtoStamp()}
+      set {_stamp = newValue}
+    }
+    /// Returns true if `stamp` has been explicitly set.
+    var hasStamp: Bool {self._stamp != nil}
+    /// Clears the value of `stamp`. Subsequent reads from it will return its default value.
+    mutating func clearStamp() {self._stamp = nil}
+
+    var keys: [Data] = []
+
+    var objects: [ProtoOrdering.KeyedObject] = []
+
+    var batch: ProtoOrderedBatch {
+      get {_batch ?? ProtoOrderedBatch()}
+      set {_batch = newValue}
+    }
+    /// Returns true if `batch` has been explicitly set.
+    var hasBatch: Bool {self._batch != nil}
+    /// Clears the value of `batch`. Subsequent reads from it will return its default value.
+    mutating func clearBatch() {self._batch = nil}
+
+    var record: ProtoAcceptorRecord {
+      get {_record ?? ProtoAcceptorRecord()}
+      set {_record = newValue}
+    }
+    /// Returns true if `record` has been explicitly set.
+    var hasRecord: Bool {self._record != nil}
+    /// Clears the value of `record`. Subsequent reads from it will return its default value.
+    mutating func clearRecord() {self._record = nil}
+
+    /// promise: abandoned batches; chosen: the batch, then its predecessor
+    var ids: [ProtoStamp] = []
+
+    var code: CoterieProtobuf.ProtoErrorCode = .errorUnspecified
+
+    var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    init() {}
+
+    fileprivate var _stamp: ProtoStamp? = nil
+    fileprivate var _batch: ProtoOrderedBatch? = nil
+    fileprivate var _record: ProtoAcceptorRecord? = nil
+  }
+
+  nonisolated struct KeyedObject: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    var key: Data {
+      get {_key ?? Data()}
+      set {_key = newValue}
+    }
+    /// Returns true if `key` has been explicitly set.
+    var hasKey: Bool {self._key != nil}
+    /// Clears the value of `key`. Subsequent reads from it will return its default value.
+    mutating func clearKey() {self._key = nil}
+
+    var object: Data {
+      get {_object ?? Data()}
+      set {_object = newValue}
+    }
+    /// Returns true if `object` has been explicitly set.
+    var hasObject: Bool {self._object != nil}
+    /// Clears the value of `object`. Subsequent reads from it will return its default value.
+    mutating func clearObject() {self._object = nil}
+
+    var round: UInt64 = 0
+
+    var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    init() {}
+
+    fileprivate var _key: Data? = nil
+    fileprivate var _object: Data? = nil
+  }
+
+  init() {}
+}
+
+/// A ballot, and the number of a proposal under it; 0 for the ballot alone.
+nonisolated struct ProtoStamp: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var epoch: UInt64 = 0
+
+  var ballot: UInt64 = 0
+
+  var member: UInt32 = 0
+
+  var nonce: UInt64 = 0
+
+  var number: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct ProtoOrderedBatch: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var id: ProtoStamp {
+    get {_storage._id ?? ProtoStamp()}
+    set {_uniqueStorage()._id = newValue}
+  }
+  /// Returns true if `id` has been explicitly set.
+  var hasID: Bool {_storage._id != nil}
+  /// Clears the value of `id`. Subsequent reads from it will return its default value.
+  mutating func clearID() {_uniqueStorage()._id = nil}
+
+  var slot: UInt64 {
+    get {_storage._slot}
+    set {_uniqueStorage()._slot = newValue}
+  }
+
+  var round: UInt64 {
+    get {_storage._round}
+    set {_uniqueStorage()._round = newValue}
+  }
+
+  var position: UInt64 {
+    get {_storage._position}
+    set {_uniqueStorage()._position = newValue}
+  }
+
+  var exempt: Bool {
+    get {_storage._exempt}
+    set {_uniqueStorage()._exempt = newValue}
+  }
+
+  var predecessor: ProtoBatchOutline {
+    get {_storage._predecessor ?? ProtoBatchOutline()}
+    set {_uniqueStorage()._predecessor = newValue}
+  }
+  /// Returns true if `predecessor` has been explicitly set.
+  var hasPredecessor: Bool {_storage._predecessor != nil}
+  /// Clears the value of `predecessor`. Subsequent reads from it will return its default value.
+  mutating func clearPredecessor() {_uniqueStorage()._predecessor = nil}
+
+  var base: [ProtoOrderedBatch.Base] {
+    get {_storage._base}
+    set {_uniqueStorage()._base = newValue}
+  }
+
+  var writes: [ProtoOrderedBatch.Write] {
+    get {_storage._writes}
+    set {_uniqueStorage()._writes = newValue}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated struct Base: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    var key: Data {
+      get {_key ?? Data()}
+      set {_key = newValue}
+    }
+    /// Returns true if `key` has been explicitly set.
+    var hasKey: Bool {self._key != nil}
+    /// Clears the value of `key`. Subsequent reads from it will return its default value.
+    mutating func clearKey() {self._key = nil}
+
+    var context: Data {
+      get {_context ?? Data()}
+      set {_context = newValue}
+    }
+    /// Returns true if `context` has been explicitly set.
+    var hasContext: Bool {self._context != nil}
+    /// Clears the value of `context`. Subsequent reads from it will return its default value.
+    mutating func clearContext() {self._context = nil}
+
+    var siblings: UInt64 = 0
+
+    var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    init() {}
+
+    fileprivate var _key: Data? = nil
+    fileprivate var _context: Data? = nil
+  }
+
+  nonisolated struct Write: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    var key: Data {
+      get {_key ?? Data()}
+      set {_key = newValue}
+    }
+    /// Returns true if `key` has been explicitly set.
+    var hasKey: Bool {self._key != nil}
+    /// Clears the value of `key`. Subsequent reads from it will return its default value.
+    mutating func clearKey() {self._key = nil}
+
+    var runs: [ProtoOrderedBatch.Run] = []
+
+    var object: Data {
+      get {_object ?? Data()}
+      set {_object = newValue}
+    }
+    /// Returns true if `object` has been explicitly set.
+    var hasObject: Bool {self._object != nil}
+    /// Clears the value of `object`. Subsequent reads from it will return its default value.
+    mutating func clearObject() {self._object = nil}
+
+    /// instead of the object
+    var events: [Data] = []
+
+    var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    init() {}
+
+    fileprivate var _key: Data? = nil
+    fileprivate var _object: Data? = nil
+  }
+
+  nonisolated struct Run: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    /// dot
+    var first: Data {
+      get {_first ?? Data()}
+      set {_first = newValue}
+    }
+    /// Returns true if `first` has been explicitly set.
+    var hasFirst: Bool {self._first != nil}
+    /// Clears the value of `first`. Subsequent reads from it will return its default value.
+    mutating func clearFirst() {self._first = nil}
+
+    var count: UInt64 = 0
+
+    var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    init() {}
+
+    fileprivate var _first: Data? = nil
+  }
+
+  init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+nonisolated struct ProtoBatchOutline: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var id: ProtoStamp {
+    get {_id ?? ProtoStamp()}
+    set {_id = newValue}
+  }
+  /// Returns true if `id` has been explicitly set.
+  var hasID: Bool {self._id != nil}
+  /// Clears the value of `id`. Subsequent reads from it will return its default value.
+  mutating func clearID() {self._id = nil}
+
+  var position: UInt64 = 0
+
+  var writes: [ProtoBatchOutline.Write] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated struct Write: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    var key: Data {
+      get {_key ?? Data()}
+      set {_key = newValue}
+    }
+    /// Returns true if `key` has been explicitly set.
+    var hasKey: Bool {self._key != nil}
+    /// Clears the value of `key`. Subsequent reads from it will return its default value.
+    mutating func clearKey() {self._key = nil}
+
+    var dot: Data {
+      get {_dot ?? Data()}
+      set {_dot = newValue}
+    }
+    /// Returns true if `dot` has been explicitly set.
+    var hasDot: Bool {self._dot != nil}
+    /// Clears the value of `dot`. Subsequent reads from it will return its default value.
+    mutating func clearDot() {self._dot = nil}
+
+    var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    init() {}
+
+    fileprivate var _key: Data? = nil
+    fileprivate var _dot: Data? = nil
+  }
+
+  init() {}
+
+  fileprivate var _id: ProtoStamp? = nil
+}
+
+/// Also the value of the metadata record "acceptor/PARTITION/N".
+nonisolated struct ProtoAcceptorRecord: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var promised: ProtoStamp {
+    get {_storage._promised ?? ProtoStamp()}
+    set {_uniqueStorage()._promised = newValue}
+  }
+  /// Returns true if `promised` has been explicitly set.
+  var hasPromised: Bool {_storage._promised != nil}
+  /// Clears the value of `promised`. Subsequent reads from it will return its default value.
+  mutating func clearPromised() {_uniqueStorage()._promised = nil}
+
+  var stamp: ProtoStamp {
+    get {_storage._stamp ?? ProtoStamp()}
+    set {_uniqueStorage()._stamp = newValue}
+  }
+  /// Returns true if `stamp` has been explicitly set.
+  var hasStamp: Bool {_storage._stamp != nil}
+  /// Clears the value of `stamp`. Subsequent reads from it will return its default value.
+  mutating func clearStamp() {_uniqueStorage()._stamp = nil}
+
+  var accepted: OneOf_Accepted? {
+    get {return _storage._accepted}
+    set {_uniqueStorage()._accepted = newValue}
+  }
+
+  var unapplied: ProtoOrderedBatch {
+    get {
+      if case .unapplied(let v)? = _storage._accepted {return v}
+      return ProtoOrderedBatch()
+    }
+    set {_uniqueStorage()._accepted = .unapplied(newValue)}
+  }
+
+  var applied: ProtoBatchOutline {
+    get {
+      if case .applied(let v)? = _storage._accepted {return v}
+      return ProtoBatchOutline()
+    }
+    set {_uniqueStorage()._accepted = .applied(newValue)}
+  }
+
+  var lost: Bool {
+    get {_storage._lost ?? false}
+    set {_uniqueStorage()._lost = newValue}
+  }
+  /// Returns true if `lost` has been explicitly set.
+  var hasLost: Bool {_storage._lost != nil}
+  /// Clears the value of `lost`. Subsequent reads from it will return its default value.
+  mutating func clearLost() {_uniqueStorage()._lost = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Accepted: Equatable, Sendable {
+    case unapplied(ProtoOrderedBatch)
+    case applied(ProtoBatchOutline)
+
+  }
+
+  init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -3538,7 +3956,7 @@ nonisolated extension ProtoStoreReply: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Fetch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}partition\0\u{1}n\0\u{1}key\0\u{1}digest\0\u{1}floor\0\u{1}hints\0\u{3}time_left\0\u{1}projection\0\u{1}seen\0\u{2}\u{4}allowance\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}partition\0\u{1}n\0\u{1}key\0\u{1}digest\0\u{1}floor\0\u{1}hints\0\u{3}time_left\0\u{1}projection\0\u{1}seen\0\u{1}wait\0\u{2}\u{3}allowance\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3557,6 +3975,7 @@ nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 9: try { try decoder.decodeSingularSInt64Field(value: &self.timeLeft) }()
       case 10: try { try decoder.decodeSingularMessageField(value: &self._projection) }()
       case 11: try { try decoder.decodeSingularBytesField(value: &self._seen) }()
+      case 12: try { try decoder.decodeSingularUInt32Field(value: &self.wait) }()
       case 15: try { try decoder.decodeSingularUInt32Field(value: &self._allowance) }()
       default: break
       }
@@ -3601,6 +4020,9 @@ nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try { if let v = self._seen {
       try visitor.visitSingularBytesField(value: v, fieldNumber: 11)
     } }()
+    if self.wait != 0 {
+      try visitor.visitSingularUInt32Field(value: self.wait, fieldNumber: 12)
+    }
     try { if let v = self._allowance {
       try visitor.visitSingularUInt32Field(value: v, fieldNumber: 15)
     } }()
@@ -3619,6 +4041,7 @@ nonisolated extension ProtoFetch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.timeLeft != rhs.timeLeft {return false}
     if lhs._projection != rhs._projection {return false}
     if lhs._seen != rhs._seen {return false}
+    if lhs.wait != rhs.wait {return false}
     if lhs._allowance != rhs._allowance {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -3963,7 +4386,7 @@ nonisolated extension ProtoContextReply.Answer: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension ProtoScanReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ScanReply"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}round\0\u{1}batch\0\u{1}refused\0\u{3}packed_batch\0\u{1}vouching\0\u{1}keys\0\u{3}has_losses\0\u{3}is_rebuilding\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}round\0\u{1}batch\0\u{1}refused\0\u{3}packed_batch\0\u{1}vouching\0\u{1}keys\0\u{3}has_losses\0\u{3}is_rebuilding\0\u{1}acceptor\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4007,6 +4430,7 @@ nonisolated extension ProtoScanReply: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.keys) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.hasLosses_p) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.isRebuilding) }()
+      case 11: try { try decoder.decodeSingularMessageField(value: &self._acceptor) }()
       default: break
       }
     }
@@ -4053,6 +4477,9 @@ nonisolated extension ProtoScanReply: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.isRebuilding != false {
       try visitor.visitSingularBoolField(value: self.isRebuilding, fieldNumber: 10)
     }
+    try { if let v = self._acceptor {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4065,6 +4492,7 @@ nonisolated extension ProtoScanReply: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.keys != rhs.keys {return false}
     if lhs.hasLosses_p != rhs.hasLosses_p {return false}
     if lhs.isRebuilding != rhs.isRebuilding {return false}
+    if lhs._acceptor != rhs._acceptor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4481,6 +4909,672 @@ nonisolated extension ProtoListedPage.Item: SwiftProtobuf.Message, SwiftProtobuf
   static func ==(lhs: ProtoListedPage.Item, rhs: ProtoListedPage.Item) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs._term != rhs._term {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoOrdering: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Ordering"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}steps\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.steps) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
+    }
+    if !self.steps.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.steps, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoOrdering, rhs: ProtoOrdering) -> Bool {
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.steps != rhs.steps {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoOrdering.Step: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = ProtoOrdering.protoMessageName + ".Step"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}partition\0\u{1}n\0\u{1}stamp\0\u{1}keys\0\u{1}objects\0\u{1}batch\0\u{1}record\0\u{1}ids\0\u{1}code\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.partition) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.n) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._stamp) }()
+      case 5: try { try decoder.decodeRepeatedBytesField(value: &self.keys) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.objects) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._batch) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._record) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.ids) }()
+      case 10: try { try decoder.decodeSingularEnumField(value: &self.code) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.kind != 0 {
+      try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 1)
+    }
+    if self.partition != 0 {
+      try visitor.visitSingularUInt32Field(value: self.partition, fieldNumber: 2)
+    }
+    if self.n != 0 {
+      try visitor.visitSingularUInt32Field(value: self.n, fieldNumber: 3)
+    }
+    try { if let v = self._stamp {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.keys.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.keys, fieldNumber: 5)
+    }
+    if !self.objects.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.objects, fieldNumber: 6)
+    }
+    try { if let v = self._batch {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._record {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
+    if !self.ids.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.ids, fieldNumber: 9)
+    }
+    if self.code != .errorUnspecified {
+      try visitor.visitSingularEnumField(value: self.code, fieldNumber: 10)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoOrdering.Step, rhs: ProtoOrdering.Step) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.partition != rhs.partition {return false}
+    if lhs.n != rhs.n {return false}
+    if lhs._stamp != rhs._stamp {return false}
+    if lhs.keys != rhs.keys {return false}
+    if lhs.objects != rhs.objects {return false}
+    if lhs._batch != rhs._batch {return false}
+    if lhs._record != rhs._record {return false}
+    if lhs.ids != rhs.ids {return false}
+    if lhs.code != rhs.code {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoOrdering.KeyedObject: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = ProtoOrdering.protoMessageName + ".KeyedObject"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}object\0\u{1}round\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self._key) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self._object) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.round) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._key {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._object {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+    } }()
+    if self.round != 0 {
+      try visitor.visitSingularUInt64Field(value: self.round, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoOrdering.KeyedObject, rhs: ProtoOrdering.KeyedObject) -> Bool {
+    if lhs._key != rhs._key {return false}
+    if lhs._object != rhs._object {return false}
+    if lhs.round != rhs.round {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoStamp: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Stamp"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}ballot\0\u{1}member\0\u{1}nonce\0\u{1}number\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.ballot) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.member) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.nonce) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
+    }
+    if self.ballot != 0 {
+      try visitor.visitSingularUInt64Field(value: self.ballot, fieldNumber: 2)
+    }
+    if self.member != 0 {
+      try visitor.visitSingularUInt32Field(value: self.member, fieldNumber: 3)
+    }
+    if self.nonce != 0 {
+      try visitor.visitSingularFixed64Field(value: self.nonce, fieldNumber: 4)
+    }
+    if self.number != 0 {
+      try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoStamp, rhs: ProtoStamp) -> Bool {
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.ballot != rhs.ballot {return false}
+    if lhs.member != rhs.member {return false}
+    if lhs.nonce != rhs.nonce {return false}
+    if lhs.number != rhs.number {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoOrderedBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".OrderedBatch"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}slot\0\u{1}round\0\u{1}position\0\u{1}exempt\0\u{1}predecessor\0\u{1}base\0\u{1}writes\0")
+
+  fileprivate class _StorageClass {
+    var _id: ProtoStamp? = nil
+    var _slot: UInt64 = 0
+    var _round: UInt64 = 0
+    var _position: UInt64 = 0
+    var _exempt: Bool = false
+    var _predecessor: ProtoBatchOutline? = nil
+    var _base: [ProtoOrderedBatch.Base] = []
+    var _writes: [ProtoOrderedBatch.Write] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _slot = source._slot
+      _round = source._round
+      _position = source._position
+      _exempt = source._exempt
+      _predecessor = source._predecessor
+      _base = source._base
+      _writes = source._writes
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._slot) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._round) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._position) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._exempt) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._predecessor) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._base) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._writes) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._id {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._slot != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._slot, fieldNumber: 2)
+      }
+      if _storage._round != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._round, fieldNumber: 3)
+      }
+      if _storage._position != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._position, fieldNumber: 4)
+      }
+      if _storage._exempt != false {
+        try visitor.visitSingularBoolField(value: _storage._exempt, fieldNumber: 5)
+      }
+      try { if let v = _storage._predecessor {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if !_storage._base.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._base, fieldNumber: 7)
+      }
+      if !_storage._writes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._writes, fieldNumber: 8)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoOrderedBatch, rhs: ProtoOrderedBatch) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._slot != rhs_storage._slot {return false}
+        if _storage._round != rhs_storage._round {return false}
+        if _storage._position != rhs_storage._position {return false}
+        if _storage._exempt != rhs_storage._exempt {return false}
+        if _storage._predecessor != rhs_storage._predecessor {return false}
+        if _storage._base != rhs_storage._base {return false}
+        if _storage._writes != rhs_storage._writes {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoOrderedBatch.Base: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = ProtoOrderedBatch.protoMessageName + ".Base"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}context\0\u{1}siblings\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self._key) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self._context) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.siblings) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._key {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._context {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+    } }()
+    if self.siblings != 0 {
+      try visitor.visitSingularUInt64Field(value: self.siblings, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoOrderedBatch.Base, rhs: ProtoOrderedBatch.Base) -> Bool {
+    if lhs._key != rhs._key {return false}
+    if lhs._context != rhs._context {return false}
+    if lhs.siblings != rhs.siblings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoOrderedBatch.Write: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = ProtoOrderedBatch.protoMessageName + ".Write"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}runs\0\u{1}object\0\u{1}events\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self._key) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.runs) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self._object) }()
+      case 4: try { try decoder.decodeRepeatedBytesField(value: &self.events) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._key {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 1)
+    } }()
+    if !self.runs.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.runs, fieldNumber: 2)
+    }
+    try { if let v = self._object {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
+    } }()
+    if !self.events.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.events, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoOrderedBatch.Write, rhs: ProtoOrderedBatch.Write) -> Bool {
+    if lhs._key != rhs._key {return false}
+    if lhs.runs != rhs.runs {return false}
+    if lhs._object != rhs._object {return false}
+    if lhs.events != rhs.events {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoOrderedBatch.Run: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = ProtoOrderedBatch.protoMessageName + ".Run"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}first\0\u{1}count\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self._first) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.count) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._first {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 1)
+    } }()
+    if self.count != 0 {
+      try visitor.visitSingularUInt64Field(value: self.count, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoOrderedBatch.Run, rhs: ProtoOrderedBatch.Run) -> Bool {
+    if lhs._first != rhs._first {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoBatchOutline: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".BatchOutline"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}position\0\u{1}writes\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._id) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.position) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.writes) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._id {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.position != 0 {
+      try visitor.visitSingularUInt64Field(value: self.position, fieldNumber: 2)
+    }
+    if !self.writes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.writes, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoBatchOutline, rhs: ProtoBatchOutline) -> Bool {
+    if lhs._id != rhs._id {return false}
+    if lhs.position != rhs.position {return false}
+    if lhs.writes != rhs.writes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoBatchOutline.Write: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = ProtoBatchOutline.protoMessageName + ".Write"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}dot\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self._key) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self._dot) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._key {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._dot {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoBatchOutline.Write, rhs: ProtoBatchOutline.Write) -> Bool {
+    if lhs._key != rhs._key {return false}
+    if lhs._dot != rhs._dot {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoAcceptorRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AcceptorRecord"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}promised\0\u{1}stamp\0\u{1}unapplied\0\u{1}applied\0\u{1}lost\0")
+
+  fileprivate class _StorageClass {
+    var _promised: ProtoStamp? = nil
+    var _stamp: ProtoStamp? = nil
+    var _accepted: ProtoAcceptorRecord.OneOf_Accepted?
+    var _lost: Bool? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _promised = source._promised
+      _stamp = source._stamp
+      _accepted = source._accepted
+      _lost = source._lost
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._promised) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._stamp) }()
+        case 3: try {
+          var v: ProtoOrderedBatch?
+          var hadOneofValue = false
+          if let current = _storage._accepted {
+            hadOneofValue = true
+            if case .unapplied(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._accepted = .unapplied(v)
+          }
+        }()
+        case 4: try {
+          var v: ProtoBatchOutline?
+          var hadOneofValue = false
+          if let current = _storage._accepted {
+            hadOneofValue = true
+            if case .applied(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._accepted = .applied(v)
+          }
+        }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._lost) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._promised {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._stamp {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      switch _storage._accepted {
+      case .unapplied?: try {
+        guard case .unapplied(let v)? = _storage._accepted else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .applied?: try {
+        guard case .applied(let v)? = _storage._accepted else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      }()
+      case nil: break
+      }
+      try { if let v = _storage._lost {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoAcceptorRecord, rhs: ProtoAcceptorRecord) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._promised != rhs_storage._promised {return false}
+        if _storage._stamp != rhs_storage._stamp {return false}
+        if _storage._accepted != rhs_storage._accepted {return false}
+        if _storage._lost != rhs_storage._lost {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

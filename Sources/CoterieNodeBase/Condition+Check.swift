@@ -1,13 +1,32 @@
-// Checks a write's condition against the result of a quorum read.
+// Checks a write's condition against what a majority holds.
 
 import CoterieCausality
 import CoteriePrimitives
 import CoterieTypes
 import CoterieWire
 
+extension Operation {
+    /// The same without its condition, and with the context of what it replaces. Throws if the condition fails.
+    /// - Parameter found: the object as clients are shown it.
+    /// - Returns: nil for a delete that finds nothing to delete.
+    package func resolved(against found: CausalObject) throws(Failure) -> Operation? {
+        switch self {
+        case .get, .update: return self
+        case .put(let content, let context, let condition):
+            if let failure = condition?.unmet(by: found) { throw failure }
+            return .put(
+                content, context: context ?? (condition?.replaces == true ? found.context : nil), condition: nil)
+        case .delete(let context, let condition):
+            if let failure = condition?.unmet(by: found) { throw failure }
+            if context == nil, found.siblings.isEmpty { return nil }
+            return .delete(context: context ?? found.context, condition: nil)
+        }
+    }
+}
+
 extension Condition {
     /// Why the condition fails; nil if it holds.
-    func unmet(by found: CausalObject) -> Failure? {
+    fileprivate func unmet(by found: CausalObject) -> Failure? {
         let vtags = found.siblings.map { vtag(of: $0.dot) }
         switch self {
         case .absent:
@@ -46,7 +65,7 @@ extension Condition {
 
     /// Whether a write without a context replaces the value that it was compared with. A condition on an existing value identifies that
     /// value.
-    var replaces: Bool {
+    fileprivate var replaces: Bool {
         switch self {
         case .present, .anyVtag, .unmodified: true
         case .absent, .noVtag, .unmodifiedSince, .modifiedSince: false

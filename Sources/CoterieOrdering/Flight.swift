@@ -1,0 +1,90 @@
+// The commands of one batch, from their first proposal until their outcome is known.
+//
+// What must hold: **a command that may be in a recorded batch is never run again, and never called "not applied", until that batch is
+// known to be dropped** (design, section 10, rule 14). That outlasts the holding: the next holder may adopt the batch.
+
+import CoterieCausality
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieWire
+
+/// Commands that have been proposed. It is a class because each answer changes it in place.
+final class Flight {
+    /// One run of the commands.
+    private struct Attempt {
+        let id: Stamp
+        /// By the commands' request ids.
+        let outcomes: [UInt64: OrderedOutcome]
+    }
+
+    /// Those that have not ended.
+    private(set) var commands: [OrderedCommand]
+    private var attempts: [Attempt] = []
+    /// The highest dot of any attempt; nil if none writes.
+    private(set) var lastDot: Dot?
+
+    // The present proposal.
+    private(set) var stamp: Stamp
+    private(set) var batch: OrderedBatch
+    private(set) var isRecorded: Bool
+    private(set) var accepted: [MemberNumber] = []
+    private(set) var ahead: [MemberNumber] = []
+
+    /// - Parameter outcomes: nil for a batch that opens a holding, which has no commands of this node.
+    init(
+        _ commands: [OrderedCommand], _ stamp: Stamp, _ batch: OrderedBatch, isRecorded: Bool,
+        outcomes: [UInt64: OrderedOutcome]?
+    ) {
+        (self.commands, self.stamp, self.batch, self.isRecorded) = (commands, stamp, batch, isRecorded)
+        if let outcomes { note(outcomes) }
+    }
+
+    var isOpening: Bool { attempts.isEmpty }
+    var batchIDs: [Stamp] { attempts.map(\.id) }
+    var earliestDeadline: Instant? { commands.lazy.map(\.deadline).min() }
+
+    func step(supplying objects: [KeyedObject] = []) -> OrderingStep {
+        .accept(stamp, batch, isRecorded: isRecorded, objects: objects)
+    }
+
+    /// The batch is withdrawn, and the same commands have been run again.
+    func replace(by batch: OrderedBatch, isRecorded: Bool, outcomes: [UInt64: OrderedOutcome]) {
+        (stamp, self.batch, self.isRecorded, accepted, ahead) = (batch.id, batch, isRecorded, [], [])
+        note(outcomes)
+    }
+
+    private func note(_ outcomes: [UInt64: OrderedOutcome]) {
+        attempts.append(Attempt(id: batch.id, outcomes: outcomes))
+        for dot in batch.writes.map(\.lastDot) { lastDot = max(lastDot ?? dot, dot) }
+    }
+
+    func hasAnswered(_ member: MemberNumber) -> Bool { accepted.contains(member) || ahead.contains(member) }
+
+    func add(_ member: MemberNumber, isAhead: Bool) {
+        guard !hasAnswered(member) else { return }
+        if isAhead { ahead.append(member) } else { accepted.append(member) }
+    }
+
+    /// Answers the commands, if the chosen batch is one of their attempts.
+    @discardableResult
+    func answer(ifChosen id: Stamp, by acceptors: [MemberNumber], _ context: GroupContext) -> Bool {
+        guard let attempt = attempts.first(where: { $0.id == id }) else { return false }
+        for command in takeCommands() {
+            guard let outcome = attempt.outcomes[command.id] else { preconditionFailure("a command was not run") }
+            context.end(command, outcome, acceptors: acceptors)
+        }
+        return true
+    }
+
+    func takeCommands() -> [OrderedCommand] { exchange(&commands, with: []) }
+
+    /// Ends commands without an answer. The batch itself goes on.
+    func fail(_ failure: Failure, _ context: GroupContext, where isMeant: (OrderedCommand) -> Bool = { _ in true }) {
+        for command in commands where isMeant(command) {
+            var failure = failure
+            if lastDot != nil, command.request.operation.isWrite { failure.outcome = .unknown }
+            context.end(command, .failed(failure))
+        }
+        commands.removeAll(where: isMeant)
+    }
+}

@@ -1,0 +1,374 @@
+// The owner that orders a group's commands for as long as no other takes over (design, section 10, rules 3, 4, 6 to 8 and 10).
+//
+// What must hold:
+//   - **No command is answered before a majority of the slots has accepted its batch**, even if it writes nothing.
+//   - A new holder's first batch is recorded, and holds no new command. It buries whatever a minority still holds.
+//   - One batch is under way at a time. A batch that a majority cannot accept is replaced by a recorded one, for the same reason.
+//
+// States: idle → preparing → holding → idle. A higher ballot, a new epoch and a quarantine end a holding.
+
+import CoterieCausality
+import CoterieControl
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieReplica
+import CoterieRing
+import CoterieWire
+import DequeModule
+
+/// The proposer of one group.
+final class Holder: NodePart {
+    private struct Holding {
+        let ballot: OrderingBallot
+        var proposals: UInt64 = 0
+        /// The last recorded batch that was chosen.
+        var predecessor: BatchOutline?
+        /// No later batch may be recorded anywhere.
+        var isClean = false
+        /// The predecessor is of this holding's commands, so the own replica must have it before the next ones run.
+        var isPredecessorOwn = false
+
+        mutating func nextStamp() -> Stamp {
+            proposals += 1
+            return Stamp(ballot, proposals)
+        }
+    }
+
+    private let context: GroupContext
+    private var promises: Promises?
+    private var holding: Holding?
+    private var waiting = CommandQueue()
+    private var flight: Flight?
+    /// The flight of an earlier holding, until its fate is known.
+    private var abandoned: Flight?
+    /// The highest ballot that was seen.
+    private var highest: OrderingBallot?
+    /// The owners that have refused the present step.
+    private var refusals: [MemberNumber: ErrorCode] = [:]
+    private var pacing: Pacing
+
+    private static let mostCommands = 256
+
+    init(_ context: GroupContext) {
+        self.context = context
+        pacing = Pacing(context.view.node, context.group)
+    }
+
+    var view: ClusterView { context.view }
+    private var ballot: OrderingBallot? { holding?.ballot ?? promises?.ballot }
+    private var hasCommands: Bool { !waiting.isEmpty || abandoned != nil }
+
+    var isBusy: Bool { hasCommands || promises != nil || flight != nil }
+    var canRun: Bool { holding != nil && flight == nil && !waiting.isEmpty }
+    var abandonedBatches: [Stamp] { abandoned?.batchIDs ?? [] }
+
+    var nextDue: Instant? {
+        guard isBusy else { return nil }
+        return [waiting.earliestDeadline, flight?.earliestDeadline, abandoned?.earliestDeadline, pacing.resendAt]
+            .compactMap(\.self).min()
+    }
+
+    func add(_ command: OrderedCommand) {
+        waiting.append(command)
+        checkReach()
+    }
+
+    // MARK: Taking over
+
+    /// Begins a takeover if commands or the own acceptor need one. Returns when one can begin, if that is later.
+    /// - Parameter needed: from when on the acceptor needs one.
+    func takeOver(from needed: Instant?, _ now: Now) -> Instant? {
+        guard promises == nil, flight == nil, let wanted = hasCommands && holding == nil ? now.monotonic : needed else {
+            return nil
+        }
+        let isRestoring = context.replica.acceptors.isLost(context.group)
+        guard context.isOwner, context.replica.service == .serving,
+            context.owners.count(where: context.isReachable) >= (isRestoring ? context.owners.count : context.majority)
+        else { return nil }
+        guard max(wanted, pacing.notBefore) <= now.monotonic else { return max(wanted, pacing.notBefore) }
+        let seen = [highest, context.replica.acceptors[context.group]?.promised].compactMap { $0?.number }.max() ?? 0
+        let ballot = OrderingBallot(epoch: layout.epoch, number: seen + 1, member: me, nonce: view.node.nonce)
+        (highest, holding, promises) = (ballot, nil, Promises(ballot, isRestoring: isRestoring))
+        counters.groupTakeovers += 1
+        send(isRepeat: false, now)
+        return nil
+    }
+
+    func promised(_ ballot: OrderingBallot, _ answer: Promises.Answer, _ now: Now, _ effects: inout Effects)
+        throws(Stalled)
+    {
+        guard var promises, promises.ballot == ballot else { return }
+        let isFirst = answer.member == me && !exchange(&promises.isOwnPromiseDurable, with: true)
+        promises.add(answer)
+        let verdict = promises.verdict(in: context)
+        var (predecessor, adopted) = (nil as BatchOutline?, nil as OrderedBatch?)
+        switch verdict {
+        case .waiting:
+            self.promises = promises
+            return isFirst ? send(isRepeat: false, now) : ()
+        case .needs(let keys):
+            promises.ask(for: keys)
+            self.promises = promises
+            return send(isRepeat: false, now)
+        case .follows(let outline): predecessor = outline
+        case .drop(let batch): predecessor = batch.predecessor
+        case .adopt(let batch): (predecessor, adopted) = (batch.predecessor, batch)
+        }
+        // The holder supplies these objects to the owners that lack them.
+        for answer in promises.answers where answer.member != me {
+            guard try context.merge(answer.objects, from: answer.member, now, &effects) else {
+                return giveUp(context.storageTrouble, now)
+            }
+        }
+        if case .drop = verdict { counters.droppedBatches += 1 } else if adopted != nil { counters.adoptedBatches += 1 }
+        open(Holding(ballot: ballot, predecessor: predecessor), adopting: adopted, now)
+    }
+
+    private func open(_ holding: Holding, adopting adopted: OrderedBatch?, _ now: Now) {
+        var holding = holding
+        promises = nil
+        if adopted == nil, abandoned == nil, omits(.openingBatch), !context.replica.acceptors.isLost(context.group) {
+            holding.isClean = true
+            self.holding = holding
+            return pacing.hasSucceeded()
+        }
+        let stamp = holding.nextStamp()
+        var batch = adopted ?? batch(stamp, after: holding.predecessor, nil, isExempt: true)
+        batch.isExempt = true
+        (self.holding, flight) = (holding, Flight([], stamp, batch, isRecorded: true, outcomes: nil))
+        send(isRepeat: false, now)
+    }
+
+    // MARK: Proposing
+
+    /// Runs the commands that wait, and proposes their batch.
+    func run(_ now: Now, _ effects: inout Effects) throws(Stalled) {
+        waiting.expire(at: now.monotonic, context)
+        guard canRun, let holding else { return }
+        if holding.isPredecessorOwn, holding.predecessor?.writes.allSatisfy({ context.hasHandled($0.dot) }) == false {
+            return giveUp(context.storageTrouble, now)
+        }
+        let candidates = Array(waiting.commands.prefix(Self.mostCommands))
+        let ledgers = candidates.map { waiting.ledger(of: $0, in: layout) }
+        try context.pin(candidates.map(\.request.key) + ledgers.compactMap(\.self), &effects)
+        var builder = BatchBuilder(context, after: holding.predecessor)
+        var (commands, outcomes) = ([OrderedCommand](), [UInt64: OrderedOutcome]())
+        for ledger in ledgers where !builder.isFull {
+            let command = waiting.removeFirst()
+            guard context.object(command.request.key) != nil, ledger.map({ context.object($0) != nil }) ?? true else {
+                context.end(command, .elsewhere(Failure(.corrupt, "this owner has lost the key's record")))
+                continue
+            }
+            commands.append(command)
+            outcomes[command.id] = builder.run(command, ledger: ledger, now, &effects)
+        }
+        guard !commands.isEmpty, let (batch, isRecorded) = seal(builder, isExempt: false) else { return }
+        flight = Flight(commands, batch.id, batch, isRecorded: isRecorded, outcomes: outcomes)
+        propose(now, &effects)
+    }
+
+    /// A majority has answered, and its objects are merged. So the next attempt needs no test, and plain writers cannot starve it.
+    private func withdraw(_ flight: Flight, _ now: Now, _ effects: inout Effects) throws(Stalled) {
+        let keys = flight.batch.base.map(\.key)
+        try context.pin(keys, &effects)
+        guard keys.allSatisfy({ context.object($0) != nil }) else { return giveUp(.corrupt, now) }
+        var builder = BatchBuilder(context, after: holding?.predecessor)
+        var outcomes: [UInt64: OrderedOutcome] = [:]
+        for command in flight.commands {
+            outcomes[command.id] = builder.run(command, ledger: waiting.ledger(of: command, in: layout), now, &effects)
+        }
+        guard let (batch, isRecorded) = seal(builder, isExempt: !omits(.exemptRetry)) else { return }
+        counters.withdrawnBatches += 1
+        flight.replace(by: batch, isRecorded: isRecorded, outcomes: outcomes)
+        propose(now, &effects)
+    }
+
+    private func seal(_ builder: BatchBuilder, isExempt: Bool) -> (OrderedBatch, isRecorded: Bool)? {
+        guard let stamp = holding?.nextStamp() else { return nil }
+        let batch = batch(stamp, after: holding?.predecessor, builder, isExempt: isExempt)
+        let isRecorded = !batch.writes.isEmpty || holding?.isClean == false && !omits(.buryingWithdrawn)
+        if isRecorded { holding?.isClean = false }
+        return (batch, isRecorded)
+    }
+
+    private func batch(_ id: Stamp, after predecessor: BatchOutline?, _ builder: BatchBuilder?, isExempt: Bool)
+        -> OrderedBatch
+    {
+        OrderedBatch(
+            id: id, slot: context.slots.firstIndex(of: me) ?? 0, round: view.rounds.current,
+            position: builder?.position ?? predecessor?.position ?? 0, isExempt: isExempt, predecessor: predecessor,
+            base: builder?.base ?? [], writes: builder?.writes ?? [])
+    }
+
+    private func propose(_ now: Now, _ effects: inout Effects) {
+        guard let flight else { return }
+        if omits(.orderedIdentity) || omits(.keepingApart), let dot = flight.lastDot {
+            context.replica.writer.spend(upTo: dot, in: context.group)
+        }
+        if omits(.keepingApart) { _ = try? context.apply(flight.batch, round: flight.batch.round, now, &effects) }
+        if omits(.confirmingReads), flight.batch.writes.isEmpty { return choose(flight) }
+        send(isRepeat: false, now)
+    }
+
+    // MARK: Answers
+
+    func accepted(_ stamp: Stamp, by member: MemberNumber, _ now: Now, _ effects: inout Effects) throws(Stalled) {
+        guard let flight, flight.stamp == stamp, context.owners.contains(member) else { return }
+        flight.add(member, isAhead: false)
+        try count(flight, now, &effects)
+    }
+
+    func isAhead(
+        _ member: MemberNumber, of stamp: Stamp, _ objects: [KeyedObject], _ now: Now, _ effects: inout Effects
+    )
+        throws(Stalled)
+    {
+        guard let flight, flight.stamp == stamp else { return }
+        guard try context.merge(member == me ? [] : objects, from: member, now, &effects) else {
+            return giveUp(context.storageTrouble, now)
+        }
+        flight.add(member, isAhead: true)
+        try count(flight, now, &effects)
+    }
+
+    private func count(_ flight: Flight, _ now: Now, _ effects: inout Effects) throws(Stalled) {
+        if flight.accepted.count >= context.majority {
+            choose(flight)
+        } else if flight.accepted.count + flight.ahead.count >= context.majority {
+            try withdraw(flight, now, &effects)
+        }
+    }
+
+    private func choose(_ flight: Flight) {
+        let batch = flight.batch
+        (self.flight, refusals) = (nil, [:])
+        pacing.hasSucceeded()
+        counters.orderedBatches += 1
+        counters.orderedCommands += flight.commands.count
+        flight.answer(ifChosen: batch.id, by: flight.accepted, context)
+        guard flight.isRecorded else { return }
+        // The dots of a withdrawn attempt are used again, so that the clocks get no gaps.
+        if !flight.isOpening, let dot = batch.writes.map(\.lastDot).max() {
+            context.replica.writer.spend(upTo: dot, in: context.group)
+        }
+        holding?.predecessor = batch.outline
+        holding?.isClean = true
+        holding?.isPredecessorOwn = !flight.isOpening
+        for owner in context.owners {
+            context.send(.chosen(flight.stamp, batch: batch.id, predecessor: batch.predecessor?.id), to: owner)
+        }
+    }
+
+    func supply(_ keys: [ObjectKey], to member: MemberNumber, for stamp: Stamp, _ effects: inout Effects)
+        throws(Stalled)
+    {
+        guard let flight, flight.stamp == stamp, let objects = try context.export(keys, &effects) else { return }
+        context.send(flight.step(supplying: objects), to: member)
+    }
+
+    func isUnavailable(_ member: MemberNumber, for ballot: OrderingBallot, _ code: ErrorCode, _ now: Now) {
+        guard ballot == self.ballot, promises != nil || flight != nil else { return }
+        if member == me, promises?.isOwnPromiseDurable == false { return giveUp(code, now) }
+        refusals[member] = code
+        checkReach()
+    }
+
+    // MARK: Other holders
+
+    func see(_ ballot: OrderingBallot, _ now: Now) {
+        guard highest.map({ $0 < ballot }) ?? true else { return }
+        highest = ballot
+        guard ballot.member != me || ballot.nonce != view.node.nonce else { return }
+        pacing.yield(hasFailed: promises != nil || flight?.isOpening == true, now)
+        if !omits(.promises) { resign() }
+    }
+
+    func isChosen(_ id: Stamp) { if abandoned?.answer(ifChosen: id, by: [], context) == true { abandoned = nil } }
+
+    /// Any batch that is chosen under a later ballot decides the abandoned one.
+    func learn(_ id: Stamp, after predecessor: Stamp?, chosenUnder ballot: OrderingBallot, _ now: Now) {
+        if ballot.member != me { pacing.otherHasSucceeded(now) }
+        isChosen(id)
+        if let predecessor { isChosen(predecessor) }
+        guard let flight = abandoned, flight.stamp.ballot < ballot else { return }
+        abandoned = nil
+        let before = flight.batch.predecessor?.id
+        guard predecessor != before, id != before else { return waiting.prepend(flight.takeCommands()) }
+        flight.fail(
+            Failure(.ownerLost, "another owner has taken over, and this one has missed what became of the write"),
+            context)
+    }
+
+    // MARK: Ending a holding
+
+    private func resign() {
+        (promises, holding, refusals) = (nil, nil, [:])
+        pacing.stopResending()
+        guard let flight = flight.take(), !flight.isOpening else { return }
+        guard let dot = flight.lastDot else { return waiting.prepend(flight.takeCommands()) }
+        context.replica.writer.spend(upTo: dot, in: context.group)
+        if !flight.commands.isEmpty { abandoned = flight }
+    }
+
+    /// This owner cannot store what a holder must have.
+    private func giveUp(_ code: ErrorCode, _ now: Now) {
+        resign()
+        pacing.yield(hasFailed: true, now)
+        waiting.endAll(
+            .elsewhere(Failure(code, "nothing was written: \(view.name(of: me)) cannot order commands now")), context)
+    }
+
+    func reset(_ now: Now) {
+        let canHold = context.isOwner && context.replica.service == .serving
+        if canHold, omits(.ballotEpochs) { return }
+        resign()
+        guard !canHold else { return }
+        let code: ErrorCode = context.isOwner ? .notInSync : .notOwner
+        waiting.endAll(
+            .elsewhere(Failure(code, "\(view.name(of: me)) does not order \(context.group) any more")), context)
+        abandoned.take()?.fail(
+            Failure(.ownerLost, "\(view.name(of: me)) has ceased to order the key's commands"), context)
+    }
+
+    // MARK: Time and silence
+
+    /// Sends the present step to the owners that have not answered it.
+    private func send(isRepeat: Bool, _ now: Now) {
+        refusals = [:]
+        for owner in context.owners { resend(to: owner) }
+        pacing.sent(bytes: flight?.batch.payloadBytes ?? 0, isRepeat: isRepeat, now)
+    }
+
+    func resend(to member: MemberNumber) {
+        guard context.owners.contains(member) else { return }
+        if let flight, !flight.hasAnswered(member) {
+            context.send(flight.step(), to: member)
+        } else if let promises, !promises.has(member), promises.isOwnPromiseDurable || member == me {
+            context.send(.prepare(promises.ballot, keys: promises.keys), to: member)
+        }
+    }
+
+    func checkTime(_ now: Now) {
+        waiting.expire(at: now.monotonic, context)
+        let failure = Failure(.timeout, "request timed out: no majority of the owners has confirmed it")
+        for flight in [flight, abandoned] { flight?.fail(failure, context) { $0.deadline <= now.monotonic } }
+        if abandoned?.commands.isEmpty == true { abandoned = nil }
+        guard let due = pacing.resendAt, due <= now.monotonic else { return }
+        // A batch that has waited for rounds is refused everywhere. The next holding finds out what became of it.
+        if let flight, flight.stamp == flight.batch.id, view.isTooOld(flight.batch.round) { return resign() }
+        send(isRepeat: true, now)
+    }
+
+    /// Without a majority that can answer, no command waits.
+    func checkReach() {
+        let owners = context.owners
+        let able = owners.count { flight?.hasAnswered($0) == true || context.isReachable($0) && refusals[$0] == nil }
+        guard able < context.majority else { return }
+        let code = refusals.values.contains(.diskFull) ? ErrorCode.diskFull : .insufficientReplicas
+        let text =
+            "an ordered command needs \(context.majority) of the key's \(context.group.n) owners, and \(able) can answer"
+        waiting.endAll(.failed(Failure(code, text + "; nothing was written")), context)
+        flight?.fail(Failure(code, text), context)
+        abandoned.take()?.fail(Failure(code, text), context)
+    }
+}

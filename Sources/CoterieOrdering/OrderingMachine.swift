@@ -1,0 +1,133 @@
+// Orders the commands whose answer depends on what their key held: Paxos with one kept ballot and one open batch for each group
+// (docs/internals/ordered-commands.md). There is no log, lease or election, and no state for a key.
+//
+// What must hold: **nothing of a batch enters an object until a majority of the group's slots has accepted it.** So merging, hints,
+// anti-entropy and the scrub know nothing of ordering.
+//
+// This file gives each input to its group, and keeps the one timer.
+
+import CoterieControl
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieReplica
+import CoterieRing
+import CoterieWire
+
+/// The ordering machine of one node.
+package final class OrderingMachine: NodePart {
+    package let view: ClusterView
+    package let events = EventQueue<OrderingEvent>()
+    private let replica: Replica
+    private let outbox = StepOutbox()
+    private var groups: [Group: OrderedGroup] = [:]
+    /// The groups that wait for something.
+    private var busy: Set<Group> = []
+    /// The groups whose waiting commands are run at the end of the tick.
+    private var runnable: [OrderedGroup] = []
+    /// For when the timer `ordering` is set.
+    private var timer: Instant?
+
+    package init(_ view: ClusterView, _ replica: Replica) {
+        self.view = view
+        self.replica = replica
+    }
+
+    /// Whether `OrderingInput.tickEnding` has anything to do.
+    package var hasTickWork: Bool { !runnable.isEmpty || !outbox.isEmpty }
+
+    /// Whether commands wait, a batch is unapplied, or an acceptor is to be restored.
+    package var hasWork: Bool { !busy.isEmpty || !replica.acceptors.unsettled.isEmpty }
+
+    package func handle(_ input: OrderingInput, _ now: Now, _ effects: inout Effects) {
+        guard !view.hasStopped else {
+            runnable = []
+            return outbox.removeAll()
+        }
+        switch input {
+        case .command(let command):
+            let group = self[command.group]
+            group.holder.add(command)
+            work(in: group, now, &effects)
+        case .message(let message, let member):
+            // Control has told the sender of an older epoch the newer layout.
+            guard message.epoch == layout.epoch || omits(.ballotEpochs) else { return }
+            for item in message.items where layout.has(item.group) {
+                let group = self[item.group]
+                group.context.receive(item.step, from: member)
+                work(in: group, now, &effects)
+            }
+        case .connected(let member):
+            forEachBusyGroup(now, &effects) { $0.holder.resend(to: member) }
+        case .review: forEachBusyGroup(now, &effects) { $0.review(now) }
+        case .reset:
+            outbox.removeAll()
+            for (_, group) in groups.sorted(by: { $0.key < $1.key }) {
+                group.reset(now)
+                if group.isBusy { busy.insert(group.context.group) }
+            }
+            forEachBusyGroup(now, &effects) { $0.review(now) }
+        case .timer:
+            timer = nil
+            forEachBusyGroup(now, &effects) { $0.holder.checkTime(now) }
+        case .tickEnding:
+            for group in exchange(&runnable, with: []) {
+                group.isRunnable = false
+                group.context.inbox.append(.run)
+                work(in: group, now, &effects)
+            }
+            outbox.send(under: layout.epoch, &effects)
+        case .sendSteps: outbox.send(under: layout.epoch, &effects)
+        case .loaded(let group, let key, let result):
+            replica.store.pin(key, loaded: result, &effects)
+            work(in: self[group], now, &effects)
+        case .durable(let group, let vote, let failure):
+            self[group].acceptor.voteIsDurable(vote, failure)
+            work(in: self[group], now, &effects)
+        }
+    }
+
+    private subscript(group: Group) -> OrderedGroup {
+        if let known = groups[group] { return known }
+        let made = OrderedGroup(GroupContext(group, view, replica, events, outbox))
+        groups[group] = made
+        return made
+    }
+
+    private func forEachBusyGroup(_ now: Now, _ effects: inout Effects, _ body: (OrderedGroup) -> Void) {
+        let unsettled = replica.acceptors.unsettled
+        guard !busy.isEmpty || !unsettled.isEmpty else { return }
+        for name in busy.union(unsettled).sorted() {
+            let group = self[name]
+            body(group)
+            work(in: group, now, &effects)
+        }
+    }
+
+    /// Lets the group do all that it can now, and notes what it then waits for.
+    private func work(in group: OrderedGroup, _ now: Now, _ effects: inout Effects) {
+        let due = group.work(now, &effects)
+        if group.isBusy { busy.insert(group.context.group) } else { busy.remove(group.context.group) }
+        if group.holder.canRun, group.context.inbox.isEmpty, !exchange(&group.isRunnable, with: true) {
+            runnable.append(group)
+        }
+        guard let due, timer.map({ due < $0 }) ?? true else { return }
+        timer = due
+        effects.append(.setTimer(.ordering, at: due))
+    }
+
+    /// For the status: the groups in which a majority read may have to wait.
+    package func waiting(at now: Instant) -> [Waiting] {
+        let lost = replica.acceptors.unsettled.count { replica.acceptors.isLost($0) && view.owns($0) }
+        let overdue = busy.compactMap { groups[$0]?.acceptor.unappliedSince }.filter { now - $0 > settings.hintAfter }
+        var all: [Waiting] = []
+        if lost > 0 {
+            let why = "what this node had accepted is lost, and all their other owners must answer"
+            all.append(Waiting("ordered commands in \(lost) groups", why: why, since: replica.state.since, at: now))
+        }
+        if let since = overdue.min() {
+            let why = "no majority of their owners has decided them, or this node cannot apply them"
+            all.append(Waiting("\(overdue.count) ordered batches", why: why, since: since, at: now))
+        }
+        return all
+    }
+}

@@ -1,0 +1,140 @@
+// What this owner has promised and accepted for ordered commands, one record for each group (design, section 10, rule 2). The
+// ordering machine writes the records. They are kept here because they bear on all else that the replica does:
+//   - A majority read waits for an unapplied batch that writes its key (rule 12).
+//   - A record goes with its slot: the scan of a handover copies it (rule 15).
+//   - A replica that is rebuilt has lost its record, if it or any other owner has one (rule 16).
+//   - An unapplied batch holds up this member's round, as a hint does (rule 17).
+//
+// A group in which no command was ever ordered has no record, and pays nothing.
+
+import CoterieControl
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieRing
+import CoterieStorage
+import CoterieWire
+import DequeModule
+import NIOCore
+
+/// Owns the acceptor records, and the reads that wait for them.
+package final class AcceptorRecords: NodePart {
+    /// A read that waits for a batch.
+    enum Waiter {
+        case fetch(Fetch, from: MemberNumber)
+        /// The coordinator's read with this request id.
+        case own(UInt64)
+    }
+
+    /// What a read is to do.
+    package enum ReadVerdict {
+        case proceed
+        case wait
+        case refuse
+    }
+
+    package let view: ClusterView
+    private let store: LocalStore
+    private var records: [Group: AcceptorRecord] = [:]
+    /// The groups whose unapplied batch writes something, and the groups whose record is lost.
+    private var unapplied: Set<Group> = []
+    private var lost: Set<Group> = []
+    private var waiters: [Group: Deque<Waiter>] = [:]
+    private var released: Deque<Waiter> = []
+
+    /// In each group. Beyond that the oldest are forgotten, and time out.
+    private static let mostWaiters = 4_096
+
+    init(_ view: ClusterView, _ store: LocalStore) {
+        self.view = view
+        self.store = store
+        for name in store.engine.metadataNames {
+            guard let group = MetadataName.acceptorGroup(of: name), let bytes = store.engine.metadata(name) else {
+                continue
+            }
+            var unreadable = AcceptorRecord()
+            unreadable.isLost = true
+            keep((try? AcceptorRecord(decoding: bytes)) ?? unreadable, of: group)
+        }
+    }
+
+    /// Nil if this node has never taken part in ordering the group.
+    package subscript(group: Group) -> AcceptorRecord? { records[group] }
+
+    package func isLost(_ group: Group) -> Bool { !lost.isEmpty && lost.contains(group) }
+
+    /// The groups that need a takeover or the word of a holder, ascending.
+    package var unsettled: [Group] { unapplied.isEmpty && lost.isEmpty ? [] : unapplied.union(lost).sorted() }
+
+    var oldestUnappliedRound: UInt64? {
+        omits(.holdingRounds) ? nil : unapplied.compactMap { records[$0]?.unapplied?.round }.min()
+    }
+
+    // MARK: Writing
+
+    /// The record is durable behind the next barrier.
+    package func write(_ record: AcceptorRecord, of group: Group) throws(StorageFailure) {
+        try store.record([MetadataChange(name: MetadataName.acceptor(group), value: record.encoded())])
+        keep(record, of: group)
+    }
+
+    private func keep(_ record: AcceptorRecord?, of group: Group) {
+        let awaited = records[group]?.unapplied?.id
+        records[group] = record
+        let batch = record?.unapplied
+        if batch?.writes.isEmpty == false { unapplied.insert(group) } else { unapplied.remove(group) }
+        if record?.isLost == true { lost.insert(group) } else if !lost.isEmpty { lost.remove(group) }
+        if !waiters.isEmpty, batch?.id != awaited { released += waiters.removeValue(forKey: group) ?? [] }
+    }
+
+    /// A rebuild, or the takeover of a lost owner's slot, has begun to scan a source. An owner records its own promise before it
+    /// asks for others. So if nobody has a record, this replica has forgotten none.
+    package func markLost(_ group: Group, sourceHas theirs: AcceptorRecord?) throws(StorageFailure) {
+        guard theirs != nil || records[group] != nil, !isLost(group), !omits(.restoringAcceptors) else { return }
+        var record = records[group] ?? AcceptorRecord()
+        record.isLost = true
+        try write(record, of: group)
+    }
+
+    /// The scan of a handover has begun. What the owner has passed on since then is newer than its copy.
+    package func inherit(_ theirs: AcceptorRecord?, of group: Group) throws(StorageFailure) {
+        guard let theirs, !omits(.copyingAcceptor) else { return }
+        if let own = records[group]?.stamp, theirs.stamp.map({ $0 < own }) ?? true { return }
+        try write(theirs, of: group)
+    }
+
+    /// This node has no part in the partition any more, or begins anew in it. Returns the removals for the caller to record.
+    package func forget(_ partition: PartitionIndex) -> [MetadataChange] {
+        guard !records.isEmpty else { return [] }
+        return layout.groups(of: partition).filter { records[$0] != nil }.map { group in
+            keep(nil, of: group)
+            return MetadataChange(name: MetadataName.acceptor(group), value: ByteBuffer())
+        }
+    }
+
+    // MARK: Reads
+
+    /// O(1) unless the group has an unapplied batch.
+    package func verdict(onReading key: ObjectKey, in group: Group, _ wait: Fetch.Wait) -> ReadVerdict {
+        guard wait != .none, !unapplied.isEmpty || !lost.isEmpty else { return .proceed }
+        if wait == .forAnyBatch, lost.contains(group) { return .refuse }
+        let isWritten = records[group]?.unapplied?.writes.contains { $0.key == key } ?? false
+        return isWritten && !omits(.waitingReads) ? .wait : .proceed
+    }
+
+    /// The read goes on with `ReplicaEvent.batchSettled`. It waits for the present batch only, so a busy key cannot starve it.
+    package func awaitBatch(in group: Group, forRead id: UInt64) { add(.own(id), in: group) }
+
+    func add(_ waiter: Waiter, in group: Group) {
+        waiters[group, default: []].append(waiter)
+        if waiters[group]?.count ?? 0 > Self.mostWaiters { waiters[group]?.removeFirst() }
+    }
+
+    func nextReleased() -> Waiter? { released.popFirst() }
+
+    /// Fetches are refused under the new layout, and the coordinator begins its reads anew.
+    func followLayout() {
+        for (_, waiting) in exchange(&waiters, with: [:]).sorted(by: { $0.key < $1.key }) {
+            released += waiting.filter { if case .fetch = $0 { true } else { false } }
+        }
+    }
+}
