@@ -1,6 +1,7 @@
 // To whom a call goes. Writes go to the first owner in the order of the preference list that can take them: one key's
 // writes then come from one owner, which keeps its contexts short. So do ordered reads, since that owner orders them.
-// Other reads go to the owner with the least to do. A node that is no owner passes requests on, so without a layout, or without an owner, any node will do.
+// Other reads go to the owner with the least to do. A node that is no owner passes requests on, so without a layout,
+// or without an owner, any node will do.
 
 import CoteriePrimitives
 import CoterieRing
