@@ -113,19 +113,20 @@ extension RedisUnion: Projecting {
         return notes.isEmpty ? part : object.keeping((kept + notes).sorted { $0.dot < $1.dot })
     }
 
-    /// Without what has expired, and without the fields and members that the operation does not name. A pop names what it draws.
+    /// Without what has expired. A guarded operation finds only the fields and members that it names, and a pop those that it draws.
     package static func entries(foundBy operation: ByteBuffer, in object: CausalObject, at now: WallTime)
         -> CausalObject
     {
         guard isThere(object, at: now), let decoded = try? RedisOperation(decoding: operation, as: "an operation")
         else { return object.keeping([]) }
         let (operation, live) = (decoded.drawing(from: object, at: now), withoutExpiredAdditions(object, at: now))
-        guard let names = operation.selection.names.map({ NameTable($0) }) else { return live }
+        guard case .guarded(_, let inner) = operation, let named = inner.selection.names else { return live }
+        let names = NameTable(named)
         let found = live.keeping(
             projection(of: live, named: names).siblings.filter { entry in
                 entry.payload.withUnsafeReadableBytes { family(in: $0, unlessIn: names) } == nil
             })
-        if case .guarded(_, .take) = operation { return omittingValues(of: found) }
+        if case .take = inner { return omittingValues(of: found) }
         return found
     }
 
