@@ -79,7 +79,7 @@ final class Acceptor: NodePart {
         if awaitsOwnStore { return nil }
         let ballot = stamp.ballot
         let isHolderThere =
-            ballot.epoch == layout.epoch && view.isReachable(ballot.member)
+            context.owners.contains(ballot.member) && view.isReachable(ballot.member)
             && view.peers[ballot.member]?.nonce == ballot.nonce
         return isHolderThere ? since + settings.hintAfter : since
     }
@@ -160,6 +160,10 @@ final class Acceptor: NodePart {
                 if promise(stamp.ballot, to: sender) { vote(for: offer) }
                 return
             }
+            // An adopted batch may be chosen already. Room that is on its way is waited for: the holder asks again.
+            if stamp == batch.id, chosenID != batch.id, let demand = roomLacking(for: batch) {
+                return context.replica.disk.willFit(demand) ? () : refuse(stamp.ballot, .diskFull, sender)
+            }
             guard mayLetGo(for: batch) else { return }
             var record = record
             (record.promised, record.stamp, record.isLost) = (
@@ -191,6 +195,17 @@ final class Acceptor: NodePart {
         }
         lacking.removeAll(where: offer.supplied.contains)
         return lacking.isEmpty ? nil : .lacks(offer.stamp, keys: lacking)
+    }
+
+    /// The keys that a batch writes are pinned with its base.
+    private func roomLacking(for batch: OrderedBatch) -> RoomDemand? {
+        for write in batch.writes {
+            guard batch.base.contains(where: { $0.key == write.key }), let own = context.object(write.key) else {
+                continue
+            }
+            if let demand = context.replica.disk.roomLacking(for: write, over: own) { return demand }
+        }
+        return nil
     }
 
     // MARK: Letting go
@@ -259,7 +274,10 @@ final class Acceptor: NodePart {
             try applyChosen(now, &effects)
         } else if let batch = offer?.batch, batch.id == id, !awaitsOwnStore {
             chosenID = id
-            _ = try context.apply(batch, round: batch.round, now, &effects)
+            try context.pin(batch.base.map(\.key), &effects)
+            if offer?.sender == me || roomLacking(for: batch) == nil {
+                _ = try context.apply(batch, round: batch.round, now, &effects)
+            }
         }
         if offer?.batch.id == id, release == nil { offer = nil }
     }

@@ -40,6 +40,8 @@ final class Flight {
     }
 
     var isOpening: Bool { attempts.isEmpty }
+    /// Whether an empty batch would ask less of the acceptors. An adopted batch may be chosen already.
+    var canBeBuried: Bool { !isOpening && !batch.base.isEmpty }
     var batchIDs: [Stamp] { attempts.map(\.id) }
     var earliestDeadline: Instant? { commands.lazy.map(\.deadline).min() }
 

@@ -25,8 +25,6 @@ final class Holder: NodePart {
         var predecessor: BatchOutline?
         /// No later batch may be recorded anywhere.
         var isClean = false
-        /// The predecessor is of this holding's commands, so the own replica must have it before the next ones run.
-        var isPredecessorOwn = false
 
         mutating func nextStamp() -> Stamp {
             proposals += 1
@@ -59,7 +57,7 @@ final class Holder: NodePart {
     private var hasCommands: Bool { !waiting.isEmpty || abandoned != nil }
 
     var isBusy: Bool { hasCommands || promises != nil || flight != nil }
-    var canRun: Bool { holding != nil && flight == nil && !waiting.isEmpty }
+    var canRun: Bool { holding != nil && flight == nil && abandoned == nil && !waiting.isEmpty }
     var abandonedBatches: [Stamp] { abandoned?.batchIDs ?? [] }
 
     var nextDue: Instant? {
@@ -145,7 +143,8 @@ final class Holder: NodePart {
     func run(_ now: Now, _ effects: inout Effects) throws(Stalled) {
         waiting.expire(at: now.monotonic, context)
         guard canRun, let holding else { return }
-        if holding.isPredecessorOwn, holding.predecessor?.writes.allSatisfy({ context.hasHandled($0.dot) }) == false {
+        // Owners that lack the predecessor are supplied from here.
+        if holding.predecessor?.writes.allSatisfy({ context.hasHandled($0.dot) }) == false {
             return giveUp(context.storageTrouble, now)
         }
         let candidates = Array(waiting.commands.prefix(Self.mostCommands))
@@ -183,7 +182,15 @@ final class Holder: NodePart {
         propose(now, &effects)
     }
 
-    private func seal(_ builder: BatchBuilder, isExempt: Bool) -> (OrderedBatch, isRecorded: Bool)? {
+    /// Replaces a batch that cannot be chosen by an empty one. Its commands are then certainly not applied, and later ones can go on.
+    private func bury(_ flight: Flight, _ failure: Failure, _ now: Now) {
+        guard let (batch, isRecorded) = seal(nil, isExempt: true) else { return }
+        let outcomes = Dictionary(uniqueKeysWithValues: flight.commands.map { ($0.id, OrderedOutcome.failed(failure)) })
+        flight.replace(by: batch, isRecorded: isRecorded, outcomes: outcomes)
+        send(isRepeat: false, now)
+    }
+
+    private func seal(_ builder: BatchBuilder?, isExempt: Bool) -> (OrderedBatch, isRecorded: Bool)? {
         guard let stamp = holding?.nextStamp() else { return nil }
         let batch = batch(stamp, after: holding?.predecessor, builder, isExempt: isExempt)
         let isRecorded = !batch.writes.isEmpty || holding?.isClean == false && !omits(.buryingWithdrawn)
@@ -253,7 +260,7 @@ final class Holder: NodePart {
         }
         holding?.predecessor = batch.outline
         holding?.isClean = true
-        holding?.isPredecessorOwn = !flight.isOpening
+
         for owner in context.owners {
             context.send(.chosen(flight.stamp, batch: batch.id, predecessor: batch.predecessor?.id), to: owner)
         }
@@ -270,6 +277,14 @@ final class Holder: NodePart {
         guard ballot == self.ballot, promises != nil || flight != nil else { return }
         if member == me, promises?.isOwnPromiseDurable == false { return giveUp(code, now) }
         refusals[member] = code
+        if let flight, flight.canBeBuried, code == .diskFull || code == .corrupt, ableOwners < context.majority {
+            return bury(
+                flight,
+                Failure(
+                    code,
+                    "nothing was written: \(view.name(of: member)) has answered \(code), and no majority of the owners can take the write"
+                ), now)
+        }
         checkReach()
     }
 
@@ -283,7 +298,7 @@ final class Holder: NodePart {
         if !omits(.promises) { resign() }
     }
 
-    func isChosen(_ id: Stamp) { if abandoned?.answer(ifChosen: id, by: [], context) == true { abandoned = nil } }
+    func isChosen(_ id: Stamp) { if abandoned?.answer(ifChosen: id, by: [], context) == true { takeAbandoned() } }
 
     /// Any batch that is chosen under a later ballot decides the abandoned one.
     func learn(_ id: Stamp, after predecessor: Stamp?, chosenUnder ballot: OrderingBallot, _ now: Now) {
@@ -291,10 +306,13 @@ final class Holder: NodePart {
         isChosen(id)
         if let predecessor { isChosen(predecessor) }
         guard let flight = abandoned, flight.stamp.ballot < ballot else { return }
-        abandoned = nil
         let before = flight.batch.predecessor?.id
-        guard predecessor != before, id != before else { return waiting.prepend(flight.takeCommands()) }
-        flight.fail(
+        guard predecessor != before, id != before else {
+            // It is dropped. Its dots are used again, so that the clocks get no gap.
+            abandoned = nil
+            return waiting.prepend(flight.takeCommands())
+        }
+        takeAbandoned()?.fail(
             Failure(.ownerLost, "another owner has taken over, and this one has missed what became of the write"),
             context)
     }
@@ -305,9 +323,16 @@ final class Holder: NodePart {
         (promises, holding, refusals) = (nil, nil, [:])
         pacing.stopResending()
         guard let flight = flight.take(), !flight.isOpening else { return }
-        guard let dot = flight.lastDot else { return waiting.prepend(flight.takeCommands()) }
-        context.replica.writer.spend(upTo: dot, in: context.group)
-        if !flight.commands.isEmpty { abandoned = flight }
+        guard flight.lastDot != nil else { return waiting.prepend(flight.takeCommands()) }
+        abandoned = flight
+        if flight.commands.isEmpty { takeAbandoned() }
+    }
+
+    /// Its dots may be chosen, so no later batch gets them. No batch is made while a flight is abandoned.
+    @discardableResult
+    private func takeAbandoned() -> Flight? {
+        if let dot = abandoned?.lastDot { context.replica.writer.spend(upTo: dot, in: context.group) }
+        return abandoned.take()
     }
 
     /// This owner cannot store what a holder must have.
@@ -326,7 +351,7 @@ final class Holder: NodePart {
         let code: ErrorCode = context.isOwner ? .notInSync : .notOwner
         waiting.endAll(
             .elsewhere(Failure(code, "\(view.name(of: me)) does not order \(context.group) any more")), context)
-        abandoned.take()?.fail(
+        takeAbandoned()?.fail(
             Failure(.ownerLost, "\(view.name(of: me)) has ceased to order the key's commands"), context)
     }
 
@@ -352,23 +377,27 @@ final class Holder: NodePart {
         waiting.expire(at: now.monotonic, context)
         let failure = Failure(.timeout, "request timed out: no majority of the owners has confirmed it")
         for flight in [flight, abandoned] { flight?.fail(failure, context) { $0.deadline <= now.monotonic } }
-        if abandoned?.commands.isEmpty == true { abandoned = nil }
+        if abandoned?.commands.isEmpty == true { takeAbandoned() }
         guard let due = pacing.resendAt, due <= now.monotonic else { return }
+        if let flight, flight.canBeBuried, flight.commands.isEmpty { return bury(flight, failure, now) }
         // A batch that has waited for rounds is refused everywhere. The next holding finds out what became of it.
         if let flight, flight.stamp == flight.batch.id, view.isTooOld(flight.batch.round) { return resign() }
         send(isRepeat: true, now)
     }
 
+    private var ableOwners: Int {
+        context.owners.count { flight?.hasAnswered($0) == true || context.isReachable($0) && refusals[$0] == nil }
+    }
+
     /// Without a majority that can answer, no command waits.
     func checkReach() {
-        let owners = context.owners
-        let able = owners.count { flight?.hasAnswered($0) == true || context.isReachable($0) && refusals[$0] == nil }
+        let able = ableOwners
         guard able < context.majority else { return }
         let code = refusals.values.contains(.diskFull) ? ErrorCode.diskFull : .insufficientReplicas
         let text =
             "an ordered command needs \(context.majority) of the key's \(context.group.n) owners, and \(able) can answer"
         waiting.endAll(.failed(Failure(code, text + "; nothing was written")), context)
         flight?.fail(Failure(code, text), context)
-        abandoned.take()?.fail(Failure(code, text), context)
+        takeAbandoned()?.fail(Failure(code, text), context)
     }
 }

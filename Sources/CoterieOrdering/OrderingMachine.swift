@@ -49,9 +49,9 @@ package final class OrderingMachine: NodePart {
             group.holder.add(command)
             work(in: group, now, &effects)
         case .message(let message, let member):
-            // Control has told the sender of an older epoch the newer layout.
-            guard message.epoch == layout.epoch || omits(.ballotEpochs) else { return }
-            for item in message.items where layout.has(item.group) {
+            // Control has told the sender of an older epoch the newer layout. A batch that is chosen stays so in every epoch.
+            let isCurrent = message.epoch == layout.epoch || omits(.ballotEpochs)
+            for item in message.items where layout.has(item.group) && (isCurrent || item.step.isChosen) {
                 let group = self[item.group]
                 group.context.receive(item.step, from: member)
                 work(in: group, now, &effects)
@@ -130,4 +130,8 @@ package final class OrderingMachine: NodePart {
         }
         return all
     }
+}
+
+extension OrderingStep {
+    fileprivate var isChosen: Bool { if case .chosen = self { true } else { false } }
 }

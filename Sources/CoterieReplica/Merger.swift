@@ -89,22 +89,32 @@ package final class Merger: NodePart {
         return outcome(of: incoming, over: local, also: dots, isScanned: true, member, now, &effects)
     }
 
-    /// Applies one key's part of a chosen ordered batch. The clocks tell whether that has worked.
+    /// Applies one pinned key's part of a chosen ordered batch. The clocks tell whether that has worked.
+    ///
+    /// The write may take the room that is kept for deletes. It had room when it was accepted, and no delete of its group can be
+    /// ordered before it is stored.
     package func apply(
         _ write: OrderedBatch.Write, round: UInt64, in group: Group, _ now: Now, _ effects: inout Effects
     ) {
         let key = write.key
-        if let object = write.object {
+        if case .corrupt = store.pinned(key) { return }
+        guard !view.isTooOld(round) else { return }
+        if let bytes = write.object, let object = try? CausalObject(decoding: bytes) {
             let incoming = Store(
-                exchange: 0, epoch: layout.epoch, round: round, group: group, key: key, object: object, event: nil,
+                exchange: 0, epoch: layout.epoch, round: round, group: group, key: key, object: bytes, event: nil,
                 durable: false)
-            return merge(incoming, over: store.pinned(key), also: write.runs.flatMap(\.dots), from: me, now, &effects)
+            _ = merge(
+                object, into: store.pinned(key).known, incoming, also: write.runs.flatMap(\.dots), isOwed: true, me,
+                now, &effects)
         }
-        for bytes in write.events where !view.isTooOld(round) {
+        for bytes in write.events {
             guard case .object(let own) = store.pinned(key), let event = try? CausalEvent(decoding: bytes).detached,
                 own.context.descends(event.base)
             else { return }
-            if own.context.covers(event.run.last) { continue }
+            if own.context.covers(event.run.last) {
+                _ = handle(event.run.dots, of: key, group, &effects)
+                continue
+            }
             do throws(StorageFailure) {
                 try keep(performing(event, on: own, key, group), by: event, key, group)
             } catch {
@@ -210,7 +220,8 @@ package final class Merger: NodePart {
     // MARK: Whole objects
 
     private func merge(
-        _ object: CausalObject, into own: CausalObject, _ incoming: Store, also dots: [Dot], _ member: MemberNumber,
+        _ object: CausalObject, into own: CausalObject, _ incoming: Store, also dots: [Dot], isOwed: Bool = false,
+        _ member: MemberNumber,
         _ now: Now, _ effects: inout Effects
     ) -> MergeOutcome {
         let group = incoming.group
@@ -231,7 +242,7 @@ package final class Merger: NodePart {
                     try store.record(handledAbsent: fresh, group)
                     barriers.request()
                 }
-            } else if try !join(object, with: own, incoming, also: dots, member, now, &effects) {
+            } else if try !join(object, with: own, incoming, also: dots, isOwed: isOwed, member, now, &effects) {
                 return incoming.exchange == 0 ? .notStored : .handled
             }
         } catch {
@@ -250,7 +261,8 @@ package final class Merger: NodePart {
 
     /// Stores what both objects make together, if that is new. False if there is no room for it now.
     private func join(
-        _ object: CausalObject, with own: CausalObject, _ incoming: Store, also dots: [Dot], _ member: MemberNumber,
+        _ object: CausalObject, with own: CausalObject, _ incoming: Store, also dots: [Dot], isOwed: Bool,
+        _ member: MemberNumber,
         _ now: Now, _ effects: inout Effects
     ) throws(StorageFailure) -> Bool {
         let (group, rule) = (incoming.group, view.rule(of: incoming.key))
@@ -259,7 +271,9 @@ package final class Merger: NodePart {
         // Also if the key is new here: a hint may bring several values that nobody has settled.
         var discarded = rule.settle(&merged)
         let isNew = !merged.isInTheState(of: own)
-        guard !isNew || answers.hasRoom(for: merged, over: own, incoming, member, &effects) else { return false }
+        guard !isNew || isOwed || answers.hasRoom(for: merged, over: own, incoming, member, &effects) else {
+            return false
+        }
         if !own.isEmpty { discarded += max(0, rule.hidden(in: merged) - rule.hidden(in: own)) }
         counters.discardedSiblings += discarded
         store.reportLeavings(of: merged, rule, group, incoming.key)

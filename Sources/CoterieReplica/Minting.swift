@@ -279,7 +279,12 @@ package final class Minting: NodePart {
             try view.checkAge(of: id)
         }
         try checkSize(of: draft.object, over: local, rule, intent.key, &effects)
-        if let demand = disk.roomLacking(for: draft.object, over: local, intent.key) { return .lacksRoom(demand) }
+        // An ordered write waits for room at its acceptors.
+        if let demand = disk.roomLacking(for: draft.object, over: local, intent.key),
+            !draft.run.replica.isOrdered || !disk.willFit(demand)
+        {
+            return .lacksRoom(demand)
+        }
         counters.discardedSiblings += draft.discarded
         remember(draft, of: intent.key, rule, over: local, now)
         return nil

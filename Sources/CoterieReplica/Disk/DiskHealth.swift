@@ -107,7 +107,9 @@ package final class DiskHealth: NodePart {
     private var hasAmpleRoom: Bool { queue.isEmpty && store.engine.hasRoom(for: limits.maxObjectBytes, .growing) }
 
     private func fits(_ demand: RoomDemand) -> Bool { store.engine.hasRoom(for: demand.bytes, demand.need) }
-    private func willFit(_ demand: RoomDemand) -> Bool { store.engine.willHaveRoom(for: demand.bytes, demand.need) }
+
+    /// Whether compaction will make the room.
+    package func willFit(_ demand: RoomDemand) -> Bool { store.engine.willHaveRoom(for: demand.bytes, demand.need) }
 
     private func demand(of object: CausalObject, over own: CausalObject, _ key: ObjectKey) -> RoomDemand {
         RoomDemand(object, over: own, view.rule(of: key), isPatched: store.isLarge(object) && store.isLarge(own))
@@ -126,6 +128,15 @@ package final class DiskHealth: NodePart {
         var merged = own.merged(with: found)
         view.rule(of: key).settle(&merged)
         return merged.isInTheState(of: own) ? nil : roomLacking(for: merged, over: own, key)
+    }
+
+    /// The same for one key's part of an ordered batch.
+    package func roomLacking(for write: OrderedBatch.Write, over own: CausalObject) -> RoomDemand? {
+        guard !hasAmpleRoom else { return nil }
+        var object = write.object.flatMap { try? CausalObject(decoding: $0) } ?? own
+        for event in write.events.compactMap({ try? CausalEvent(decoding: $0) }) { _ = object.apply(event) }
+        let demand = demand(of: object, over: own, write.key)
+        return fits(demand) ? nil : demand
     }
 
     /// Queues a write of the coordinator until `ReplicaEvent.roomChanged`. False if the room will never come.
