@@ -84,7 +84,8 @@ struct BatchBuilder {
             keep(change, at: place)
             if let remembering { keep(memo, at: remembering.place) }
             position = reply.receipt.position ?? position
-            return .answered(reply, object: request.options.returnsPrevious ? before : copies[place].object)
+            guard request.options.returnsPrevious else { return .answered(reply, object: copies[place].object) }
+            return .answered(reply, object: command.rule.previous(before, foundBy: request.operation, at: now.wall))
         } catch {
             return .answered(reply(.failed(error), written: nil), object: before)
         }
