@@ -13,6 +13,7 @@
 // A take that was acknowledged and is lost everywhere (by one owner alone, at w=1, whose disk is gone) is sold again.
 
 import CoterieCausality
+import NIOCore
 import CoteriePrimitives
 
 extension BoundedCounter {
