@@ -170,6 +170,8 @@ struct WritePreparation {
     /// The owners that were asked for something that the update needs (`TypeDemand`), and have not given it. Nil stands for
     /// the account of ordered commands.
     var demanded: [MemberNumber?] = []
+    /// All that the answers to those demands have shown.
+    var answered = VersionVector()
     /// The owners that have not taken an ordered command, when it came to this node's turn.
     var passedOver: [MemberNumber] = []
     /// The object before the write, if the answer is to bring that.

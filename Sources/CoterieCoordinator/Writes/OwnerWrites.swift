@@ -335,8 +335,11 @@ final class OwnerWrites: NodePart {
     ) {
         requests.forwards[demanding.id] = nil
         if case .stored(_, let object?)? = result {
-            // Another update may take what was given, and the owner may have more.
-            coordination.preparation.demanded.removeLast()
+            // Rights move among the owners, so this one may be asked again unless its answer shows nothing new.
+            if !coordination.preparation.answered.descends(object.context) {
+                coordination.preparation.demanded.removeLast()
+                coordination.preparation.answered.merge(object.context)
+            }
             coordination.preparation.found = Coordination.Found(object, round: max(1, demanding.round) - 1)
         }
         resume(coordination, now, &effects)

@@ -109,13 +109,28 @@ final class AntiEntropy: RepairPart {
             adverts += 1
             counters.adverts += shared.count
             let list = shared.map {
-                Adverts.Advert(group: $0, clock: omits(.durableClock) ? clocks.clock(of: $0) : clocks[$0].durable)
+                Adverts.Advert(
+                    group: $0, clock: omits(.durableClock) ? clocks.clock(of: $0) : clocks[$0].durable,
+                    pending: pending(in: $0))
+            }
+            // A batch that is dropped changes no clock, and the others must hear of that too.
+            for advert in list where !advert.pending.isEmpty {
+                clocks.update(advert.group) { $0.isUnadvertised = true }
             }
             effects.append(
                 .send(
                     .adverts(Adverts(epoch: layout.epoch, number: adverts, round: view.rounds.current, adverts: list)),
                     to: member))
         }
+    }
+
+    /// An ordered write enters the log when it is chosen, and so perhaps behind events that it has not seen.
+    private func pending(in group: Group) -> PartitionClock {
+        guard let record = replica.acceptors[group] else { return PartitionClock() }
+        let known = clocks[group]
+        var pending = PartitionClock(known.durable.missing(from: known.clock))
+        for write in record.unapplied?.writes ?? [] { pending.add(write.lastDot) }
+        return pending
     }
 
     func unsent(_ adverts: Adverts) {
@@ -128,7 +143,8 @@ final class AntiEntropy: RepairPart {
             let isNews = clocks.update(advert.group) { known in
                 if let heard = known.heard[member], heard.life == life, heard.number >= adverts.number { return false }
                 known.heard[member] = HeardClock(
-                    life: life, number: adverts.number, round: adverts.round, clock: advert.clock)
+                    life: life, number: adverts.number, round: adverts.round, clock: advert.clock,
+                    pending: advert.pending)
                 return true
             }
             guard isNews else { continue }

@@ -2,7 +2,7 @@
 //
 // What must hold, for what the types do (`ReplicatedType.fold`):
 //   - *Settled*: every owner and successor has advertised the dot's event, and all that it has advertised is here. So what an owner
-//     took before it had the event is known.
+//     took before it had the event is known. That includes the ordered batches that it had accepted and not yet applied.
 //   - *Closed*: no node in round r + 2 or later takes an operation id of round r. Once all nodes are in round r + 3, no earlier content
 //     is on its way as a message or a hint. No member is more than one round behind, so ids up to this node's round less four are closed.
 //   - *Over*: by the same rounds, what an earlier incarnation of this member wrote and nobody has can arrive nowhere any more. So it
@@ -194,7 +194,7 @@ final class Folder: RepairPart {
         let alone = FoldOccasion(
             minter: store.minter.identity, closedBefore: 0, isSettled: { _ in false }, isOver: { _ in false })
         if isHandedBack || !isHeldUp, !store.minter.isAhead(object.context, in: group),
-            let occasion = occasion(for: object, in: group) ?? (isHandedBack ? alone : nil),
+            let occasion = occasion(for: object, kept) ?? (isHandedBack ? alone : nil),
             let change = try? type.fold(object, occasion)
         {
             return write(change, over: object, type, kept, &effects)
@@ -202,9 +202,12 @@ final class Folder: RepairPart {
         if isHeldUp {
             guard Outage.isUrgent(object, foldedEntries: settings.foldedEntries, maxObjectBytes: limits.maxObjectBytes),
                 !store.minter.isAhead(object.context, in: group),
-                let isSettled = settled(in: group, without: absent)?.test,
+                let isSettled = settled(kept, without: absent)?.test,
                 let change = try? type.outageFolding?.fold(
-                    object, during: Outage(minter: store.minter.identity, absent: absent, isSettled: isSettled))
+                    object,
+                    during: Outage(
+                        minter: store.minter.identity, absent: absent, nextOrdered: nextOrdered(in: group),
+                        isSettled: isSettled))
             else { return .waits }
             return write(change, over: object, type, kept, &effects)
         }
@@ -227,21 +230,32 @@ final class Folder: RepairPart {
 
     /// Which dots are settled among a group's owners, and the oldest round of their adverts. Nil if one of them has advertised nothing,
     /// or something that is not here yet.
-    private func settled(in group: Group, without absent: [MemberNumber] = []) -> (
+    private func settled(_ kept: KeptKey, without absent: [MemberNumber] = []) -> (
         test: (Dot) -> Bool, advertisedIn: UInt64
     )? {
-        let known = clocks[group]
+        let (group, known) = (kept.group, clocks[kept.group])
         var (advertised, advertisedIn) = ([known.durable], view.rounds.current)
         for owner in layout.holders(of: group) where owner != me && !absent.contains(owner) {
-            guard let heard = known.heard[owner], heard.clock.isSubset(of: known.clock) else { return nil }
+            guard let heard = known.heard[owner], heard.clock.isSubset(of: known.clock),
+                heard.pending.isSubset(of: known.clock)
+            else { return nil }
             advertised.append(heard.clock)
             advertisedIn = min(advertisedIn, heard.round)
         }
-        return ({ dot in advertised.allSatisfy { $0.contains(dot) } }, advertisedIn)
+        let open = replica.acceptors[group]?.unapplied?.base.first { $0.key == kept.key }?.context
+        return ({ dot in advertised.allSatisfy { $0.contains(dot) } && open?.covers(dot) != false }, advertisedIn)
     }
 
-    private func occasion(for object: CausalObject, in group: Group) -> FoldOccasion? {
-        guard let (isSettled, advertisedIn) = settled(in: group) else { return nil }
+    /// The dots of a batch are spent only when it is chosen.
+    private func nextOrdered(in group: Group) -> UInt64 {
+        let next = replica.writer.nextOrderedDot(in: group)
+        let open = replica.acceptors[group]?.unapplied?.writes.map(\.lastDot).filter { $0.replica == next.replica }
+        return max(next.counter, (open?.max()?.counter ?? 0) + 1)
+    }
+
+    private func occasion(for object: CausalObject, _ kept: KeptKey) -> FoldOccasion? {
+        guard let (isSettled, advertisedIn) = settled(kept) else { return nil }
+        let group = kept.group
         lookAtIdentity()
         func isLongAgo(_ since: UInt64?) -> Bool { since.map { advertisedIn >= $0 + Self.closingRounds } ?? false }
         let (round, isOldIdentity, isOldLayout) = (

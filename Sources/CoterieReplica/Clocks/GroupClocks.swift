@@ -14,9 +14,11 @@ package struct HeardClock: Equatable {
     /// The round in which the advert was sent.
     package var round: UInt64
     package var clock: PartitionClock
+    /// See `Adverts.Advert.pending`.
+    package var pending: PartitionClock
 
-    package init(life: UInt64, number: UInt64, round: UInt64, clock: PartitionClock) {
-        (self.life, self.number, self.round, self.clock) = (life, number, round, clock)
+    package init(life: UInt64, number: UInt64, round: UInt64, clock: PartitionClock, pending: PartitionClock) {
+        (self.life, self.number, self.round, self.clock, self.pending) = (life, number, round, clock, pending)
     }
 }
 

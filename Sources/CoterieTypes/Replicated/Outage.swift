@@ -23,9 +23,9 @@ package struct Outage {
     /// As `FoldOccasion.isSettled`, among the other owners.
     let isSettled: (Dot) -> Bool
 
-    /// - Parameter nextOrdered: the counter of the next dot that the minter's ordered identity mints.
+    /// - Parameter nextOrdered: a counter above all that the minter's ordered identity has used, also in an open batch.
     package init(
-        minter: ReplicaID, absent: [MemberNumber], nextOrdered: UInt64 = .max, isSettled: @escaping (Dot) -> Bool
+        minter: ReplicaID, absent: [MemberNumber], nextOrdered: UInt64, isSettled: @escaping (Dot) -> Bool
     ) {
         (self.minter, self.isSettled) = (minter, isSettled)
         self.absent = Exclusion(members: absent.sorted(), firstOrdered: nextOrdered)

@@ -1,0 +1,101 @@
+// Replicated types under ordered commands, on nodes: folds, and the ledger of operation ids.
+
+import CoterieCausality
+import CoterieNodeBase
+import CoteriePrimitives
+import CoterieReplication
+import CoterieRing
+import CoterieStorage
+import CoterieTypes
+import CoterieWire
+import NIOCore
+import Testing
+
+@Suite struct OrderedTypeTests {
+    private func cluster(_ change: (inout ReplicationSettings, inout Limits) -> Void = { _, _ in }) throws
+        -> TestCluster
+    {
+        var (settings, limits) = (ReplicationSettings.fastRounds(), Limits())
+        settings.foldedEntries = 8
+        change(&settings, &limits)
+        return try TestCluster(settings: settings, limits: limits)
+    }
+
+    private func ordered(_ operation: CounterOperation, context: VersionVector? = nil) -> ClientRequest {
+        update("k", ReplicatedCounter.self, operation, context: context) { $0.ordered = .all }
+    }
+
+    private func count(_ cluster: TestCluster, at node: Int = 1) -> Int64? {
+        cluster.call(node, get("k", type: "counters")).value(ReplicatedCounter.self)
+    }
+
+    @Test func orderedUpdatesAreFolded() throws {
+        let cluster = try cluster()
+        for number in 0 ..< 60 {
+            let offer = update("k", ReplicatedMaximum.self, Int64(number), bucketType: "maxima") { $0.ordered = .all }
+            for request in [ordered(.add(1)), offer] {
+                #expect(cluster.call(1 + number % 3, request).receipt.isOrdered)
+            }
+        }
+        cluster.pass(.seconds(10))
+        #expect(count(cluster) == 60)
+        #expect(cluster.call(2, get("k", type: "maxima")).value(ReplicatedMaximum.self) == 59)
+        for type in ["counters", "maxima"] { #expect(cluster.held(3, "k", type: type)?.siblings.count == 2) }
+    }
+
+    @Test func theyAreFoldedWhileAnOwnerIsDown() throws {
+        let cluster = try cluster { settings, limits in
+            settings.largeObjectBytes = 200
+            (limits.maxValueBytes, limits.maxObjectBytes) = (1_024, 4_096)
+        }
+        cluster.kill(3)
+        for number in 0 ..< 800 {
+            try #require(cluster.call(1, ordered(.add(1))).isStored, "addition \(number)")
+            if number % 20 == 19 { cluster.pass(.seconds(1)) }
+        }
+        #expect(count(cluster) == 800)
+    }
+
+    /// The reset has seen three of ten additions, and is chosen only after every owner has heard of the closing.
+    @Test func aFoldWaitsForAResetThatIsNotChosenYet() throws {
+        let cluster = try cluster()
+        let owners = cluster.owners("k", type: "counters")
+        var seen: VersionVector?
+        #expect(cluster.call(owners[0], ordered(.add(0))).isStored)
+        for number in 1 ... 10 {
+            #expect(cluster.call(owners[2], add(1)).isStored)
+            if number == 3 { seen = cluster.held(owners[2], "k", type: "counters")?.context }
+        }
+        // The folding owner hears nothing of the batch, and the holder hears no answer.
+        cluster.swallow { message, from, to in
+            if case .ordering = message { (from, to) != (owners[0], owners[1]) } else { false }
+        }
+        var reset = ordered(.reset, context: seen)
+        reset.options.timeout = .seconds(30)
+        _ = cluster.ask(owners[0], reset)
+        cluster.pass(.seconds(8))
+        try #require(cluster[owners[2]].machine.counters.folds > 0, "the closing was written")
+        cluster.onSend = nil
+        cluster.pass(.seconds(10))
+        #expect(count(cluster) == 7)
+    }
+
+    @Test func theLedgerLiesWithItsKeysAndIsNotListed() throws {
+        let cluster = try cluster()
+        for name in (0 ..< 40).map({ "k\($0)" }) {
+            let ledger = cluster.layout.ledgerKey(for: key(name))
+            #expect(ledger.isReserved && ledger.type == key(name).type)
+            #expect(cluster.layout.partition(for: ledger) == cluster.layout.partition(for: key(name)))
+        }
+        var request = put("k", "v")
+        request.options.operationID = OperationID(client: 5, number: 1)
+        #expect(cluster.call(1, request).receipt.isOrdered)
+        let (token, group) = (ReplyToken(rawValue: 1 << 40), cluster.layout.group(for: request.key, n: 3))
+        try #require(cluster[2].engine.get(group, cluster.layout.ledgerKey(for: request.key).bytes) != .absent)
+        let page = ListPage(
+            exchange: 0, epoch: Epoch(0), group: group, question: .buckets(type: request.key.type), maxItems: 10)
+        cluster.feed(.list(token, page), to: MemberNumber(2))
+        cluster.settle()
+        #expect(cluster.listed[token] == .items([ListedPage.Item(name: request.key.bucket)], next: nil))
+    }
+}
