@@ -122,7 +122,9 @@ final class OwnerWrites: NodePart {
             switch try replica.writer.write(coordination.intent, over: local, now, &effects) {
             case .applied(let write):
                 if coordination.request.options.returnsPrevious {
-                    coordination.preparation.previous = Coordination.Found(local, round: view.rounds.current)
+                    let previous = coordination.rule.previous(
+                        local, foundBy: coordination.request.operation, at: now.wall)
+                    coordination.preparation.previous = Coordination.Found(previous, round: view.rounds.current)
                 }
                 writes.spread(coordination, write, now, &effects)
             case .behind(let observed): try readWhatWasSeen(observed, over: local, coordination, now, &effects)
