@@ -347,17 +347,9 @@ struct RedisWriter: Assignable {
         all.merge(sketch)
         let isNew = state.family == nil || all != known
         guard occasion.minter.isOrdered else { return entries.append(.sketch(sketch, isNew: isNew)) }
-        if isNew { restateOrderedSketch(with: sketch) } else { isRepeat = true }
-    }
-
-    /// Plain offers stay as they are, because they may be the anchors of folds.
-    private mutating func restateOrderedSketch(with sketch: DistinctSketch) {
-        var all = sketch
-        take { each in
-            guard each.dot.replica.isOrdered, case .sketch(let earlier, _) = each.entry else { return false }
-            all.merge(earlier)
-            return true
-        }
+        isRepeat = !isNew
+        // The folds go with their anchors, so the new entry holds them too.
+        take { $0.entry.family == .sketch }
         entries.append(.sketch(all, isNew: true))
     }
 

@@ -51,14 +51,16 @@ import Testing
         #expect(try holder.perform(Self.count(7)) == nil)
     }
 
-    @Test mutating func plainOffersOfASketchStillFold() throws {
+    /// The fold's anchor is one of the offers that the ordered write replaces.
+    @Test(arguments: [true, false]) mutating func aFoldOfPlainOffersIsNotLost(isSeen: Bool) throws {
         for element in 0 ..< 20 { try plain.perform(Self.count(element)) }
         holder.merge(plain)
-        try holder.perform(Self.count(20))
-        let expected = try holder.value
         #expect(try plain.fold())
+        if isSeen { holder.merge(plain) }
+        try holder.perform(Self.count(20))
         holder.merge(plain)
-        #expect(try holder.value == expected && holder.object.siblings.count == 3)
+        try plain.perform(Self.count(20))
+        #expect(try holder.value == plain.value && holder.object.siblings.count == 1)
     }
 
     /// As in a key that was stored before there were ordered commands, or that another client writes with `ordered=off`.
