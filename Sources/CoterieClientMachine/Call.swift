@@ -1,6 +1,7 @@
 // One call on its way: where it is, and what is known of what it may have done.
 
 import CoteriePrimitives
+import CoterieRing
 import CoterieWire
 
 /// A request that waits for its only outcome.
