@@ -78,11 +78,12 @@ extension CausalObject {
 }
 
 extension Message {
-    /// The messages that a batch or a joined fetch reply stands for. Any other message is its own only part.
+    /// The messages that a batch, a joined fetch reply or several ordering steps stand for. Any other message is its own only part.
     package var parts: [Message] {
         switch self {
         case .storeBatch(let batch): batch.stores.map { .store($0) }
         case .fetchBatch(let batch): batch.fetches.map { .fetch($0) }
+        case .ordering(let steps): steps.items.map { .ordering(Ordering(epoch: steps.epoch, items: [$0])) }
         case .fetchReply(let reply):
             ([reply.exchange] + reply.others).map { id in
                 var part = reply
