@@ -31,6 +31,8 @@ public struct Counters: Equatable, Sendable {
     public var groupTakeovers = 0
     public var adoptedBatches = 0
     public var droppedBatches = 0
+    /// Batches that were adopted although only a lost owner knew whether they had missed a plain write.
+    public var blindAdoptions = 0
     /// Stores that were sent in a batch of several. `storeBatches`: batches received from other coordinators.
     public var batchedWrites = 0
     public var storeBatches = 0

@@ -115,7 +115,11 @@ struct Promises {
             }
         }
         if passed + unknown < context.majority { return .drop(batch) }
-        return passed < context.majority && isAwaited ? .waiting : .adopt(batch)
+        if passed < context.majority {
+            if isAwaited { return .waiting }
+            context.counters.blindAdoptions += 1
+        }
+        return .adopt(batch)
     }
 
     /// What the owners that have answered hold together.

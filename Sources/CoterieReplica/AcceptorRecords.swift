@@ -62,6 +62,8 @@ package final class AcceptorRecords: NodePart {
 
     package func isLost(_ group: Group) -> Bool { !lost.isEmpty && lost.contains(group) }
 
+    package var isAnyLost: Bool { !lost.isEmpty }
+
     /// The groups that need a takeover or the word of a holder, ascending.
     package var unsettled: [Group] { unapplied.isEmpty && lost.isEmpty ? [] : unapplied.union(lost).sorted() }
 

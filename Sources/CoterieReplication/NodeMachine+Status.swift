@@ -89,6 +89,9 @@ extension NodeMachine {
     /// Whether ordered commands wait, a batch is unapplied, or an acceptor is to be restored.
     public var hasOrderingWork: Bool { ordering.hasWork }
 
+    /// Whether it has lost what it had accepted in some group, and takes no part in ordering that group yet.
+    public var isRestoringAcceptors: Bool { replica.acceptors.isAnyLost }
+
     // MARK: Control
 
     public var layout: Layout { view.layout }

@@ -33,6 +33,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     case operationTooOld, sumOutlivedRemoval
     // Ordered commands.
     case orderedCommand, commandRetried, commandRepeated, ambush, orderUndecided
+    case groupTakenOver, batchAdopted, batchDropped, batchWithdrawn
     case rottenTailCut, majorityForgot, adoptedBlindly
     // Handovers.
     case slotTakenOver, layoutFinalised, layoutAborted, typeCreated
@@ -136,6 +137,11 @@ extension ProbeCounts {
         reach(.updateElsewhere, times: counters.updatesElsewhere - old.updatesElsewhere)
         reach(.eventTaken, times: counters.eventsTaken - old.eventsTaken)
         reach(.eventLacking, times: counters.eventsLacking - old.eventsLacking)
+        reach(.groupTakenOver, times: counters.groupTakeovers - old.groupTakeovers)
+        reach(.batchAdopted, times: counters.adoptedBatches - old.adoptedBatches)
+        reach(.batchDropped, times: counters.droppedBatches - old.droppedBatches)
+        reach(.batchWithdrawn, times: counters.withdrawnBatches - old.withdrawnBatches)
+        reach(.adoptedBlindly, times: counters.blindAdoptions - old.blindAdoptions)
         reach(.folded, times: counters.folds - old.folds)
         reach(.unknownOutcome, times: counters.unknown - old.unknown)
         reach(.roundReached, times: counters.rounds - old.rounds)

@@ -19,7 +19,7 @@ extension World {
             sockets[socket].isUp, !isBackedUp(socket)
         else { return false }
         watchSums(in: message)
-        if faults.ambush != nil, message.isOrdering { springAmbush(from: node, to: peer) }
+        if faults.ambush != nil, message.kind == .ordering { springAmbush(from: node, to: peer) }
         if let spoiled = spoiled(message) {
             write(spoiled, to: socket, patiently: patiently)
         } else {
