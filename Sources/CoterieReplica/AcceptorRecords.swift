@@ -100,7 +100,7 @@ package final class AcceptorRecords: NodePart {
     /// The scan of a handover has begun. What the owner has passed on since then is newer than its copy.
     package func inherit(_ theirs: AcceptorRecord?, of group: Group) throws(StorageFailure) {
         guard let theirs, !omits(.copyingAcceptor) else { return }
-        if let own = records[group]?.stamp, theirs.stamp.map({ $0 < own }) ?? true { return }
+        if let own = records[group]?.stamp, theirs.stamp.map({ $0 <= own }) ?? true { return }
         try write(theirs, of: group)
     }
 

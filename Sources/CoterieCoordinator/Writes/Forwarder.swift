@@ -96,6 +96,9 @@ final class Forwarder: NodePart {
         counters.forwarded += 1
         requests.noteOwedAnswer(of: owner)
         requests.forwards[id] = coordination.id
+        if mayMoveOn(coordination) {
+            requests.wake(coordination, at: requests.coarse(now.monotonic + settings.hintAfter))
+        }
         send(
             coordination, Forwarding(id: id, owner: owner, nonce: nonce, epoch: layout.epoch, unreached: unreached),
             now, &effects)
@@ -155,11 +158,16 @@ final class Forwarder: NodePart {
         forward(coordination, id: forwarding.id, avoiding: forwarding.unreached + [forwarding.owner], now, &effects)
     }
 
-    /// The owner may come back in the same incarnation. An ordered command that any owner may repeat does not wait for that.
+    /// An ordered command that any holder may repeat waits neither for a silent owner nor for one that may come back.
+    private func mayMoveOn(_ coordination: Coordination) -> Bool {
+        coordination.plan.options.isOrdered && coordination.mayRepeat
+    }
+
+    /// The owner may come back in the same incarnation.
     func ownerDisconnected(_ coordination: Coordination, _ forwarding: Forwarding, _ now: Now) {
         guard forwarding.lostUntil == nil else { return }
         var forwarding = forwarding
-        let grace = coordination.plan.options.isOrdered && coordination.mayRepeat ? .zero : settings.reconnectGrace
+        let grace = mayMoveOn(coordination) ? .zero : settings.reconnectGrace
         let until = min(coordination.deadline, now.monotonic + grace)
         (forwarding.lostUntil, forwarding.mayHaveArrived) = (until, true)
         requests.wake(coordination, at: until)
@@ -182,7 +190,12 @@ final class Forwarder: NodePart {
         if let until = forwarding.lostUntil, until <= now.monotonic {
             return ownerIsGone(coordination, forwarding, now, &effects)
         }
-        guard coordination.deadline <= now.monotonic else { return }
+        guard coordination.deadline <= now.monotonic else {
+            if mayMoveOn(coordination), !view.isResponsive(forwarding.owner, now) {
+                ownerIsGone(coordination, forwarding, now, &effects)
+            }
+            return
+        }
         requests.forwards[forwarding.id] = nil
         requests.noteTimeout(of: forwarding.owner)
         let text = "request timed out: owner \(view.name(of: forwarding.owner)) has not answered"
