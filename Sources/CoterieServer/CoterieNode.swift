@@ -80,7 +80,8 @@ public final class CoterieNode: Sendable {
         let machine = NodeMachine(
             NodeMachine.Configuration(
                 member: member.number, nonce: nonce, layout: layout, settings: settings.replication,
-                limits: settings.limits, types: settings.types, storeIsDoubtful: store.isDoubtful,
+                limits: settings.limits, types: settings.types,
+                storeIsDoubtful: store.isDoubtful || settings.isRestored,
                 clocks: store.knowledge, phase: phase,
                 linger: settings.transport.patience),
             engine: store.engine)

@@ -42,6 +42,9 @@ struct ServeCommand: AsyncParsableCommand {
 
     @OptionGroup var joining: JoiningOptions
 
+    @Flag(name: .long, help: "The data directory is a backup: rebuild it from the other nodes before serving from it.")
+    var restored = false
+
     @Flag(name: .long, help: "Show the common settings: name, flag, environment variable, range, default.")
     var helpSettings = false
 
@@ -71,6 +74,7 @@ struct ServeCommand: AsyncParsableCommand {
             return
         }
         var settings = loaded.settings
+        settings.isRestored = restored
         var logger = Logger(label: "coterie") { _ in
             LineLogHandler(level: settings.logLevel, format: settings.logFormat)
         }
@@ -103,7 +107,7 @@ struct ServeCommand: AsyncParsableCommand {
             }
             flags += try NodeSettings.assignments(
                 inFlags: settingFlags,
-                beside: ["--config", "--help-settings", "--show-settings"] + JoiningOptions.flags)
+                beside: ["--config", "--help-settings", "--show-settings", "--restored"] + JoiningOptions.flags)
             let seeds = try joining.seeds()
             var file: ClusterFile
             if let path = config ?? environment["COTERIE_CONFIG"], !path.isEmpty {

@@ -21,6 +21,8 @@ public struct NodeSettings: Sendable {
     public var node: String
     /// The directory that holds this node's data; created where it does not exist.
     public var dataDirectory: String
+    /// The directory is an old copy, so the node vouches for nothing until it has been rebuilt.
+    public var isRestored = false
     public var engine = EngineKind.log
     /// The cluster's creation: members, bucket types, partitions.
     public var cluster: ClusterDefinition
