@@ -43,11 +43,7 @@ struct Cart: Sendable {
     }
 
     /// One replica is enough, and a fallback will do: nothing that is put in is refused while any node can be reached.
-    private static var alwaysWritable: RequestOptions {
-        var options = RequestOptions(w: .one)
-        options.ordered = .off
-        return options
-    }
+    private static let alwaysWritable = RequestOptions(w: .one, ordered: .off)
 
     /// Puts an item in. Where it is not known whether that happened, the same operation is sent again until it is: it
     /// counts once.

@@ -26,6 +26,7 @@ struct Checkout: Sendable {
     /// A retry finds its order among the last so many of the cart.
     static let ordersKept: Int64 = 32
     private static let turnField = "checkouts"
+    private static let ordered = RequestOptions(timeout: .seconds(5), ordered: .all)
     private static let mostFailures = 3
     /// A reset keeps the ids of the additions, so that a late retry of one is not bought again. That takes an entry for each item,
     /// and an update has at most 1,000. Further items are removed instead.
@@ -66,12 +67,6 @@ struct Checkout: Sendable {
         }
     }
 
-    private static var ordered: RequestOptions {
-        var options = RequestOptions(timeout: .seconds(5))
-        options.ordered = .all
-        return options
-    }
-
     /// Returns the cart as it is afterwards, whichever checkout had the turn.
     private func buy(_ contents: Cart.Contents, in turn: Int64) async throws(CoterieError) -> MapValue? {
         let counters = contents.map.entries.map(\.field).filter { $0.type == ReplicatedCounter.name }
@@ -85,11 +80,11 @@ struct Checkout: Sendable {
             Field("order-\(turn % Self.ordersKept)", ReplicatedRegister.self),
             ByteBuffer(string: text).canonicalBytes())
         var options = Self.ordered
-        options.operationID = OperationID(text: "checkout-\(turn)")
         options.returnBody = true
         let operation = MapOperation(
             removes: Array(counters.dropFirst(Self.mostResets)), updates: resets + [record, Self.advance(turn)])
-        return try await cart.map.update(operation, seen: contents.context, options: options).value
+        let turnID = OperationID(text: "checkout-\(turn)")
+        return try await cart.map.update(operation, seen: contents.context, id: turnID, options: options).value
     }
 
     private static func advance(_ turn: Int64) -> MapOperation.Update {
