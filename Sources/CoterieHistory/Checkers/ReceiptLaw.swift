@@ -80,13 +80,17 @@ struct ReceiptLaw {
         if receipt.asked.quorum != majority || receipt.asked.primary != majority {
             add(record, "is of an ordered command, and asks \(receipt.asked) instead of \(majority) owners")
         }
-        if receipt.met != accepted.count || receipt.metPrimary != accepted.count || receipt.metDurable != durable {
+        // A deposed holder learns that its batch was chosen, but not by whom.
+        let isListed = !receipt.responders.isEmpty
+        if isListed,
+            receipt.met != accepted.count || receipt.metPrimary != accepted.count || receipt.metDurable != durable
+        {
             add(
                 record,
                 "says met \(receipt.met), \(receipt.metPrimary) of owners, \(receipt.metDurable) durable: \(list(receipt))"
             )
         }
-        if accepted.count < majority || receipt.written != nil && durable < majority {
+        if receipt.metPrimary < majority || receipt.written != nil && receipt.metDurable < majority {
             add(record, "is of an ordered command that no majority of the owners has accepted: \(list(receipt))")
         }
     }
