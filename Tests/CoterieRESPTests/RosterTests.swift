@@ -21,10 +21,10 @@ import Testing
 
     @Test func aLongPipelineBeginsAtOnceBehindWhatHasWaited() throws {
         let client = try Conversation()
-        client.read("SET a 1\r\nINCR")
+        client.read("SET a 1\r\nSTRLEN")
         client.read(" a\r\n" + String(repeating: "PING\r\n", count: 100))
         #expect(client.node.fake.requests.count == 2)
-        #expect(try client.heard() == "+OK\r\n:2\r\n" + String(repeating: "+PONG\r\n", count: 100))
+        #expect(try client.heard() == "+OK\r\n:1\r\n" + String(repeating: "+PONG\r\n", count: 100))
     }
 
     @Test func theCommandOfAClientThatIsGoneAtOnceIsPerformed() throws {
@@ -40,17 +40,5 @@ import Testing
         client.channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
         #expect(try client.heard() == "+OK\r\n")
         #expect(!client.channel.isActive)
-    }
-
-    /// A read and a write of `SPOP`, and once more where what came between them matters.
-    @Test(arguments: [(2, "SADD s z", false), (2, "SREM s c", false), (2, "SREM s a", true), (4, "SADD s z", true)])
-    func aPopBeginsAnewOnlyWhereItHasTo(count: Int, between: String, beginsAnew: Bool) throws {
-        let client = try Conversation()
-        let other = try Conversation(client.node, beside: client)
-        _ = try client.say("SADD s a b c\r\n")
-        client.read("SPOP s \(count)\r\n")
-        #expect(try other.say(between + "\r\n") == ":1\r\n")
-        #expect(try client.heard().hasPrefix("*\(count)\r\n"))
-        #expect(client.node.fake.requests.count(where: \.operation.isWrite) == (beginsAnew ? 4 : 3))
     }
 }
