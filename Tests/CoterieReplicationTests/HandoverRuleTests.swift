@@ -387,7 +387,7 @@ import Testing
         #expect(handover.write(second, "w", w: 2).isStored)
     }
 
-    /// The successor has copied a value and misses its delete, while rounds pass. With a lost owner, the other source is scanned after
+    /// The successor has copied a value and misses its delete for a minute. With a lost owner, the other source is scanned after
     /// that. If the tombstone were gone by then, nothing would ever tell the successor of the delete.
     @Test(arguments: [false, true]) func aTombstoneStaysWhileASuccessorHoldsItsValue(isOwnerLost: Bool) throws {
         let handover = try Handover { $0.roundInterval = .zero }
@@ -414,7 +414,7 @@ import Testing
         #expect(cluster.call(second, delete("k") { ($0.w, $0.sloppy) = (.count(2), false) }).isStored)
         #expect(cluster.call(second, delete(elsewhere)).isStored)
         cluster.pass(.seconds(60))
-        #expect(cluster.copies(elsewhere) == 0, "rounds have passed")
+        #expect(cluster.copies(elsewhere) == (isOwnerLost ? 3 : 0), "rounds pass unless a lost member has slots")
         try #require(cluster.held(successor, "k")?.values == ["v"])
         for owner in [second, third] { #expect(cluster.held(owner, "k")?.isTombstone == true) }
 
@@ -424,7 +424,8 @@ import Testing
         cluster.pass(.seconds(30))
         cluster.onSend = nil
         cluster.pass(.seconds(60))
-        #expect(cluster.copies("k") == 0)
+        #expect(handover.read(successor, r: 1).values == [])
+        #expect(cluster.copies("k") == (isOwnerLost ? 3 : 0))
     }
 
     /// Rule 7: until the version that drops it, an owner is one.

@@ -35,7 +35,7 @@ import Testing
         #expect(omitted.isEmpty ? reply.isUnmet : reply.isStored, play.trace)
     }
 
-    /// Rule 4: a's batch reaches nobody, and another holder gives the key away.
+    /// Rule 4: a's batch reaches nobody, and under another holder the key gets another value.
     @Test(arguments: [OmittedRules(), .keepingApart]) func aBatchThatIsNotChosenNeverShows(
         without omitted: OmittedRules
     ) throws {
@@ -45,7 +45,8 @@ import Testing
         let first = play.begin(create("k", "a"), at: a)
         #expect(play.call(get("k") { $0.r = .one }, at: a)?.values == (omitted.isEmpty ? [] : ["a"]))
         play.allow(b, c)
-        try play.write(create("k", "c"), at: c)
+        #expect(play.values(at: c) == [], play.trace)
+        try play.write(put("k", "c"), at: c)
         play.heal()
         #expect(play.values(at: b) == (omitted.isEmpty ? ["c"] : ["a", "c"]), play.trace)
         if omitted.isEmpty { #expect(play.answer(to: first)?.isStored == false, play.trace) }
@@ -332,7 +333,7 @@ import Testing
         play.allowAll(never: OrderingSchedule.Kind.steps)
         try play.write(delete("k", context: second.context) { $0.w = .all }, at: a)
         play.cluster.pass(.seconds(30))
-        #expect(play.cluster.copies("k") == (omitted.isEmpty ? 3 : 0))
+        #expect(play.cluster.held(b, "k")?.isTombstone == (omitted.isEmpty ? true : nil))
         play.release(.chosen)
         #expect(play.cluster.held(b, "k")?.values == (omitted.isEmpty ? [] : ["a"]), play.trace)
         guard omitted.isEmpty else { return }

@@ -29,7 +29,11 @@ import Testing
         func write(_ number: Int, _ change: (inout RequestOptions) -> Void = { _ in }) -> ClientRequest {
             let (text, name) = (ByteBuffer(string: "\(number)"), ByteBuffer(string: "f"))
             func redis(_ operation: RedisOperation) -> ClientRequest {
-                update("k", RedisUnion.self, operation, bucketType: type, change)
+                update("k", RedisUnion.self, operation, bucketType: type) {
+                    // Only plain writes are ranked by a question to the other owners.
+                    if self != .string { $0.ordered = .off }
+                    change(&$0)
+                }
             }
             return switch self {
             case .lww: put("k", "\(number)", type: type, change)
@@ -143,7 +147,7 @@ import Testing
         let cluster = try cluster()
         cluster.skews[MemberNumber(1)] = .milliseconds(50)
         writeWithoutThird(Place.lww.write(1), cluster)
-        #expect(cluster.call(3, put("k", "2", condition: .present, type: "lww")).receipt.isRanked)
+        #expect(cluster.call(3, put("k", "2", condition: .present, type: "lww") { $0.ordered = .off }).receipt.isRanked)
         #expect(try Place.lww.read(cluster) == 2)
     }
 

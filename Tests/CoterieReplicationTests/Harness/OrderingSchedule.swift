@@ -51,6 +51,8 @@ final class OrderingSchedule {
     /// Back-offs are short. Nothing is sent again, and no acceptor loses patience, within the few seconds of a schedule.
     private static func tune(_ settings: inout ReplicationSettings) {
         (settings.hintInterval, settings.hintAfter) = (.milliseconds(1), .seconds(20))
+        // No clock is corrected.
+        settings.maxClockSkew = .seconds(60)
     }
 
     private init(_ cluster: TestCluster, owners: [Int], besides successor: Int? = nil) throws {
