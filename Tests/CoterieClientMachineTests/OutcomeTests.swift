@@ -79,9 +79,11 @@ import Testing
 
     @Test func aNamedPutThatIsNotOrderedStaysWithItsNode() {
         var rig = Rig.connected()
+        _ = rig.put()
+        _ = rig.stored(owners[0], 1)
         _ = rig.namedPut(ordered: .off)
         _ = rig.down(owners[0])
-        #expect(rig.refuse(owners[0]) == ["1 lost unknown"])
+        #expect(rig.refuse(owners[0]) == ["2 lost unknown"])
     }
 
     @Test(arguments: [ErrorCode.timeout, .ownerLost, .insufficientReplicas])

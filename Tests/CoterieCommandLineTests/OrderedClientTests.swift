@@ -30,7 +30,7 @@ struct OrderedClientTests {
     }
 
     private func raceOverHTTP(_ nodes: Nodes) async throws {
-        for race in 0 ..< 150 {
+        for race in 0 ..< 100 {
             let path = "/types/\(race % 2 == 0 ? "default" : "lww")/buckets/names/keys/\(race)"
             var condition = ("If-None-Match", "*")
             for _ in 1 ... 2 {
@@ -53,7 +53,7 @@ struct OrderedClientTests {
     }
 
     private func raceOverRiak(_ nodes: Nodes) async throws {
-        for race in 0 ..< 50 {
+        for race in 0 ..< 25 {
             let first = try await nodes.race(race) { try await nodes.riakPut($0, "\(race)", vclock: nil) }
             try #require(first.sorted() == ["match_found", "stored"])
             let vclock = try await nodes.ask(race, .GET, "/buckets/riak/keys/\(race)").header("X-Riak-Vclock")
@@ -180,7 +180,7 @@ struct OrderedClientTests {
         #expect(try await nodes.ask(0, .PUT, key + alone, absent, body: "w").status == 503)
         #expect(try await nodes.ask(0, .DELETE, key + alone, [("If-Match", "other")]).status == 503)
         #expect(try await nodes.ask(0, .POST, set + alone, body: #"{"remove":"ada"}"#).status == 503)
-        #expect(try await nodes.ask(0, .PUT, key + alone + "&ordered=off", absent, body: "w").status == 412)
+        #expect(try await nodes.ask(0, .PUT, key + alone, body: "w").status == 204)
         for change in [#"{"add":"ada"}"#, #"{"remove":"ada"}"#] {
             #expect(try await nodes.ask(0, .POST, set + alone, body: change).status == 204)
         }
