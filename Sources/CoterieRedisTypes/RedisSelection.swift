@@ -166,6 +166,15 @@ extension RedisOperation {
         return .guarded(.present, .take(ElementList(members.pick(count) { random.below($0) }), from: .set))
     }
 
+    /// What its minter must decode. A writer drops only entries that it has decoded.
+    func selection(on occasion: Occasion) -> RedisSelection {
+        switch self {
+        case .count where occasion.minter.isOrdered, .guarded(_, .count) where occasion.minter.isOrdered: .all
+        case .guarded(_, .setLifetime(let until?)) where until <= occasion.now: .all
+        default: selection
+        }
+    }
+
     /// What it looks at, of a key that has not ended and hides nothing.
     package var selection: RedisSelection {
         switch self {

@@ -7,7 +7,7 @@
 // own: where the replica meanwhile went on adding, its next number comes back less what was taken (INV 9). Nobody else
 // continues a tally; so the note may go as soon as that replica has it and the tally is gone (`fold`).
 //
-// An ordered command sees all earlier ones, so it needs no tally and no fold: it assigns the sum, and restates the ordered sketch.
+// An ordered command sees all earlier ones, so it needs no tally and no fold: it assigns the sum, and restates the sketch.
 //
 // A key ends by itself at a time that its object says. Readers look at the time; who writes to a key that has ended
 // takes all that is left of it first (RedisTTL.swift).
@@ -46,13 +46,13 @@ public enum RedisUnion: ReplicatedType {
             writer.assign(value, lifetime, occasion)
             return writer.change
         }
-        let (operation, isOrdered) = (operation.drawing(from: object, at: occasion.now), occasion.minter.isOrdered)
-        var selection = operation.selection
-        if isOrdered, case .count = operation { selection = .all }
-        var writer = try RedisWriter(object, selection, occasion)
+        let operation = operation.drawing(from: object, at: occasion.now)
+        var writer = try RedisWriter(object, operation.selection(on: occasion), occasion)
         try writer.perform(operation)
         // An ordered removal has read a majority, so it has seen all that the other owners folded.
-        if writer.removesSketch, !isOrdered { try checkExclusions(of: occasion.minter.member, in: object) }
+        if writer.removesSketch, !occasion.minter.isOrdered {
+            try checkExclusions(of: occasion.minter.member, in: object)
+        }
         return writer.change
     }
 

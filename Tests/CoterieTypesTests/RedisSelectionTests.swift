@@ -17,7 +17,9 @@ import Testing
         let some = (0 ... draws.below(3)).map { _ in names[draws.below(names.count)] }
         switch (draws.below(20), family) {
         case (0, _): return draws.chance(1, in: 3) ? .assign("7") : .remove
-        case (1, _): return .setLifetime(WallTime(milliseconds: 1 << 50))
+        case (1, _):
+            let expiry = RedisOperation.setLifetime(WallTime(milliseconds: 1 << 50))
+            return draws.chance(1, in: 2) ? .guarded([], expiry) : expiry
         case (2 ..< 6, _): return .take(ElementList(some), from: family)
         case (let drawn, .set): return .addMembers(ElementList(some), replacing: drawn == 6)
         case (6 ..< 12, _):
@@ -52,7 +54,7 @@ import Testing
             // Before the end of a lifetime, and behind it.
             for time: Int64 in [1, 1 << 51] {
                 let occasion = Occasion(minter: keepers[place].identity, now: WallTime(milliseconds: time))
-                let changes = [RedisSelection.all, operation.selection].map { selection in
+                let changes = [RedisSelection.all, operation.selection(on: occasion)].map { selection in
                     Result { () throws(TypeFault) in
                         var writer = try RedisWriter(object, selection, occasion)
                         try writer.perform(operation)
