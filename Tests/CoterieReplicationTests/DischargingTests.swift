@@ -17,7 +17,9 @@ import Testing
     @Test(arguments: [1, 300], [false, true]) func notesGoWhileAnotherOwnerIsAway(resets: Int, wasHeard: Bool) throws {
         let cluster = try TestCluster(nodes: 3, types: [BucketType(name: "redis", n: 3, kind: .redis)])
         func write(_ operation: RedisOperation, at node: Int) {
-            #expect(cluster.call(node, update("k", RedisUnion.self, operation, bucketType: "redis")).isStored)
+            #expect(
+                cluster.call(node, update("k", RedisUnion.self, operation, bucketType: "redis") { $0.ordered = .off })
+                    .isStored)
         }
         if wasHeard {
             write(.assign(ByteBuffer(string: "0")), at: 3)
@@ -197,7 +199,7 @@ extension TestCluster {
     fileprivate func write(_ operation: RedisOperation, _ names: [String] = ["k"], at node: Int) {
         let requests = names.map { name in
             var request = update(name, RedisUnion.self, operation, bucketType: "default")
-            (request.options.r, request.options.w) = (.one, .one)
+            (request.options.r, request.options.w, request.options.ordered) = (.one, .one, .off)
             return request
         }
         let tokens = ask(node, requests)

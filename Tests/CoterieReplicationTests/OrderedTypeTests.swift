@@ -56,7 +56,7 @@ import Testing
         #expect(count(cluster) == 800)
     }
 
-    /// The reset has seen three of ten additions, and is chosen only after every owner has heard of the closing.
+    /// The reset has seen three of ten additions, and stays open for long enough to close and fold them all.
     @Test func aFoldWaitsForAResetThatIsNotChosenYet() throws {
         let cluster = try cluster()
         let owners = cluster.owners("k", type: "counters")
@@ -74,7 +74,7 @@ import Testing
         reset.options.timeout = .seconds(30)
         _ = cluster.ask(owners[0], reset)
         cluster.pass(.seconds(8))
-        try #require(cluster[owners[2]].machine.counters.folds > 0, "the closing was written")
+        #expect(cluster[owners[2]].machine.counters.folds == 0)
         cluster.onSend = nil
         cluster.pass(.seconds(10))
         #expect(count(cluster) == 7)
@@ -90,6 +90,7 @@ import Testing
         var request = put("k", "v")
         request.options.operationID = OperationID(client: 5, number: 1)
         #expect(cluster.call(1, request).receipt.isOrdered)
+        cluster.settle()
         let (token, group) = (ReplyToken(rawValue: 1 << 40), cluster.layout.group(for: request.key, n: 3))
         try #require(cluster[2].engine.get(group, cluster.layout.ledgerKey(for: request.key).bytes) != .absent)
         let page = ListPage(
