@@ -62,7 +62,7 @@ struct CheckCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("Write the history to this file, as Jepsen's EDN.", valueName: "file"), completion: .file())
     var edn: String?
-    @Flag(help: "Kill and restart the local cluster's nodes under the load, and add and remove one.")
+    @Flag(help: "Kill and restart the local cluster's nodes, and add and remove one. Ctrl-C may leave the added one.")
     var disrupt = false
     @Flag(help: "Print one JSON object.") var json = false
 

@@ -156,14 +156,13 @@ struct CheckRun: Sendable {
         }
     }
 
-    /// Each cycle runs to its end, also after cancellation, so that the cluster is left as it was found.
+    /// The last cycle runs to its end, so that the cluster is left as it was found. Cancellation leaves no node dead.
     private func disrupt(_ cluster: LocalCluster) async throws {
         let end = ContinuousClock().now + .seconds(seconds)
         let disruption = Disruption(cluster: cluster) { step in if output == nil { Output.error.line(step) } }
         while ContinuousClock().now < end {
-            try Task.checkCancellation()
             let victims = cluster.members.shuffled()
-            try await Task { try await disruption.cycle(killing: victims[0], then: victims[1]) }.value
+            try await disruption.cycle(killing: victims[0], then: victims[1])
         }
     }
 }
