@@ -38,10 +38,8 @@ extension CartPage {
         const contents = new Map();
         const eventName = event => event.replica + "#" + event.counter;
         const itemsOf = says => {
-          try {
-            const item = name => name.endsWith("_counter") ? name.slice(0, -8) : "a checkout";
-            return Object.keys(JSON.parse(says)).map(item).join(", ");
-          } catch {}
+          if (/^\{"(order-\d+_register|checkouts_max)"/.test(says)) return "a checkout";
+          try { return Object.keys(JSON.parse(says)).map(name => name.replace(/_counter$/, "")).join(", "); } catch {}
           const text = /^"(.*)" \(/.exec(says);
           return text ? text[1].replaceAll("\\n", ", ") || "nothing" : says;
         };
@@ -116,6 +114,7 @@ extension CartPage {
             this.group = group;
             this.cart = { siblings: [], context: null };
             this.working = Promise.resolve();
+            this.checkoutIDs = {};
             root.append(element("h2", "through " + member.name), element("div", member.http, { className: "note" }));
             const form = element("form");
             this.input = element("input", undefined, { type: "text", placeholder: "milk", maxLength: 100 });
@@ -138,10 +137,11 @@ extension CartPage {
 
           // The id is kept until the checkout has an answer, so the next click is a retry.
           async checkOut() {
-            this.checkoutID ||= crypto.getRandomValues(new Uint32Array(4)).join("-");
+            const cart = path("datatypes");
+            this.checkoutIDs[cart] ||= crypto.getRandomValues(new Uint32Array(4)).join("-");
             try {
-              const items = await checkOut(this.member, this.checkoutID);
-              this.checkoutID = null;
+              const items = await checkOut(this.member, this.checkoutIDs[cart]);
+              delete this.checkoutIDs[cart];
               const names = items.map(({ name, amount }) => amount > 1 ? amount + " × " + name : name);
               return { summary: "bought " + (names.join(", ") || "nothing") };
             } catch (error) {
