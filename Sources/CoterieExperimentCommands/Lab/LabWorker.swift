@@ -214,7 +214,8 @@ final class LabWorker: CompletionReceiver, @unchecked Sendable {
         var flight = flight
         var options = options
         switch activity {
-        case .loading: (options.w, options.ordered) = (.all, nil)
+        // An ordered setting also loads with ordered commands, so that every group has its holder before the measurement.
+        case .loading: options.w = .all
         case .concluding: (options.r, options.ordered) = (.all, nil)
         case .idle, .measuring: break
         }
