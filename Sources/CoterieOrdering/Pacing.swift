@@ -14,21 +14,25 @@ struct Pacing {
     private(set) var resendAt: Instant?
     private var resends = 0
 
+    private static let longestWait = TimeSpan.seconds(2)
+
     init(_ node: NodeContext, _ group: Group) {
         settings = (node.settings.hintInterval, node.settings.hintAfter)
         generator = SeededGenerator(seed: node.nonce ^ UInt64(group.partition.rawValue))
     }
 
     /// Another owner is taking over, or the own takeover has failed. The wait is random, so that two owners do not depose each other
-    /// for ever.
+    /// for ever, and it grows until a takeover fits into it also over slow links and disks.
     mutating func yield(hasFailed: Bool, _ now: Now) {
-        let least = settings.courtesy.nanoseconds << min(failures, 3)
+        let least = min(
+            settings.courtesy.nanoseconds << min(failures, 12), max(settings.courtesy, Self.longestWait).nanoseconds)
         notBefore = now.monotonic + TimeSpan(nanoseconds: least + Int64(generator.below(Int(least))))
         if hasFailed { failures += 1 }
     }
 
     /// The other owner has had a batch chosen, so it has had its turn.
     mutating func otherHasSucceeded(_ now: Now) {
+        failures = 0
         notBefore = min(notBefore, now.monotonic + TimeSpan(nanoseconds: Int64(generator.below(2_000_000))))
     }
 

@@ -119,6 +119,8 @@ extension RunPlan {
         if faults.kinds.contains(.rot) { promise.silentLosses = max(1, faults.badDisks.count) }
         // Each owner looks at its own copy before it mints; all of them together can go further.
         promise.reclaimsMarkers = true
+        // A search that needs more would take longer than many runs together.
+        promise.linearizabilitySteps = 200_000
         // A fallback sees only what it keeps: each time that owners were away it may bring as many again.
         let haveFallbacks = rules.contains { workload.bucketTypes.contains($0.key) && $0.value.n < nodes }
         promise.maximumSiblings = haveFallbacks ? .max : limits.maxSiblings * replicas
