@@ -78,7 +78,12 @@ struct BatchBuilder {
             if let (id, ledger) = remembering {
                 let record = OperationLedger.Record(
                     id: id, key: request.key, answer: reply.encoded(), round: view.rounds.current)
-                memo = try remember(record, in: copies[ledger], after: change.run, now, &effects)
+                do throws(Failure) {
+                    memo = try remember(record, in: copies[ledger], after: change.run, now, &effects)
+                } catch {
+                    // This refusal is not remembered, so it must not pass for the command's answer.
+                    return .failed(error)
+                }
                 if case .other(let other) = memo { return Self.outcome(of: other) }
             }
             keep(change, at: place)

@@ -15,6 +15,7 @@ final class Flight {
         let id: Stamp
         /// By the commands' request ids.
         let outcomes: [UInt64: OrderedOutcome]
+        let writes: [(key: ObjectKey, dot: Dot)]
     }
 
     /// Those that have not ended.
@@ -42,6 +43,8 @@ final class Flight {
     var isOpening: Bool { attempts.isEmpty }
     /// Whether an empty batch would ask less of the acceptors. An adopted batch may be chosen already.
     var canBeBuried: Bool { !isOpening && !batch.base.isEmpty }
+    /// The keys that any attempt writes.
+    var writtenKeys: [ObjectKey] { attempts.flatMap(\.writes).map(\.key) }
     var batchIDs: [Stamp] { attempts.map(\.id) }
     var earliestDeadline: Instant? { commands.lazy.map(\.deadline).min() }
 
@@ -56,7 +59,7 @@ final class Flight {
     }
 
     private func note(_ outcomes: [UInt64: OrderedOutcome]) {
-        attempts.append(Attempt(id: batch.id, outcomes: outcomes))
+        attempts.append(Attempt(id: batch.id, outcomes: outcomes, writes: batch.writes.map { ($0.key, $0.lastDot) }))
         for dot in batch.writes.map(\.lastDot) { lastDot = max(lastDot ?? dot, dot) }
     }
 
@@ -77,6 +80,9 @@ final class Flight {
         }
         return true
     }
+
+    /// Whether the own replica has a write of some attempt.
+    func shows(in context: GroupContext) -> Bool { attempts.flatMap(\.writes).contains { context.hasHandled($0.dot) } }
 
     func takeCommands() -> [OrderedCommand] { exchange(&commands, with: []) }
 

@@ -86,7 +86,9 @@ final class Holder: NodePart {
         guard max(wanted, pacing.notBefore) <= now.monotonic else { return max(wanted, pacing.notBefore) }
         let seen = [highest, context.replica.acceptors[context.group]?.promised].compactMap { $0?.number }.max() ?? 0
         let ballot = OrderingBallot(epoch: layout.epoch, number: seen + 1, member: me, nonce: view.node.nonce)
-        (highest, holding, promises) = (ballot, nil, Promises(ballot, isRestoring: isRestoring))
+        (highest, holding, promises) = (
+            ballot, nil, Promises(ballot, isRestoring: isRestoring, keys: abandoned?.writtenKeys ?? [])
+        )
         counters.groupTakeovers += 1
         send(isRepeat: false, now)
         return nil
@@ -300,18 +302,23 @@ final class Holder: NodePart {
 
     func isChosen(_ id: Stamp) { if abandoned?.answer(ifChosen: id, by: [], context) == true { takeAbandoned() } }
 
-    /// Any batch that is chosen under a later ballot decides the abandoned one.
+    /// A batch that is chosen under a later ballot decides the abandoned one, if the two have the same place. If this owner has missed
+    /// that place, its own takeover decides: a majority has applied every earlier batch, and has sent the objects of its keys.
     func learn(_ id: Stamp, after predecessor: Stamp?, chosenUnder ballot: OrderingBallot, _ now: Now) {
         if ballot.member != me { pacing.otherHasSucceeded(now) }
         isChosen(id)
         if let predecessor { isChosen(predecessor) }
         guard let flight = abandoned, flight.stamp.ballot < ballot else { return }
         let before = flight.batch.predecessor?.id
-        guard predecessor != before, id != before else {
+        let isRival = predecessor == before || id == before
+        guard isRival || ballot == holding?.ballot else { return }
+        if isRival || !flight.shows(in: context) {
             // It is dropped. Its dots are used again, so that the clocks get no gap.
             abandoned = nil
             return waiting.prepend(flight.takeCommands())
         }
+        // Several attempts have the same dots.
+        if flight.batchIDs.count == 1 { return isChosen(flight.batch.id) }
         takeAbandoned()?.fail(
             Failure(.ownerLost, "another owner has taken over, and this one has missed what became of the write"),
             context)

@@ -41,7 +41,10 @@ struct Promises {
     /// The other owners are asked once the own promise is durable. So whoever has heard all owners knows the highest ballot.
     var isOwnPromiseDurable = false
 
-    init(_ ballot: OrderingBallot, isRestoring: Bool) { (self.ballot, self.isRestoring) = (ballot, isRestoring) }
+    init(_ ballot: OrderingBallot, isRestoring: Bool, keys: [ObjectKey]) {
+        (self.ballot, self.isRestoring) = (ballot, isRestoring)
+        ask(for: keys)
+    }
 
     func has(_ member: MemberNumber) -> Bool { answers.contains { $0.member == member } }
 

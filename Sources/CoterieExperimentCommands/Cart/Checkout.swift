@@ -104,7 +104,6 @@ struct Checkout: Sendable {
     /// Whether the store gives this refusal to every update with the same id. Only then is it safe to skip the turn.
     private static func isRemembered(_ error: CoterieError) -> Bool {
         [.operationRefused, .valueTooLarge, .tooManySiblings].contains(error.code) && error.receipt?.isOrdered == true
-            && !error.message.contains("no room for another operation id")
     }
 
     private func explained(_ error: CoterieError, mayHaveBought: Bool) -> CoterieError {
