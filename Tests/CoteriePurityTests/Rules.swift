@@ -12,8 +12,9 @@ struct Breach: Hashable, CustomStringConvertible {
 
 /// The rules.
 enum Rules {
-    /// The four machines of a node, their vocabulary and their router.
-    static let nodeModules = ["NodeBase", "Control", "Replica", "Coordinator", "Repair", "Replication"].map {
+    /// The five machines of a node, their vocabulary and their router.
+    static let nodeModules = ["NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Replication"].map
+    {
         "Coterie\($0)"
     }
 
@@ -118,7 +119,9 @@ enum Rules {
             ("CoterieServer", ["CoterieLab", "CoterieSimulation"]),
             ("CoterieTransport", node), ("CoterieGateway", node), ("CoterieHTTP", node), ("CoterieRESP", node),
             ("CoterieRiak", node + ["CoterieHTTP"]),
-            ("CoterieCoordinator", ["CoterieRepair"]), ("CoterieRepair", ["CoterieCoordinator"]),
+            ("CoterieCoordinator", ["CoterieOrdering", "CoterieRepair"]),
+            ("CoterieOrdering", ["CoterieCoordinator", "CoterieRepair"]),
+            ("CoterieRepair", ["CoterieCoordinator", "CoterieOrdering"]),
         ]
         for (from, targets) in never {
             for to in targets where manifest.arrows[from]?.contains(to) == true { found.append("\(from) -> \(to)") }

@@ -60,7 +60,7 @@ import Testing
         )
         let context = draws.chance(2, in: 3) ? seen[key(name, type: type)] : nil
         func redis(_ operation: RedisOperation) -> ClientRequest {
-            update(name, RedisUnion.self, operation, bucketType: "redis") { $0.w = w }
+            update(name, RedisUnion.self, operation, bucketType: "redis") { ($0.w, $0.ordered) = (w, .off) }
         }
         switch draws.below(12) {
         case 0: return delete(name, context: context ?? VersionVector(), type: type) { $0.w = w }
@@ -204,7 +204,9 @@ import Testing
             }
             return false
         }
-        let append = update("k1", RedisUnion.self, .append(ByteBuffer(string: "w")), bucketType: "redis")
+        let append = update("k1", RedisUnion.self, .append(ByteBuffer(string: "w")), bucketType: "redis") {
+            $0.ordered = .off
+        }
         _ = cluster.ask(1, [set("k0", "v"), set("k1", "v"), append, set("k2", "v")])
         cluster.settle()
         #expect(sent == ["k0", "k1", "k2", "k1"], "the append waits for the write of its key, and no other write does")

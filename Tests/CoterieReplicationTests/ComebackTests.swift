@@ -17,7 +17,7 @@ import Testing
     private let strangers: [Int]
 
     init() throws {
-        cluster = try TestCluster(nodes: 5, types: [BucketType(name: "redis", n: 3, kind: .redis)])
+        cluster = try TestCluster(nodes: 5, types: [.plainRedis()])
         let owners = cluster.owners("k", type: "redis")
         (back, others, strangers) = (owners[0], Array(owners[1...]), Set(1 ... 5).subtracting(owners).sorted())
         #expect(cluster.call(back, append("a")).isStored)

@@ -18,7 +18,7 @@ import Testing
         settings.omitted = omitted
         let n = min(3, nodes)
         return try TestCluster(
-            nodes: nodes, replicas: n, settings: settings, types: [BucketType(name: "redis", n: n, kind: .redis)])
+            nodes: nodes, replicas: n, settings: settings, types: [.plainRedis(n: n)])
     }
 
     private func redis(_ operation: RedisOperation, on name: String = "k", w: Quorum? = nil) -> ClientRequest {

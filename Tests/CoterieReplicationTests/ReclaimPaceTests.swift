@@ -15,7 +15,7 @@ import Testing
     private func cluster(_ change: (inout ReplicationSettings) -> Void = { _ in }) throws -> TestCluster {
         var settings = ReplicationSettings.fastRounds()
         change(&settings)
-        return try TestCluster(settings: settings, types: [BucketType(name: "redis", n: 3, kind: .redis)])
+        return try TestCluster(settings: settings, types: [.plainRedis()])
     }
 
     /// Writes keys that live for a second.

@@ -43,9 +43,10 @@ import Testing
         request.options.w = .all
         let reply = cluster.call(2, request)
         #expect(reply.failure == nil)
-        let dots = try #require(cluster.held(2, "hot", type: "redis")).liveDots
+        let minter = Int(reply.receipt.coordinator.rawValue)
+        let dots = try #require(cluster.held(minter, "hot", type: "redis")).liveDots
         let group = cluster.layout.group(for: hot, n: 3)
-        #expect(dots.count >= lives && dots.allSatisfy { cluster[2].machine.clock(of: group).contains($0) })
+        #expect(dots.count >= lives && dots.allSatisfy { cluster[minter].machine.clock(of: group).contains($0) })
         cluster.pass(.seconds(60))
         for node in 1 ... 3 {
             #expect(cluster.held(node, "hot", type: "redis")?.siblings.count == (operation == .remove ? nil : 1))

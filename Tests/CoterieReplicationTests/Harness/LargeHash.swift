@@ -29,7 +29,7 @@ final class LargeHash {
         settings.exchangeInterval = tick
         settings.knownObjectBytes = knownBytes
         settings.lastReadBytes = lastReadBytes
-        cluster = try TestCluster(nodes: 5, settings: settings, types: [BucketType(name: "redis", n: 3, kind: .redis)])
+        cluster = try TestCluster(nodes: 5, settings: settings, types: [.plainRedis()])
         owners = cluster.owners("k", type: "redis")
         strangers = Set(1 ... 5).subtracting(owners).sorted()
         cluster.onSend = { [unowned self] message, _, to in
