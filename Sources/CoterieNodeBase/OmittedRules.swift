@@ -83,6 +83,8 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     /// A node expires keys by its own clock before it has compared that with the others'.
     public static let agreeingOnTime = OmittedRules(rawValue: 1 << 42)
 
+    /// An assignment is minted over what its owner happens to hold, and claims to be ranked.
+    public static let ranks = OmittedRules(rawValue: 1 << 32)
     /// A delete leaves the values that the deleted one hid.
     public static let deletingHidden = OmittedRules(rawValue: 1 << 33)
     /// An index query finds the terms of hidden values.

@@ -127,6 +127,47 @@ import Testing
         for name in names { #expect(cluster.held(handover.successor, name)?.values == ["v"]) }
     }
 
+    /// The successor has copied a value and misses its delete for a minute. With a lost owner, the other source is scanned after
+    /// that. If the tombstone were gone by then, nothing would ever tell the successor of the delete.
+    @Test(arguments: [false, true]) func aTombstoneStaysWhileASuccessorHoldsItsValue(isOwnerLost: Bool) throws {
+        let handover = try Handover { $0.roundInterval = .zero }
+        let (cluster, second, third, successor) = (
+            handover.cluster, handover.second, handover.third, handover.successor
+        )
+        let elsewhere = try #require(
+            (0 ..< 200).map { "o\($0)" }.first { !cluster.owners($0).contains(handover.owner) })
+        #expect(handover.write(second, "v", w: 3).isStored)
+        #expect(handover.write(second, "v", w: 3, elsewhere).isStored)
+        cluster.swallow { message, from, _ in message.isScanReply && from == third }
+        if isOwnerLost { try handover.beginWithoutOwner() } else { try handover.begin() }
+        cluster.pass(.seconds(3))
+        try #require(cluster.held(successor, "k")?.values == ["v"])
+
+        let group = cluster.layout.group(for: key("k"), n: 3)
+        func swallowRepairs(andScansOf source: Int?) {
+            cluster.swallow { message, from, to in
+                if case .store(let store) = message { return store.group == group && to == successor }
+                return message.isOfAntiEntropy || message.isScanReply && from == source
+            }
+        }
+        swallowRepairs(andScansOf: third)
+        #expect(cluster.call(second, delete("k") { ($0.w, $0.sloppy) = (.count(2), false) }).isStored)
+        #expect(cluster.call(second, delete(elsewhere)).isStored)
+        cluster.pass(.seconds(60))
+        #expect(cluster.copies(elsewhere) == (isOwnerLost ? 3 : 0), "rounds pass unless a lost member has slots")
+        try #require(cluster.held(successor, "k")?.values == ["v"])
+        for owner in [second, third] { #expect(cluster.held(owner, "k")?.isTombstone == true) }
+
+        swallowRepairs(andScansOf: nil)
+        cluster.pass(.seconds(30))
+        handover.finalise(at: second)
+        cluster.pass(.seconds(30))
+        cluster.onSend = nil
+        cluster.pass(.seconds(60))
+        #expect(handover.read(successor, r: 1).values == [])
+        #expect(cluster.copies("k") == (isOwnerLost ? 3 : 0))
+    }
+
     @Test func anAbortLeavesEverythingAsItWas() throws {
         let handover = try Handover()
         let cluster = handover.cluster

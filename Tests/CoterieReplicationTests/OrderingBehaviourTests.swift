@@ -104,6 +104,14 @@ import Testing
         #expect(tokens.allSatisfy { cluster.reply($0)?.isStored == true })
     }
 
+    @Test func aCommandWithAnIDDoesNotWaitForASilentHolder() throws {
+        let (cluster, holder, others) = try cluster()
+        cluster.part(holder)
+        let name = try #require(cluster.neighbours(of: "k", "n").first)
+        let reply = cluster.call(others[1], create(name, "v", id: OperationID(client: 1, number: 1)))
+        #expect(reply.isStored && reply.receipt.duration <= .seconds(1), "\(reply)")
+    }
+
     @Test func aBatchThatNobodyHasAppliedIsAppliedAfterARestart() throws {
         let (cluster, holder, _) = try cluster()
         cluster.swallow { message, _, to in message.kind == .ordering && to == holder }

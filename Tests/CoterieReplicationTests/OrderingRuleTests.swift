@@ -320,6 +320,19 @@ import Testing
         }
     }
 
+    /// Rule 14: a misses the batches that decide its own. Its next takeover finds out, so the command runs once and is answered.
+    @Test(arguments: [false, true]) func aDeposedHolderLearnsWhatBecameOfItsCommand(wasAdopted: Bool) throws {
+        let play = try held(without: [], kind: .redis)
+        let (a, b, c) = play.three
+        play.allow(wasAdopted ? [a, b] : [a], never: [.accepted])
+        let first = play.begin(increment, at: a)
+        play.allow(b, c)
+        for _ in 0 ..< 3 { try play.write(increment, at: c) }
+        play.allowAll()
+        #expect(play.answer(to: first)?.redisText == (wasAdopted ? "1" : "4"), play.trace)
+        #expect(play.call(orderedGet("k"), at: a)?.redisText == "4", play.trace)
+    }
+
     // MARK: Tombstones and expiry
 
     /// Rule 17: b holds a write unapplied. The key is overwritten and deleted, rounds are wanted, and then b hears "chosen".

@@ -85,7 +85,7 @@ final class Ranker: NodePart {
             coordination.ranking.stage = .mustRead
             return markReady(coordination)
         }
-        guard owners.count > 1 else {
+        guard owners.count > 1, !omits(.ranks) else {
             coordination.ranking.stage = .answered
             return markReady(coordination)
         }

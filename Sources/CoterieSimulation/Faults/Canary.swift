@@ -28,6 +28,4 @@ public enum Canary: String, Hashable, Sendable, CaseIterable {
     case shortDelta
     /// One in eight objects that travel between nodes has lost a note of what was taken of a sum. All owners come to agree on that.
     case droppedNote
-    /// Owners that are asked for a key's context say that they have no object, so a write is minted over what its owner happens to hold.
-    case unrankedPut
 }

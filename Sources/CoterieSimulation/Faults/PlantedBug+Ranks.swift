@@ -7,18 +7,14 @@ import CoterieRing
 
 extension PlantedBug {
     static let ofRanks = [
-        PlantedBug("unrankedPut", planting: .unrankedPut, .resurrection, within: 10) { seed in
+        PlantedBug("unrankedPut", .ranks, .resurrection, within: 10) { seed in
             var plan = racingPuts(seed)
             (plan.workload.mix.delete, plan.workload.mix.blindDelete) = (30, 10)
             (plan.workload.sessionsPerClient, plan.workload.keysPerType, plan.workload.operations) = (1, 1, 500)
             return plan
         },
-        PlantedBug("incompleteBody", planting: .unrankedPut, .regularity, within: 40) { seed in
-            var plan = RunPlan(seed: seed, options: SimulationRun.Options())
-            plan.use(.siblings)
-            return plan
-        },
-        PlantedBug("unrankedSet", planting: .unrankedPut, .resurrection, within: 40) { seed in
+        PlantedBug("incompleteBody", .ranks, of: .siblings, .regularity, within: 40),
+        PlantedBug("unrankedSet", .ranks, .resurrection, within: 40) { seed in
             var options = SimulationRun.Options()
             options.isEmbedded = true
             // Of seeds in a row each has another embedding, and the first is that of strings.

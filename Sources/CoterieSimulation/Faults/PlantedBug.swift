@@ -78,18 +78,6 @@ public struct PlantedBug: Sendable {
         }
     }
 
-    /// The runs of these plans with a canary; `checker` must be what tells.
-    init(
-        _ name: String, planting canary: Canary, _ checker: Checker, within seeds: UInt64,
-        in plans: @escaping @Sendable (UInt64) -> RunPlan
-    ) {
-        self.init(name, [], checker, within: seeds) { seed in
-            var plan = plans(seed)
-            plan.canary = canary
-            return plan
-        }
-    }
-
     /// Runs that tell by themselves whether they have found the bug.
     init(_ name: String, within seeds: UInt64, foundBy run: @escaping @Sendable (UInt64) throws -> Bool) {
         self.init(name, [], .lostWrites, within: seeds) { RunPlan(seed: $0) }

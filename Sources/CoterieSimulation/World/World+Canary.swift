@@ -30,10 +30,6 @@ extension World {
             guard case .delta(let delta) = reply.status, let short = shortened(delta: delta) else { return nil }
             reply.status = .delta(short)
             return .fetchReply(reply)
-        case (.unrankedPut, .contextReply(var reply)):
-            for place in reply.answers.indices { reply.answers[place].context = VersionVector() }
-            statistics.canaries += reply.answers.count
-            return .contextReply(reply)
         case (.heedlessVoter, .promised(var promise)):
             promise.outcome = .promised(Pledge())
             statistics.canaries += 1
