@@ -26,6 +26,8 @@ public struct FaultPlan: Hashable, Sendable {
     public var fromTheStart = false
     /// Of 1000 faults so many wait for a message of the ordering protocol, and strike its sender.
     public var aimed = 0
+    /// If set, and while `datagrams` is among the kinds, all links between members are in this mode until the faults end.
+    public var lossyLinks: DatagramPlan?
     /// Only the first so many faults happen (for shrinking).
     public var atMost = Int.max
     /// These do not happen, by their number from 0 on (for shrinking): the others are drawn as if they did.

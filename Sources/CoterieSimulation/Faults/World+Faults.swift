@@ -14,6 +14,14 @@ extension World {
         faults.schedule(into: &queue, at: now)
     }
 
+    func makeLinksLossy() {
+        guard let datagrams = plan.faults.lossyLinks, plan.faults.kinds.contains(.datagrams) else { return }
+        let all = nodes.map { ProcessName.member($0.member.number) }
+        for from in all {
+            for to in all where to != from { begin(.datagrams(from, to, datagrams, during: nil)) }
+        }
+    }
+
     /// Whether the store has promised to bear this now.
     func isBearable(_ fault: Fault) -> Bool {
         switch fault {

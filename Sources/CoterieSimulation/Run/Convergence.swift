@@ -76,6 +76,7 @@ extension World {
         enter(.safety)
         beginScript()
         scheduleListings()
+        makeLinksLossy()
         if !plan.faults.fromTheStart { faults.schedule(into: &queue, at: now) }
     }
 

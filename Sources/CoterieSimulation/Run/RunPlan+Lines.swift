@@ -80,6 +80,7 @@ extension RunPlan {
             }
         let kinds = faults.kinds.map(\.rawValue).joined(separator: ", ")
         return "\(kinds); one each \(faults.interval) on average, up to \(faults.longest) long; \(losses)"
+            + (faults.lossyLinks.map { "; \($0.lost) of 1000 frames between members are lost" } ?? "")
             + (faults.atMost < .max ? "; the first \(faults.atMost)" : "")
             + (faults.without.isEmpty ? "" : "; \(faults.without.count) left out")
     }

@@ -33,6 +33,24 @@ extension RunPlan {
         replication.scrubInterval = replication.scrubInterval == .zero ? .zero : .milliseconds(250)
         process.startWithin = min(process.startWithin, .milliseconds(20))
         process.wake = .microseconds(Int64(draws.weighted([0: 3, 500: 1])))
+        if draws.chance(1, in: 3) { drawStaleReplicas(&draws) }
+    }
+
+    /// Every owner misses messages and is slow to be repaired, and holders are deposed early. So batches rest on stale bases.
+    mutating func drawStaleReplicas(_ draws: inout SeededGenerator) {
+        faults.lossyLinks = DatagramPlan(
+            lost: draws.weighted([100: 1, 200: 2, 350: 1]), repeated: draws.weighted([0: 1, 50: 1]),
+            overtaken: draws.weighted([0: 1, 200: 1]))
+        faults.kinds.append(.datagrams)
+        replication.hintAfter = max(
+            .milliseconds(Int64(draws.weighted([10: 1, 40: 1]))), TimeSpan(nanoseconds: 10 * network.delay.least))
+        replication.hintInterval = .milliseconds(5)
+        replication.maxHints = 0
+        replication.exchangeInterval = .milliseconds(300)
+        workload.commands?.hasMixedKeys = draws.chance(2, in: 3)
+        workload.mix.blindPut = 30
+        workload.timeout = min(workload.timeout, replication.hintAfter * 10)
+        faults.interval = max(faults.interval, replication.hintAfter)
     }
 
     private static func name(of kind: TypeKind) -> String { kind == .siblings ? BucketType.defaultName : kind.rawValue }
