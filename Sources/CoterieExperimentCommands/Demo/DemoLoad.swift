@@ -68,7 +68,7 @@ package final class DemoLoad: Sendable {
     /// Requests a second, if answers took no time.
     package var highestRate: Double { Double(2 * Self.writers) * 1e9 / Double(pause.nanoseconds) }
 
-    /// Two of three replicas for every read and write, and only owners count.
+    /// Two of three replicas for every read and write. Fallbacks count, as they do by default.
     package static let options = RequestOptions(r: .count(2), w: .count(2), timeout: .seconds(5))
 
     /// Ends a phase and begins the next; returns the number of the one that ended.

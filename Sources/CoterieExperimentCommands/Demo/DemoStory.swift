@@ -151,6 +151,8 @@ struct DemoStory: Sendable {
         narrator.claim("none of the five runs", cluster.members.allSatisfy { cluster.process(of: $0) == nil })
         narrator.command("coterie local up")
         try await start(cluster.members)
+        narrator.say("The last writes may have counted a fallback. Reads see those once its hints are delivered.")
+        try await ClusterWatch(cluster: cluster).heals(within: .seconds(60))
         let fresh = try stage.client()
         await claimNothingLost(load, fresh.bucket("load"), options: DemoLoad.options, "after the restart, at R=2")
         await fresh.close()
