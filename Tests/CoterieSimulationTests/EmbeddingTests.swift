@@ -16,6 +16,8 @@ import Testing
         plan.workload.mix.conditional = 0
         if canary == nil { plan.replication.largeObjectBytes = 1 }
         plan.canary = canary
+        // The canaries spoil the messages of plain writes.
+        if canary != nil { plan.workload.ordered = .off }
         return try SimulationRun(plan: plan).run()
     }
 
@@ -29,7 +31,9 @@ import Testing
     private func planWithRoomForOneNote() -> RunPlan {
         var options = SimulationRun.Options()
         options.isEmbedded = true
-        return RunPlan(seed: 384_813_880_439, options: options)
+        var plan = RunPlan(seed: 384_813_880_439, options: options)
+        plan.workload.ordered = .off
+        return plan
     }
 
     @Test func notesThatGoOneByOneAreGivenTheTime() throws {

@@ -9,7 +9,7 @@ import Testing
         Regression(
             1_182_407_892_382, [.corruptRecord], "a coordinator counted its own copy after losing that record"),
         Regression(
-            1_998_195_331_175, [.hintLost], with: "operations=150 kinds=rot,failingReads,partition",
+            118, [.hintLost], with: "operations=150 kinds=rot,failingReads,partition",
             "an unreadable hint was counted as gone twice"),
         Regression(
             1_917_503_392_511, [.markerReclaimed, .droppedOnAdoption],
@@ -45,7 +45,8 @@ import Testing
         Regression(13, [.ioError], "a failed disk was called full"),
         Regression(1007, [.ioError, .compaction], "a failed checkpoint held garbage back"),
         Regression(
-            1_873_247_550_178, [.diskFull, .writableAgain], "a write came before the node had measured its larger disk"),
+            1_873_247_550_178, [.diskFull, .writableAgain], with: "keys=40",
+            "a write came before the node had measured its larger disk"),
     ])
     func disksAreSmall(_ regression: Regression) throws { try regression.check { $0.hasSmallDisks = true } }
 

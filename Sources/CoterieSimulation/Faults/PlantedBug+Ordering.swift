@@ -1,7 +1,7 @@
 // The rules of ordered commands that a run can go without.
 
 import CoterieHistory
-import CoterieNodeBase
+import CoterieReplication
 
 /// A rule of `OmittedRules+Ordering.swift`, by its name there.
 public struct OrderingRule: Hashable, Sendable {

@@ -1,7 +1,7 @@
 // The parts of a plan that concern ordered commands.
 
-import CoterieNodeBase
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 import CoterieTypes
 

@@ -5,8 +5,8 @@
 
 import CoterieCausality
 import CoterieHistory
-import CoterieNodeBase
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 import CoterieWire
 
