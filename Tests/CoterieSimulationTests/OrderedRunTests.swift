@@ -25,6 +25,12 @@ import Testing
         #expect(needed.filter { probes[$0] == 0 } == [])
     }
 
+    @Test(arguments: ["keepingApart", "adopting", "rememberingAnswers"]) func aRuleThatIsLeftOutIsMissed(_ name: String)
+        throws
+    {
+        #expect(try PlantedBug.all.first { $0.name == name }?.firstSeed() != nil)
+    }
+
     @Test func withoutFaultsNoOutcomeIsUnknownAndNoLimitApplies() throws {
         for seed in 1 ... 10 as ClosedRange<UInt64> {
             let changes = try PlanChanges(parsing: "kinds=none usual=timers,limits,client,network,disk,process")

@@ -25,3 +25,33 @@ public struct OrderingRule: Hashable, Sendable {
         Self("holdingRounds", .holdingRounds), Self("orderedExpiry", .orderedExpiry),
     ]
 }
+
+extension PlantedBug {
+    /// The rules whose absence random runs find soon. Each rule also has a directed schedule.
+    static let ofOrdering = [
+        without(.promises, within: 100),
+        without(.keepingApart, within: 20),
+        without(.orderedIdentity, within: 300),
+        without(.aheadTest, within: 200),
+        without(.durableVotes, within: 1000),
+        without(.confirmingReads, within: 1000),
+        without(.adopting, within: 100),
+        without(.openingBatch, within: 100),
+        without(.waitingReads, within: 400),
+        without(.rememberingAnswers, within: 20),
+        without(.ballotEpochs, changesLayouts: true, within: 600),
+        without(.copyingAcceptor, changesLayouts: true, within: 300),
+    ]
+
+    private static func without(_ rule: OmittedRules, changesLayouts: Bool = false, within seeds: UInt64) -> PlantedBug
+    {
+        guard let omitted = OrderingRule.all.first(where: { $0.rule == rule }) else {
+            preconditionFailure("\(rule) is no rule of ordered commands")
+        }
+        return PlantedBug(omitted.name, within: seeds) { seed in
+            var options = SimulationRun.Options()
+            (options.isOrdered, options.omitted, options.changesLayouts) = (true, omitted, changesLayouts)
+            return try SimulationRun(seed: seed, options: options).run().outcome.isFailure
+        }
+    }
+}

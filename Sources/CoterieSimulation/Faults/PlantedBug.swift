@@ -115,7 +115,7 @@ public struct PlantedBug: Sendable {
                 plan.workload.returnBody = 0
                 return plan
             },
-        ] + ofRanks + ofDirectories + ofExpiry
+        ] + ofRanks + ofDirectories + ofExpiry + ofOrdering
 }
 
 extension RunPlan {
