@@ -78,12 +78,7 @@ struct BatchBuilder {
             if let (id, ledger) = remembering {
                 let record = OperationLedger.Record(
                     id: id, key: request.key, answer: reply.encoded(), round: view.rounds.current)
-                do throws(Failure) {
-                    memo = try remember(record, in: copies[ledger], after: change.run, now, &effects)
-                } catch {
-                    // This refusal is not remembered, so it must not pass for the command's answer.
-                    return .failed(error)
-                }
+                memo = try remember(record, in: copies[ledger], after: change.run, now, &effects)
                 if case .other(let other) = memo { return Self.outcome(of: other) }
             }
             keep(change, at: place)
@@ -92,7 +87,9 @@ struct BatchBuilder {
             guard request.options.returnsPrevious else { return .answered(reply, object: copies[place].object) }
             return .answered(reply, object: command.rule.previous(before, foundBy: request.operation, at: now.wall))
         } catch {
-            return .answered(reply(.failed(error), written: nil), object: before)
+            // These refusals are not remembered, so they must not pass for the command's answer. A holder that is one round behind
+            // may still run an id that is too old here.
+            return .failed(error)
         }
     }
 

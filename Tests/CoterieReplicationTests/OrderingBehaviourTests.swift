@@ -32,6 +32,18 @@ import Testing
         #expect(replies.allSatisfy { $0.receipt.isOrdered })
     }
 
+    /// A holder that is one round behind may still run an earlier try of the id.
+    @Test func anIDThatIsTooOldSaysNothingOfEarlierTries() throws {
+        let cluster = try TestCluster(settings: .fastRounds())
+        var late = create("k", "late")
+        late.options.operationID = OperationID(
+            client: 1, number: 1, round: cluster.call(1, put("gone", "v")).receipt.round)
+        try #require(cluster.call(1, delete("gone")).isStored)
+        cluster.pass(.seconds(20))
+        let reply = cluster.call(2, late)
+        #expect(reply.failure?.code == .operationTooOld && !reply.receipt.isOrdered, "\(reply)")
+    }
+
     // MARK: Costs
 
     @Test func aCommandAtTheHolderTakesOneRoundTripAndOneFsync() throws {

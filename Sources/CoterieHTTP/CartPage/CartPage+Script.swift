@@ -64,7 +64,8 @@ extension CartPage {
             let reason = text.trim();
             try { reason = JSON.parse(text).detail || reason; } catch {}
             throw Object.assign(new Error(answer.status + ": " + reason), { status: answer.status,
-              code: answer.headers.get("X-Coterie-Error") });
+              code: answer.headers.get("X-Coterie-Error"),
+              isOrdered: /ordered=true/.test(answer.headers.get("X-Coterie-Receipt")) });
           }
           return { status: answer.status, text, receipt: answer.headers.get("X-Coterie-Receipt") };
         }
@@ -99,7 +100,7 @@ extension CartPage {
               await update({ update: changes, remove: counters.slice(900), context: found.context },
                 { "X-Coterie-Operation-Id": "checkout-" + turn });
             } catch (error) {
-              const isRemembered = error.code === "operation_refused" && !/no room for another/.test(error.message);
+              const isRemembered = error.code === "operation_refused" && error.isOrdered;
               if (!isRemembered || ++refusals === 3) throw error;
             }
             answeredTurn = turn;
