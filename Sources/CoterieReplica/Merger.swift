@@ -111,16 +111,17 @@ package final class Merger: NodePart {
             guard case .object(let own) = store.pinned(key), let event = try? CausalEvent(decoding: bytes).detached,
                 own.context.descends(event.base)
             else { return }
-            if own.context.covers(event.run.last) {
-                _ = handle(event.run.dots, of: key, group, &effects)
-                continue
-            }
+            if own.context.covers(event.run.last) { continue }
             do throws(StorageFailure) {
                 try keep(performing(event, on: own, key, group), by: event, key, group)
             } catch {
                 return effects.append(.note(.writesRefused(error)))
             }
         }
+        // One record handles a limited number of dots, and an event may have been covered already.
+        guard !store.clocks.hasHandled(write.lastDot, in: group), store.pinned(key).known.context.covers(write.lastDot)
+        else { return }
+        for part in ClockAnnotation.parts(of: write.runs.flatMap(\.dots)) { _ = handle(part, of: key, group, &effects) }
     }
 
     /// Records events that the key's stored object holds or covers. False if the store refuses that.
