@@ -292,6 +292,7 @@ let package = Package(
                 "Primitives", "Causality", "Ring", "Wire", "NodeBase", "Control", "Replica", "Coordinator",
                 "NodeTestSupport",
             ], [nioCore]),
+        tests("Ordering", uses: ["Primitives", "Types", "Wire", "NodeBase", "Ordering"], [nioCore]),
         tests(
             "Repair",
             uses: [
