@@ -33,7 +33,7 @@ import Testing
         Regression(
             1_537_434_880_392, [.quarantined, .layoutFinalised], "voters that lost their disks never voted again"),
         Regression(40_011_246, handover, "a member was not told again what it had ignored under an older layout"),
-        Regression(2_000_004_782, [.refilled, .ioError], "a record that a rebuild could not read came back stale"),
+        Regression(2_000_004_823, [.refilled, .ioError], "a record that a rebuild could not read came back stale"),
         Regression(
             30_621_231_782, handover + [.corruptRecord], "a successor kept another slot's mark of a lost record"),
         Regression(
