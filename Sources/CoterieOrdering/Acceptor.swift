@@ -267,6 +267,11 @@ final class Acceptor: NodePart {
         }
     }
 
+    /// Another owner has applied this batch. To learn that needs no majority.
+    func applyHeld(ifChosen id: Stamp, _ now: Now, _ effects: inout Effects) throws(Stalled) {
+        if context.replica.service == .serving, record.unapplied?.id == id { try apply(chosen: id, now, &effects) }
+    }
+
     /// A batch that this owner was offered and has not accepted is applied too, so that the owner does not fall behind.
     private func apply(chosen id: Stamp, _ now: Now, _ effects: inout Effects) throws(Stalled) {
         if record.unapplied?.id == id {

@@ -78,6 +78,7 @@ final class OrderedGroup {
         case .read(let stamp, let keys): try acceptor.read(keys, for: stamp, from: member, &effects)
         case .found(let stamp, let objects): try acceptor.found(objects, for: stamp, from: member, now, &effects)
         case .promise(let ballot, let record, let objects, let abandoned):
+            if let chosen = record.lastApplied { try acceptor.applyHeld(ifChosen: chosen.id, now, &effects) }
             let answer = Promises.Answer(member: member, record: record, objects: objects, abandoned: abandoned)
             try holder.promised(ballot, answer, now, &effects)
         case .accepted(let stamp): try holder.accepted(stamp, by: member, now, &effects)

@@ -119,8 +119,16 @@ package final class AcceptorRecords: NodePart {
     package func verdict(onReading key: ObjectKey, in group: Group, _ wait: Fetch.Wait) -> ReadVerdict {
         guard wait != .none, !unapplied.isEmpty || !lost.isEmpty else { return .proceed }
         if wait == .forAnyBatch, lost.contains(group) { return .refuse }
+        // A repair gets nothing from a lost record, and the batch may need that repair to be applied.
+        if wait == .forBatch, store.lost.contains(key) { return .proceed }
         let isWritten = records[group]?.unapplied?.writes.contains { $0.key == key } ?? false
         return isWritten && !omits(.waitingReads) ? .wait : .proceed
+    }
+
+    /// What a repair of the own replica waits for at the other owners. They may not have applied the batch that this owner applied
+    /// last. For any other batch it must not wait, because a takeover may need the repaired key.
+    package func waitOfRepair(of key: ObjectKey, in group: Group) -> Fetch.Wait {
+        records[group]?.lastApplied?.writes.contains { $0.key == key } == true ? .forBatch : .none
     }
 
     /// The read goes on with `ReplicaEvent.batchSettled`. It waits for the present batch only, so a busy key cannot starve it.
@@ -138,5 +146,12 @@ package final class AcceptorRecords: NodePart {
         for (_, waiting) in exchange(&waiters, with: [:]).sorted(by: { $0.key < $1.key }) {
             released += waiting.filter { if case .fetch = $0 { true } else { false } }
         }
+    }
+}
+
+extension AcceptorRecord {
+    /// The last batch that its owner knows to be chosen.
+    package var lastApplied: BatchOutline? {
+        if case .applied(let outline) = accepted { outline } else { unapplied?.predecessor }
     }
 }

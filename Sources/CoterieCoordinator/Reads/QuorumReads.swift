@@ -69,8 +69,11 @@ final class QuorumReads: NodePart {
             owners: coordination.plan.owners, fallbacks: options.sloppy ? coordination.plan.fallbacks : [],
             quorum: ReadQuorum(asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum),
             projection: purpose == .answer ? coordination.request.options.projection : nil)
-        // A repair must be able to read an owner whose acceptor record is lost: that owner may need the repaired key to return.
-        if options.asked.most * 2 > options.asked.n { machine.wait = purpose.needsQuorum ? .forAnyBatch : .forBatch }
+        if !purpose.needsQuorum {
+            machine.wait = replica.acceptors.waitOfRepair(of: coordination.key, in: coordination.plan.group)
+        } else if options.asked.most * 2 > options.asked.n {
+            machine.wait = .forAnyBatch
+        }
         coordination.asked = now.monotonic
         coordination.phase = .reading(machine, purpose)
         if coordination.plan.owners.contains(me) {
