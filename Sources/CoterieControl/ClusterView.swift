@@ -92,11 +92,11 @@ import CoterieTypes
     /// Whether the member is connected and nobody suspects it.
     package func isWell(_ member: MemberNumber) -> Bool { peers[member]?.isWell ?? false }
 
-    /// Whether the member is well, and has not owed this node an answer for `hintAfter`. Behind a link that passes nothing a member
+    /// Whether the member is well, and has not owed this node an answer for `patience` (`hintAfter` unless given). Behind a link that passes nothing a member
     /// stays alive, because other members reach it.
-    package func isResponsive(_ member: MemberNumber, _ now: Now) -> Bool {
+    package func isResponsive(_ member: MemberNumber, _ now: Now, within patience: TimeSpan? = nil) -> Bool {
         guard let peer = peers[member], peer.isWell else { return false }
-        return peer.silentSince.map { now.monotonic - $0 < node.settings.hintAfter } ?? true
+        return peer.silentSince.map { now.monotonic - $0 < (patience ?? node.settings.hintAfter) } ?? true
     }
 
     /// Whether the member is disconnected, and not given up yet.

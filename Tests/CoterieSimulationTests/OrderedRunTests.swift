@@ -25,6 +25,18 @@ import Testing
         #expect(needed.filter { probes[$0] == 0 } == [])
     }
 
+    /// In these runs a takeover needs a corrupt record, whose repair must not wait for the batch that the takeover would settle.
+    @Test(arguments: [404_195, 405_158, 405_249] as [UInt64]) func aRepairAndATakeoverDoNotWaitForEachOther(
+        _ seed: UInt64
+    ) throws {
+        expectOK(try SimulationRun(plan: plan(seed) { $0.hasTwoBadDisks = true }).run())
+    }
+
+    /// In these runs a takeover lasts longer than `hintAfter`.
+    @Test(arguments: [500_159, 500_540] as [UInt64]) func ownersDoNotDeposeEachOtherForEver(_ seed: UInt64) throws {
+        expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
+    }
+
     @Test(arguments: ["keepingApart", "adopting", "rememberingAnswers"]) func aRuleThatIsLeftOutIsMissed(_ name: String)
         throws
     {

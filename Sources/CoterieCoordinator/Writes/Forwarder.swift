@@ -75,8 +75,11 @@ final class Forwarder: NodePart {
         let owners =
             coordination.plan.options.isOrdered
             ? ordered.holders(for: coordination) : coordination.plan.owners.filter(view.isReachable)
+        let patience = patience(of: coordination)
         let candidates = owners.filter { !unreached.contains($0) }
-        let best = candidates.first { $0 == me || view.isResponsive($0, now) } ?? candidates.first { view.isWell($0) }
+        let best =
+            candidates.first { $0 == me || view.isResponsive($0, now, within: patience) }
+            ?? candidates.first { view.isWell($0) }
         if best == me {
             coordination.preparation.passedOver = unreached
             return ordered.submit(coordination)
@@ -97,12 +100,21 @@ final class Forwarder: NodePart {
         requests.noteOwedAnswer(of: owner)
         requests.forwards[id] = coordination.id
         if mayMoveOn(coordination) {
-            requests.wake(coordination, at: requests.coarse(now.monotonic + settings.hintAfter))
+            requests.wake(coordination, at: requests.coarse(now.monotonic + patience))
         }
         send(
             coordination, Forwarding(id: id, owner: owner, nonce: nonce, epoch: layout.epoch, unreached: unreached),
             now, &effects)
     }
+
+    /// How long an owner may be silent before the next one is asked. To ask another one for an ordered command starts a takeover. If
+    /// that happened sooner than a takeover ends, the owners would depose each other for ever.
+    private func patience(of coordination: Coordination) -> TimeSpan {
+        guard coordination.plan.options.isOrdered else { return settings.hintAfter }
+        return max(settings.hintAfter, min(coordination.plan.options.timeout, Self.timeForATakeover))
+    }
+
+    private static let timeForATakeover = TimeSpan.milliseconds(500)
 
     private func send(_ coordination: Coordination, _ forwarding: Forwarding, _ now: Now, _ effects: inout Effects) {
         var request = coordination.request
@@ -191,7 +203,10 @@ final class Forwarder: NodePart {
             return ownerIsGone(coordination, forwarding, now, &effects)
         }
         guard coordination.deadline <= now.monotonic else {
-            if mayMoveOn(coordination), !view.isResponsive(forwarding.owner, now) {
+            // Only once: each further owner would take the group from the one before.
+            if mayMoveOn(coordination), forwarding.unreached.isEmpty,
+                !view.isResponsive(forwarding.owner, now, within: patience(of: coordination))
+            {
                 ownerIsGone(coordination, forwarding, now, &effects)
             }
             return
