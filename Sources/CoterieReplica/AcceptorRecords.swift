@@ -7,6 +7,7 @@
 //
 // A group in which no command was ever ordered has no record, and pays nothing.
 
+import CoterieCausality
 import CoterieControl
 import CoterieNodeBase
 import CoteriePrimitives
@@ -116,19 +117,23 @@ package final class AcceptorRecords: NodePart {
     // MARK: Reads
 
     /// O(1) unless the group has an unapplied batch.
-    package func verdict(onReading key: ObjectKey, in group: Group, _ wait: Fetch.Wait) -> ReadVerdict {
+    /// - Parameter floor: with `forBatch`, the write that is waited for.
+    package func verdict(onReading key: ObjectKey, in group: Group, _ wait: Fetch.Wait, floor: VersionVector? = nil)
+        -> ReadVerdict
+    {
         guard wait != .none, !unapplied.isEmpty || !lost.isEmpty else { return .proceed }
         if wait == .forAnyBatch, lost.contains(group) { return .refuse }
         // A repair gets nothing from a lost record, and the batch may need that repair to be applied.
         if wait == .forBatch, store.lost.contains(key) { return .proceed }
-        let isWritten = records[group]?.unapplied?.writes.contains { $0.key == key } ?? false
-        return isWritten && !omits(.waitingReads) ? .wait : .proceed
+        guard let write = records[group]?.unapplied?.writes.first(where: { $0.key == key }), !omits(.waitingReads)
+        else { return .proceed }
+        return wait == .forAnyBatch || floor?.covers(write.lastDot) == true ? .wait : .proceed
     }
 
     /// What a repair of the own replica waits for at the other owners. They may not have applied the batch that this owner applied
     /// last. For any other batch it must not wait, because a takeover may need the repaired key.
-    package func waitOfRepair(of key: ObjectKey, in group: Group) -> Fetch.Wait {
-        records[group]?.lastApplied?.writes.contains { $0.key == key } == true ? .forBatch : .none
+    package func writeAwaitedByRepair(of key: ObjectKey, in group: Group) -> Dot? {
+        records[group]?.lastApplied?.writes.first { $0.key == key }?.dot
     }
 
     /// The read goes on with `ReplicaEvent.batchSettled`. It waits for the present batch only, so a busy key cannot starve it.

@@ -53,7 +53,7 @@ package final class Reader: NodePart {
         if let code = objection(to: group, key, epoch: fetch.epoch) {
             return answer(fetch, .refused(code), member, &effects)
         }
-        switch acceptors.verdict(onReading: key, in: group, fetch.wait) {
+        switch acceptors.verdict(onReading: key, in: group, fetch.wait, floor: fetch.floor) {
         case .proceed: break
         case .wait: return acceptors.add(.fetch(fetch, from: member), in: group)
         case .refuse: return answer(fetch, .refused(.notInSync), member, &effects)

@@ -298,9 +298,9 @@ public struct Fetch: Hashable, Sendable {
     /// What a read waits for, so that it misses no ordered command that was answered (design, section 10, rule 12).
     package enum Wait: UInt8, Hashable, Sendable {
         case none = 0
-        /// An unapplied batch that writes the key.
+        /// An unapplied batch whose write of the key the floor covers.
         case forBatch = 1
-        /// The same, and a replica that may have forgotten such a batch refuses.
+        /// Any unapplied batch that writes the key. A replica that may have forgotten such a batch refuses.
         case forAnyBatch = 2
     }
 

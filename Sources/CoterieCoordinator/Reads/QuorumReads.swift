@@ -70,7 +70,9 @@ final class QuorumReads: NodePart {
             quorum: ReadQuorum(asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum),
             projection: purpose == .answer ? coordination.request.options.projection : nil)
         if !purpose.needsQuorum {
-            machine.wait = replica.acceptors.waitOfRepair(of: coordination.key, in: coordination.plan.group)
+            machine.awaitedWrite = replica.acceptors.writeAwaitedByRepair(
+                of: coordination.key, in: coordination.plan.group)
+            if machine.awaitedWrite != nil { machine.wait = .forBatch }
         } else if options.asked.most * 2 > options.asked.n {
             machine.wait = .forAnyBatch
         }
@@ -165,6 +167,7 @@ final class QuorumReads: NodePart {
             abridgement: machine.projection.map { .projection($0) }
                 ?? (replica.store.isLarge(machine.merged) ? .delta(beyond: machine.merged.context) : nil))
         fetch.wait = machine.wait
+        if let dot = machine.awaitedWrite { fetch.floor = VersionVector([dot]) }
         if !coordination.isWrite { fetch.allowance = requests.allowance(of: coordination) }
         peers.outbox.add(fetch, for: owner)
     }

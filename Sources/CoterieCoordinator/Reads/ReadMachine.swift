@@ -92,6 +92,8 @@ final class ReadMachine {
     /// How many owners are away and have no fallback asked in their place yet.
     var missing = 0
     var wait = Fetch.Wait.none
+    /// With `forBatch`: the write that the other owners must have applied.
+    var awaitedWrite: Dot?
     /// The read was late while the hedging budget was used up.
     var isHedgePutOff = false
     /// Owners that were asked later than the others.

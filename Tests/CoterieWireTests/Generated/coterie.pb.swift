@@ -1329,7 +1329,7 @@ nonisolated struct ProtoFetch: Sendable {
   /// Clears the value of `seen`. Subsequent reads from it will return its default value.
   mutating func clearSeen() {self._seen = nil}
 
-  /// 1: for an unapplied ordered batch of the key; 2: and a lost acceptor record refuses
+  /// 1: for an unapplied ordered write that the floor covers; 2: for any, and a lost record refuses
   var wait: UInt32 = 0
 
   /// a larger object is neither loaded nor sent
