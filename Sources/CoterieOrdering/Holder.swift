@@ -25,6 +25,8 @@ final class Holder: NodePart {
         var predecessor: BatchOutline?
         /// No later batch may be recorded anywhere.
         var isClean = false
+        /// A batch of commands has been chosen.
+        var hasServed = false
 
         mutating func nextStamp() -> Stamp {
             proposals += 1
@@ -251,7 +253,8 @@ final class Holder: NodePart {
     private func choose(_ flight: Flight) {
         let batch = flight.batch
         (self.flight, refusals) = (nil, [:])
-        pacing.hasSucceeded()
+        if !flight.isOpening { holding?.hasServed = true }
+        if flight.isOpening, hasCommands { pacing.stopResending() } else { pacing.hasSucceeded() }
         counters.orderedBatches += 1
         counters.orderedCommands += flight.commands.count
         flight.answer(ifChosen: batch.id, by: flight.accepted, context)
@@ -296,7 +299,7 @@ final class Holder: NodePart {
         guard highest.map({ $0 < ballot }) ?? true else { return }
         highest = ballot
         guard ballot.member != me || ballot.nonce != view.node.nonce else { return }
-        pacing.yield(hasFailed: promises != nil || flight?.isOpening == true, now)
+        pacing.yield(hasFailed: holding?.hasServed != true && isBusy && self.ballot != nil, now)
         if !omits(.promises) { resign() }
     }
 
@@ -305,7 +308,8 @@ final class Holder: NodePart {
     /// A batch that is chosen under a later ballot decides the abandoned one, if the two have the same place. If this owner has missed
     /// that place, its own takeover decides: a majority has applied every earlier batch, and has sent the objects of its keys.
     func learn(_ id: Stamp, after predecessor: Stamp?, chosenUnder ballot: OrderingBallot, _ now: Now) {
-        if ballot.member != me { pacing.otherHasSucceeded(now) }
+        // An opening batch is not yet the other owner's turn: its commands follow.
+        if ballot.member != me, id.ballot == ballot, id.number > 1 { pacing.otherHasSucceeded(now) }
         isChosen(id)
         if let predecessor { isChosen(predecessor) }
         guard let flight = abandoned, flight.stamp.ballot < ballot else { return }

@@ -30,7 +30,7 @@ struct Pacing {
         if hasFailed { failures += 1 }
     }
 
-    /// The other owner has had a batch chosen, so it has had its turn.
+    /// The other owner has had a batch of commands chosen, so it has had its turn.
     mutating func otherHasSucceeded(_ now: Now) {
         failures = 0
         notBefore = min(notBefore, now.monotonic + TimeSpan(nanoseconds: Int64(generator.below(2_000_000))))
