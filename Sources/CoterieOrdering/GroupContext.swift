@@ -158,7 +158,10 @@ final class GroupContext: NodePart {
     func apply(_ batch: OrderedBatch, round: UInt64, _ now: Now, _ effects: inout Effects) throws(Stalled) -> Bool {
         let missing = batch.writes.filter { !hasHandled($0.lastDot) }
         try pin(missing.map(\.key), &effects)
-        for write in missing { replica.merger.apply(write, round: round, in: group, now, &effects) }
+        for write in missing {
+            if let own = object(write.key), replica.disk.isRoomComing(forChosen: write, over: own) { return false }
+            replica.merger.apply(write, round: round, in: group, now, &effects)
+        }
         return missing.allSatisfy { hasHandled($0.lastDot) }
     }
 

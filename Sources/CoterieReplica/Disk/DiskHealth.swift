@@ -133,10 +133,21 @@ package final class DiskHealth: NodePart {
     /// The same for one key's part of an ordered batch.
     package func roomLacking(for write: OrderedBatch.Write, over own: CausalObject) -> RoomDemand? {
         guard !hasAmpleRoom else { return nil }
+        let demand = demand(of: write, over: own)
+        return fits(demand) ? nil : demand
+    }
+
+    /// Whether a chosen write, which may take the room that is kept for deletes, must wait for compaction.
+    package func isRoomComing(forChosen write: OrderedBatch.Write, over own: CausalObject) -> Bool {
+        guard !hasAmpleRoom else { return false }
+        let bytes = demand(of: write, over: own).bytes
+        return !store.engine.hasRoom(for: bytes, .freeing) && store.engine.willHaveRoom(for: bytes, .freeing)
+    }
+
+    private func demand(of write: OrderedBatch.Write, over own: CausalObject) -> RoomDemand {
         var object = write.object.flatMap { try? CausalObject(decoding: $0) } ?? own
         for event in write.events.compactMap({ try? CausalEvent(decoding: $0) }) { _ = object.apply(event) }
-        let demand = demand(of: object, over: own, write.key)
-        return fits(demand) ? nil : demand
+        return demand(of: object, over: own, write.key)
     }
 
     /// Queues a write of the coordinator until `ReplicaEvent.roomChanged`. False if the room will never come.
