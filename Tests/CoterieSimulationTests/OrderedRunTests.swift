@@ -33,8 +33,18 @@ import Testing
     }
 
     /// In these runs a takeover lasts longer than `hintAfter`.
-    @Test(arguments: [500_159, 500_540] as [UInt64]) func ownersDoNotDeposeEachOtherForEver(_ seed: UInt64) throws {
+    @Test(arguments: [500_159, 500_540, 510_409, 510_641] as [UInt64]) func ownersDoNotDeposeEachOtherForEver(
+        _ seed: UInt64
+    ) throws {
         expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
+    }
+
+    @Test(arguments: [510_107, 510_344] as [UInt64]) func aChosenBatchWaitsForCompaction(_ seed: UInt64) throws {
+        expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
+    }
+
+    @Test func aLedgerThatTwoOwnersHaveLostIsWrittenOff() throws {
+        expectOK(try SimulationRun(plan: plan(603_651) { $0.hasTwoBadDisks = true }).run())
     }
 
     @Test(arguments: ["keepingApart", "adopting", "rememberingAnswers"]) func aRuleThatIsLeftOutIsMissed(_ name: String)

@@ -33,6 +33,10 @@ extension World {
         return losers.count(where: plan.faults.badDisks.contains) > 1 || (losers.count > 1 && wasAtABadDisk(key))
     }
 
+    private func isLedgerLostTwice(_ key: ObjectKey) -> Bool {
+        key.isReserved && members.count { $0.machine?.lostRecords.contains(key) == true } > 1
+    }
+
     /// Where the cluster has had its time and is not at rest, an operator writes off the records that cannot come back, and no others.
     func operatorWritesOff() {
         guard !plan.faults.badDisks.isEmpty, now > max(stageBegan, lastWriteOff) + Self.operatorsPatience.nanoseconds
@@ -40,7 +44,8 @@ extension World {
         lastWriteOff = now
         for node in members where node.state == .up {
             for lost in node.machine?.lostRecords ?? [] where node.state == .up {
-                guard let key = keys.firstIndex(of: lost), isLostTwice(key) || isLostForGood(key) else { continue }
+                guard keys.firstIndex(of: lost).map({ isLostTwice($0) || isLostForGood($0) }) ?? isLedgerLostTwice(lost)
+                else { continue }
                 note("writeOff", node.index, "\(lost)")
                 callDoor(of: node, as: .writeOff(node: node.index)) { .writeOff($0, lost) }
             }
