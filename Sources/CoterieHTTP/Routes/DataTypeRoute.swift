@@ -190,7 +190,9 @@ extension Routes {
         options.operationID = try call.headers.operationID()
         var context = context
         // An update with an id may be a retry, whose first attempt has removed the element.
-        if context == nil, options.operationID == nil, let removal = BlindRemoval(operation, type: bucketType.kind.rawValue) {
+        if context == nil, options.operationID == nil,
+            let removal = BlindRemoval(operation, type: bucketType.kind.rawValue)
+        {
             context = try await self.context(for: removal, of: objectKey, options)
         }
         let reply = await gateway.perform(
