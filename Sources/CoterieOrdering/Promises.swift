@@ -89,11 +89,9 @@ struct Promises {
             return .drop(batch)
         }
         let stale = batch.base.filter { $0.differs(from: object($0.key)) }
-        if batch.isExempt || stale.isEmpty
-            || batch.writes.contains(where: { object($0.key).context.covers($0.lastDot) })
-        {
-            return .adopt(batch)
-        }
+        // Any of its dots proves a batch chosen. Events are stored one by one, so a crash may have left only the first.
+        let shows = batch.writes.contains { object($0.key).context.covers($0.runs[0].first) }
+        if batch.isExempt || stale.isEmpty || shows { return .adopt(batch) }
         if answers.contains(where: { $0.abandoned.contains(batch.id) }) { return .drop(batch) }
         // A majority has applied every earlier ordered write, so one of any majority would have objected.
         if stale.contains(where: { $0.missesOrderedWrite(in: object($0.key)) }) {

@@ -47,6 +47,8 @@ package final class ToyEngine: StorageEngine {
     package var isMakingRoom = false
     /// What the next barriers fail with.
     package var barrierFailure: StorageFailure?
+    /// Called after each batch, where a crash could end the log.
+    package var afterApply: ((Batch) -> Void)?
 
     package init() {}
 
@@ -106,6 +108,7 @@ package final class ToyEngine: StorageEngine {
         for change in batch.metadata {
             records[change.name] = change.value.readableBytes == 0 ? nil : change.value
         }
+        afterApply?(batch)
     }
 
     package func hasRoom(for bytes: Int, _ need: RoomNeed) -> Bool { need != .growing || bytes <= room ?? .max }

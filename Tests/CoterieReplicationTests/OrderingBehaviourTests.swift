@@ -204,6 +204,34 @@ import Testing
         #expect(tokens.compactMap { cluster.reply($0)?.redisText.flatMap { Int($0) } }.sorted() == Array(1 ... 16))
     }
 
+    /// Each event of a large object is a record of its own. The first must not pass for a write that the batch has missed.
+    @Test func aBatchIsCompletedIfACrashHasLeftOnlyItsFirstEvent() throws {
+        let cluster = try TestCluster(types: Self.redis)
+        let owners = cluster.owners("k")
+        let members = (0 ..< 902).map { ByteBuffer(string: "member \($0)") }
+        func add(_ range: Range<Int>) -> ClientRequest { redisCommand(.addMembers(ElementList(Array(members[range])))) }
+        try #require(cluster.call(owners[0], add(0 ..< 900)).isStored)
+        cluster.pass(.seconds(1))
+        cluster.kill(owners[2])
+
+        let engine = cluster[owners[0]].engine
+        var torn: ToyEngine?
+        engine.afterApply = { batch in if torn == nil, !batch.changes.isEmpty { torn = engine.backup() } }
+        cluster.swallow { _, from, _ in from == owners[0] && torn != nil }
+        let tokens = cluster.ask(owners[0], [add(900 ..< 901), add(901 ..< 902)])
+        cluster.settle()
+        engine.afterApply = nil
+        try #require(tokens.allSatisfy { cluster.reply($0)?.isStored == true })
+        let left = try #require(torn)
+        try #require(left.log.count < engine.log.count)
+
+        cluster.onSend = nil
+        cluster.restart(owners[0], from: left)
+        cluster.pass(.seconds(5))
+        let all = RedisValue(.set(ElementList(members).elements), until: nil)
+        #expect(cluster.call(owners[1], get("k")).value(RedisUnion.self) == all)
+    }
+
     /// A large object's writes travel as events, which apply only over their base.
     @Test func anOwnerThatMissedEventsOfALargeObjectCatchesUp() throws {
         let cluster = try TestCluster(types: Self.redis)
