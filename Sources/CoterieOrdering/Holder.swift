@@ -372,9 +372,7 @@ final class Holder: NodePart {
     private func send(isRepeat: Bool, _ now: Now) {
         refusals = [:]
         for owner in context.owners { resend(to: owner) }
-        pacing.sent(
-            bytes: flight?.batch.payloadBytes ?? 0, asksForObjects: promises?.keys.isEmpty == false, isRepeat: isRepeat,
-            now)
+        pacing.sent(isRepeat: isRepeat, now)
     }
 
     func resend(to member: MemberNumber) {

@@ -57,8 +57,11 @@ package final class OrderingMachine: NodePart {
                 work(in: group, now, &effects)
             }
         case .connected(let member):
+            outbox.repeats.forget(sentTo: member)
             forEachBusyGroup(now, &effects) { $0.holder.resend(to: member) }
-        case .review: forEachBusyGroup(now, &effects) { $0.review(now) }
+        case .review:
+            outbox.repeats.prune(at: now.monotonic)
+            forEachBusyGroup(now, &effects) { $0.review(now) }
         case .reset:
             outbox.removeAll()
             for (_, group) in groups.sorted(by: { $0.key < $1.key }) {
@@ -75,8 +78,8 @@ package final class OrderingMachine: NodePart {
                 group.context.inbox.append(.run)
                 work(in: group, now, &effects)
             }
-            outbox.send(under: layout.epoch, &effects)
-        case .sendSteps: outbox.send(under: layout.epoch, &effects)
+            outbox.send(under: layout.epoch, at: now.monotonic, &effects)
+        case .sendSteps: outbox.send(under: layout.epoch, at: now.monotonic, &effects)
         case .loaded(let group, let key, let result):
             replica.store.pin(key, loaded: result, &effects)
             work(in: self[group], now, &effects)

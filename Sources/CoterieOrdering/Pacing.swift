@@ -15,7 +15,6 @@ struct Pacing {
     private var resends = 0
 
     private static let longestWait = TimeSpan.seconds(2)
-    private static let waitForObjects = TimeSpan.milliseconds(400)
 
     init(_ node: NodeContext, _ group: Group) {
         settings = (node.settings.hintInterval, node.settings.hintAfter)
@@ -41,11 +40,8 @@ struct Pacing {
     mutating func stopResending() { resendAt = nil }
 
     /// A step has left. Connections lose nothing while they stand, so it is repeated only slowly.
-    /// - Parameter asksForObjects: each repeat brings them again, which could fill a slow link for good.
-    mutating func sent(bytes: Int, asksForObjects: Bool, isRepeat: Bool, _ now: Now) {
+    mutating func sent(isRepeat: Bool, _ now: Now) {
         resends = isRepeat ? resends + 1 : 0
-        let first = max(settings.silence.nanoseconds / 4, asksForObjects ? Self.waitForObjects.nanoseconds : 0)
-        let wait = first << min(resends, 3) + Int64(bytes) * 100
-        resendAt = now.monotonic + TimeSpan(nanoseconds: wait)
+        resendAt = now.monotonic + TimeSpan(nanoseconds: (settings.silence.nanoseconds / 4) << min(resends, 3))
     }
 }

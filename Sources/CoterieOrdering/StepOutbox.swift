@@ -13,6 +13,7 @@ final class StepOutbox {
     }
 
     private var open: [Open] = []
+    var repeats = RepeatFilter()
 
     /// A message is closed when its steps have about so many bytes.
     private static let mostBytes = 1 << 20
@@ -28,9 +29,12 @@ final class StepOutbox {
         open[place].items.append(item)
     }
 
-    func send(under epoch: Epoch, _ effects: inout Effects) {
-        for each in open {
-            effects.append(.send(.ordering(Ordering(epoch: epoch, items: each.items)), to: each.member))
+    func send(under epoch: Epoch, at now: Instant, _ effects: inout Effects) {
+        for place in open.indices {
+            let member = open[place].member
+            var items = exchange(&open[place].items, with: [])
+            items.removeAll { !repeats.admits($0, for: member, at: now) }
+            if !items.isEmpty { effects.append(.send(.ordering(Ordering(epoch: epoch, items: items)), to: member)) }
         }
         removeAll()
     }

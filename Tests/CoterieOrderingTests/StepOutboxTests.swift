@@ -20,7 +20,7 @@ import Testing
         }
         var effects = Effects()
         var sent: [[Int]] = []
-        outbox.send(under: Epoch(1), &effects)
+        outbox.send(under: Epoch(1), at: Instant(nanoseconds: 0), &effects)
         while case .send(.ordering(let message), let member)? = effects.next() {
             sent.append([Int(member.rawValue)] + message.items.map { Int($0.group.partition.rawValue) })
         }

@@ -39,6 +39,11 @@ import Testing
         expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
     }
 
+    /// In this run each promise carries a held batch of 213 KB, over links of 1 MB/s.
+    @Test func repeatedPromisesDoNotFillASlowLink() throws {
+        expectOK(try SimulationRun(plan: plan(510_359) { $0.hasSmallDisks = true }).run())
+    }
+
     @Test(arguments: [510_107, 510_344] as [UInt64]) func aChosenBatchWaitsForCompaction(_ seed: UInt64) throws {
         expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
     }
