@@ -99,7 +99,7 @@ package final class Merger: NodePart {
         let key = write.key
         if case .corrupt = store.pinned(key) { return }
         guard !view.isTooOld(round) else { return }
-        if let bytes = write.object, let object = try? CausalObject(decoding: bytes) {
+        if let bytes = write.object, let object = write.decodedObject {
             let incoming = Store(
                 exchange: 0, epoch: layout.epoch, round: round, group: group, key: key, object: bytes, event: nil,
                 durable: false)
@@ -107,10 +107,8 @@ package final class Merger: NodePart {
                 object, into: store.pinned(key).known, incoming, also: write.runs.flatMap(\.dots), isOwed: true, me,
                 now, &effects)
         }
-        for bytes in write.events {
-            guard case .object(let own) = store.pinned(key), let event = try? CausalEvent(decoding: bytes).detached,
-                own.context.descends(event.base)
-            else { return }
+        for event in write.decodedEvents {
+            guard case .object(let own) = store.pinned(key), own.context.descends(event.base) else { return }
             if own.context.covers(event.run.last) { continue }
             do throws(StorageFailure) {
                 try keep(performing(event, on: own, key, group), by: event, key, group)
@@ -426,5 +424,20 @@ package final class Merger: NodePart {
     /// What has not come within a whole tick is not on its way.
     func giveUpEarlyEvents(_ effects: inout Effects) {
         for early in store.earlyEvents.takeOld() { askForWhole(early, &effects) }
+    }
+}
+
+extension OrderedBatch.Write {
+    /// Nil if the write travels as events, or its bytes are no object.
+    var decodedObject: CausalObject? { object.flatMap { try? CausalObject(decoding: $0) } }
+
+    /// The events before the first that cannot be read.
+    var decodedEvents: [CausalEvent] {
+        var decoded: [CausalEvent] = []
+        for bytes in events {
+            guard let event = try? CausalEvent(decoding: bytes) else { break }
+            decoded.append(event.detached)
+        }
+        return decoded
     }
 }

@@ -70,9 +70,9 @@ final class QuorumReads: NodePart {
             quorum: ReadQuorum(asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum),
             projection: purpose == .answer ? coordination.request.options.projection : nil)
         if !purpose.needsQuorum {
-            machine.awaitedWrite = replica.acceptors.writeAwaitedByRepair(
-                of: coordination.key, in: coordination.plan.group)
-            if machine.awaitedWrite != nil { machine.wait = .forBatch }
+            if let dot = replica.acceptors.writeAwaitedByRepair(of: coordination.key, in: coordination.plan.group) {
+                machine.wait = .forWrite(dot)
+            }
         } else if options.asked.most * 2 > options.asked.n {
             machine.wait = .forAnyBatch
         }
@@ -130,7 +130,7 @@ final class QuorumReads: NodePart {
         _ machine: ReadMachine, _ coordination: Coordination, hasWaited: Bool = false, _ effects: inout Effects
     ) {
         if let code = replica.reader.objection { return ownAnswered(.failed(code), machine, coordination) }
-        let wait = machine.wait == .forAnyBatch && !hasWaited ? machine.wait : .none
+        let wait: Fetch.Wait = machine.wait == .forAnyBatch && !hasWaited ? .forAnyBatch : .none
         switch replica.acceptors.verdict(onReading: coordination.key, in: coordination.plan.group, wait) {
         case .proceed: break
         case .wait: return replica.acceptors.awaitBatch(in: coordination.plan.group, forRead: coordination.id)
@@ -166,8 +166,7 @@ final class QuorumReads: NodePart {
             timeLeft: coordination.deadline - now.monotonic,
             abridgement: machine.projection.map { .projection($0) }
                 ?? (replica.store.isLarge(machine.merged) ? .delta(beyond: machine.merged.context) : nil))
-        fetch.wait = machine.wait
-        if let dot = machine.awaitedWrite { fetch.floor = VersionVector([dot]) }
+        machine.wait.ask(in: &fetch)
         if !coordination.isWrite { fetch.allowance = requests.allowance(of: coordination) }
         peers.outbox.add(fetch, for: owner)
     }

@@ -56,6 +56,22 @@ final class ReadMachine {
         case failed
     }
 
+    /// The ordered writes that an owner must have applied before it answers.
+    enum Wait: Equatable {
+        case none
+        /// A repair waits for this write alone.
+        case forWrite(Dot)
+        case forAnyBatch
+
+        func ask(in fetch: inout Fetch) {
+            switch self {
+            case .none: break
+            case .forWrite(let dot): (fetch.wait, fetch.floor) = (.forBatch, VersionVector([dot]))
+            case .forAnyBatch: fetch.wait = .forAnyBatch
+            }
+        }
+    }
+
     let owners: [MemberNumber]
     private(set) var standings: [Standing]
     private(set) var quorum: ReadQuorum
@@ -91,9 +107,7 @@ final class ReadMachine {
     private(set) var leftOut = 0
     /// How many owners are away and have no fallback asked in their place yet.
     var missing = 0
-    var wait = Fetch.Wait.none
-    /// With `forBatch`: the write that the other owners must have applied.
-    var awaitedWrite: Dot?
+    var wait = Wait.none
     /// The read was late while the hedging budget was used up.
     var isHedgePutOff = false
     /// Owners that were asked later than the others.

@@ -214,9 +214,15 @@ final class Forwarder: NodePart {
         requests.forwards[forwarding.id] = nil
         requests.noteTimeout(of: forwarding.owner)
         let text = "request timed out: owner \(view.name(of: forwarding.owner)) has not answered"
-        requests.reject(
-            coordination, Failure(.timeout, text, outcome: coordination.isWrite ? .unknown : .notApplied), now, &effects
-        )
+        giveUp(coordination, .timeout, text, now, &effects)
+    }
+
+    /// Ends a request whose owner has not answered. That owner may have applied a write.
+    private func giveUp(
+        _ coordination: Coordination, _ code: ErrorCode, _ text: String, _ now: Now, _ effects: inout Effects
+    ) {
+        let failure = Failure(code, text, outcome: coordination.isWrite ? .unknown : .notApplied)
+        requests.reject(coordination, failure, now, &effects)
     }
 
     private func ownerIsGone(
@@ -225,9 +231,7 @@ final class Forwarder: NodePart {
         requests.forwards[forwarding.id] = nil
         guard coordination.mayRepeat, coordination.deadline > now.monotonic else {
             let text = "owner \(view.name(of: forwarding.owner)) went away with the write"
-            return requests.reject(
-                coordination, Failure(.ownerLost, text, outcome: coordination.isWrite ? .unknown : .notApplied), now,
-                &effects)
+            return giveUp(coordination, .ownerLost, text, now, &effects)
         }
         // The operation's id makes it count once, wherever it is performed.
         counters.updatesElsewhere += 1

@@ -145,8 +145,8 @@ package final class DiskHealth: NodePart {
     }
 
     private func demand(of write: OrderedBatch.Write, over own: CausalObject) -> RoomDemand {
-        var object = write.object.flatMap { try? CausalObject(decoding: $0) } ?? own
-        for event in write.events.compactMap({ try? CausalEvent(decoding: $0) }) { _ = object.apply(event) }
+        var object = write.decodedObject ?? own
+        for event in write.decodedEvents { _ = object.apply(event) }
         return demand(of: object, over: own, write.key)
     }
 
