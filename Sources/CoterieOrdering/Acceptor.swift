@@ -40,6 +40,7 @@ final class Acceptor: NodePart {
     }
 
     private let context: GroupContext
+    private let entry: AcceptorRecords.Entry
     private var offer: Offer?
     private var votes: Deque<Vote> = []
     private var lastVote: UInt64 = 0
@@ -53,10 +54,13 @@ final class Acceptor: NodePart {
     /// A fence may hold votes for good. Holders ask again.
     private static let mostVotes = 16
 
-    init(_ context: GroupContext) { self.context = context }
+    init(_ context: GroupContext) {
+        self.context = context
+        entry = context.replica.acceptors.entry(of: context.group)
+    }
 
     var view: ClusterView { context.view }
-    private var record: AcceptorRecord { context.replica.acceptors[context.group] ?? AcceptorRecord() }
+    private var record: AcceptorRecord { @inline(__always) _read { yield entry.record } }
 
     /// Since when a batch that writes something is unapplied here.
     var unappliedSince: Instant? { held?.since }
@@ -68,8 +72,7 @@ final class Acceptor: NodePart {
 
     /// From when on this acceptor needs a takeover: to be restored, or to learn what became of its unapplied batch.
     func takeoverDue(_ now: Now) -> Instant? {
-        let record = record
-        guard let stamp = record.stamp, record.unapplied?.writes.isEmpty == false else {
+        guard entry.hasUnappliedWrites, let stamp = record.stamp else {
             held = nil
             return record.isLost ? now.monotonic : nil
         }
@@ -109,8 +112,8 @@ final class Acceptor: NodePart {
     }
 
     private func promise(_ ballot: OrderingBallot, to member: MemberNumber) -> Bool {
-        var record = record
-        if let promised = record.promised, ballot <= promised { return true }
+        if let promised = entry.record.promised, ballot <= promised { return true }
+        var record = entry.record
         record.promised = ballot
         return write(record, for: ballot, member)
     }
@@ -139,7 +142,7 @@ final class Acceptor: NodePart {
         guard admits(stamp.ballot, from: member) else { return }
         // A lost owner proposes only when all other owners have answered it (rule 16).
         if record.isLost, member != me, context.isOwner { return refuse(stamp.ballot, .notInSync, member) }
-        if let last = [record.stamp, offer?.stamp].compactMap(\.self).max(), stamp < last { return }
+        if stamp < record.stamp ?? stamp || stamp < offer?.stamp ?? stamp { return }
         if let predecessor = batch.predecessor { try apply(chosen: predecessor.id, now, &effects) }
         guard try context.merge(objects, from: member, now, &effects) else {
             return refuse(stamp.ballot, context.storageTrouble, member)
@@ -180,8 +183,8 @@ final class Acceptor: NodePart {
     /// The answer of an owner that holds less or more than the batch rests on.
     private func objection(to offer: Offer, _ effects: inout Effects) throws(Stalled) -> OrderingStep? {
         let batch = offer.batch
-        try context.pin(batch.base.map(\.key), &effects)
-        var lacking = (batch.predecessor?.writes ?? []).filter { !context.hasHandled($0.dot) }.map(\.key)
+        try context.pin(batch.base.lazy.map { $0.key }, &effects)
+        var lacking = (batch.predecessor?.writes ?? []).compactMap { context.hasHandled($0.dot) ? nil : $0.key }
         if omits(.carryingPredecessor) { lacking = [] }
         var ahead: [ObjectKey] = []
         for base in batch.base {
@@ -212,8 +215,7 @@ final class Acceptor: NodePart {
 
     /// Whether the batch may replace the one that is held. Otherwise a majority is asked for the keys of that one.
     private func mayLetGo(for batch: OrderedBatch) -> Bool {
-        let record = record
-        guard let stamp = record.stamp, let held = record.unapplied, !held.writes.isEmpty else { return true }
+        guard entry.hasUnappliedWrites, let stamp = record.stamp, let held = record.unapplied else { return true }
         // The same batch, its predecessor, which is applied by now, or a rival, which was never chosen.
         if held.id == batch.id || held.id == batch.predecessor?.id || held.predecessor?.id == batch.predecessor?.id {
             return true
@@ -279,7 +281,7 @@ final class Acceptor: NodePart {
             try applyChosen(now, &effects)
         } else if let batch = offer?.batch, batch.id == id, !awaitsOwnStore {
             chosenID = id
-            try context.pin(batch.base.map(\.key), &effects)
+            try context.pin(batch.base.lazy.map { $0.key }, &effects)
             if offer?.sender == me || roomLacking(for: batch) == nil {
                 _ = try context.apply(batch, round: batch.round, now, &effects)
             }

@@ -137,7 +137,7 @@ final class GroupContext: NodePart {
     func merge(_ objects: [KeyedObject], from member: MemberNumber, _ now: Now, _ effects: inout Effects)
         throws(Stalled) -> Bool
     {
-        try pin(objects.map(\.key), &effects)
+        try pin(objects.lazy.map { $0.key }, &effects)
         for incoming in objects where incoming.object.readableBytes > 0 {
             let store = Store(
                 exchange: 0, epoch: layout.epoch, round: incoming.round, group: group, key: incoming.key,
@@ -157,7 +157,7 @@ final class GroupContext: NodePart {
     /// - Parameter round: the batch is void if that round is too old.
     func apply(_ batch: OrderedBatch, round: UInt64, _ now: Now, _ effects: inout Effects) throws(Stalled) -> Bool {
         let missing = batch.writes.filter { !hasHandled($0.lastDot) }
-        try pin(missing.map(\.key), &effects)
+        try pin(missing.lazy.map { $0.key }, &effects)
         for write in missing {
             if let own = object(write.key), replica.disk.isRoomComing(forChosen: write, over: own) { return false }
             replica.merger.apply(write, round: round, in: group, now, &effects)

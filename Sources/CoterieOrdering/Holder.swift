@@ -64,8 +64,8 @@ final class Holder: NodePart {
 
     var nextDue: Instant? {
         guard isBusy else { return nil }
-        return [waiting.earliestDeadline, flight?.earliestDeadline, abandoned?.earliestDeadline, pacing.resendAt]
-            .compactMap(\.self).min()
+        let proposed = earlier(flight?.earliestDeadline, abandoned?.earliestDeadline)
+        return earlier(earlier(waiting.earliestDeadline, proposed), pacing.resendAt)
     }
 
     func add(_ command: OrderedCommand) {
@@ -265,10 +265,8 @@ final class Holder: NodePart {
         }
         holding?.predecessor = batch.outline
         holding?.isClean = true
-
-        for owner in context.owners {
-            context.send(.chosen(flight.stamp, batch: batch.id, predecessor: batch.predecessor?.id), to: owner)
-        }
+        let chosen = OrderingStep.chosen(flight.stamp, batch: batch.id, predecessor: batch.predecessor?.id)
+        for owner in context.owners { context.send(chosen, to: owner) }
     }
 
     func supply(_ keys: [ObjectKey], to member: MemberNumber, for stamp: Stamp, _ effects: inout Effects)

@@ -48,7 +48,7 @@ final class OrderedGroup {
             }
             takeover = holder.takeOver(from: acceptor.takeoverDue(now), now)
         } while !context.inbox.isEmpty
-        return [takeover, holder.nextDue].compactMap(\.self).min()
+        return earlier(takeover, holder.nextDue)
     }
 
     private func perform(_ task: GroupTask, _ now: Now, _ effects: inout Effects) throws(Stalled) {

@@ -45,3 +45,9 @@ struct Pacing {
         resendAt = now.monotonic + TimeSpan(nanoseconds: (settings.silence.nanoseconds / 4) << min(resends, 3))
     }
 }
+
+/// Nil stands for never.
+func earlier(_ one: Instant?, _ other: Instant?) -> Instant? {
+    guard let one, let other else { return one ?? other }
+    return min(one, other)
+}

@@ -33,9 +33,21 @@ package final class AcceptorRecords: NodePart {
         case refuse
     }
 
+    /// Where one group's record is kept. The record is large, and its acceptor reads it here without a look-up or a copy.
+    package final class Entry {
+        /// Empty unless `isStored`.
+        package fileprivate(set) var record = AcceptorRecord()
+        /// Whether the record has an unapplied batch that writes something.
+        package fileprivate(set) var hasUnappliedWrites = false
+        fileprivate var isStored = false
+        fileprivate let name: String
+
+        fileprivate init(_ group: Group) { name = MetadataName.acceptor(group) }
+    }
+
     package let view: ClusterView
     private let store: LocalStore
-    private var records: [Group: AcceptorRecord] = [:]
+    private var entries = GroupTable<Entry>()
     /// The groups whose unapplied batch writes something, and the groups whose record is lost.
     private var unapplied: Set<Group> = []
     private var lost: Set<Group> = []
@@ -59,7 +71,13 @@ package final class AcceptorRecords: NodePart {
     }
 
     /// Nil if this node has never taken part in ordering the group.
-    package subscript(group: Group) -> AcceptorRecord? { records[group] }
+    package subscript(group: Group) -> AcceptorRecord? { entries[group].flatMap { $0.isStored ? $0.record : nil } }
+
+    /// It stays the group's entry, also when the record is forgotten.
+    package func entry(of group: Group) -> Entry {
+        let place = entries.place(of: group, adding: Entry(group))
+        return entries.values[place]
+    }
 
     package func isLost(_ group: Group) -> Bool { !lost.isEmpty && lost.contains(group) }
 
@@ -69,31 +87,33 @@ package final class AcceptorRecords: NodePart {
     package var unsettled: [Group] { unapplied.isEmpty && lost.isEmpty ? [] : unapplied.union(lost).sorted() }
 
     var oldestUnappliedRound: UInt64? {
-        omits(.holdingRounds) ? nil : unapplied.compactMap { records[$0]?.unapplied?.round }.min()
+        omits(.holdingRounds) ? nil : unapplied.compactMap { self[$0]?.unapplied?.round }.min()
     }
 
     // MARK: Writing
 
     /// The record is durable behind the next barrier.
     package func write(_ record: AcceptorRecord, of group: Group) throws(StorageFailure) {
-        try store.record([MetadataChange(name: MetadataName.acceptor(group), value: record.encoded())])
+        try store.record([MetadataChange(name: entry(of: group).name, value: record.encoded())])
         keep(record, of: group)
     }
 
     private func keep(_ record: AcceptorRecord?, of group: Group) {
-        let awaited = records[group]?.unapplied?.id
-        records[group] = record
-        let batch = record?.unapplied
-        if batch?.writes.isEmpty == false { unapplied.insert(group) } else { unapplied.remove(group) }
+        let entry = entry(of: group)
+        if !waiters.isEmpty, record?.unapplied?.id != entry.record.unapplied?.id {
+            released += waiters.removeValue(forKey: group) ?? []
+        }
+        entry.record = record ?? AcceptorRecord()
+        (entry.isStored, entry.hasUnappliedWrites) = (record != nil, record?.unapplied?.writes.isEmpty == false)
+        if entry.hasUnappliedWrites { unapplied.insert(group) } else { unapplied.remove(group) }
         if record?.isLost == true { lost.insert(group) } else if !lost.isEmpty { lost.remove(group) }
-        if !waiters.isEmpty, batch?.id != awaited { released += waiters.removeValue(forKey: group) ?? [] }
     }
 
     /// A rebuild, or the takeover of a lost owner's slot, has begun to scan a source. An owner records its own promise before it
     /// asks for others. So if nobody has a record, this replica has forgotten none.
     package func markLost(_ group: Group, sourceHas theirs: AcceptorRecord?) throws(StorageFailure) {
-        guard theirs != nil || records[group] != nil, !isLost(group), !omits(.restoringAcceptors) else { return }
-        var record = records[group] ?? AcceptorRecord()
+        guard theirs != nil || self[group] != nil, !isLost(group), !omits(.restoringAcceptors) else { return }
+        var record = self[group] ?? AcceptorRecord()
         record.isLost = true
         try write(record, of: group)
     }
@@ -101,14 +121,14 @@ package final class AcceptorRecords: NodePart {
     /// The scan of a handover has begun. What the owner has passed on since then is newer than its copy.
     package func inherit(_ theirs: AcceptorRecord?, of group: Group) throws(StorageFailure) {
         guard let theirs, !omits(.copyingAcceptor) else { return }
-        if let own = records[group]?.stamp, theirs.stamp.map({ $0 <= own }) ?? true { return }
+        if let own = self[group]?.stamp, theirs.stamp.map({ $0 <= own }) ?? true { return }
         try write(theirs, of: group)
     }
 
     /// This node has no part in the partition any more, or begins anew in it. Returns the removals for the caller to record.
     package func forget(_ partition: PartitionIndex) -> [MetadataChange] {
-        guard !records.isEmpty else { return [] }
-        return layout.groups(of: partition).filter { records[$0] != nil }.map { group in
+        guard !entries.groups.isEmpty else { return [] }
+        return layout.groups(of: partition).filter { self[$0] != nil }.map { group in
             keep(nil, of: group)
             return MetadataChange(name: MetadataName.acceptor(group), value: ByteBuffer())
         }
@@ -125,7 +145,8 @@ package final class AcceptorRecords: NodePart {
         if wait == .forAnyBatch, lost.contains(group) { return .refuse }
         // A repair gets nothing from a lost record, and the batch may need that repair to be applied.
         if wait == .forBatch, store.lost.contains(key) { return .proceed }
-        guard let write = records[group]?.unapplied?.writes.first(where: { $0.key == key }), !omits(.waitingReads)
+        guard let write = entries[group]?.record.unapplied?.writes.first(where: { $0.key == key }),
+            !omits(.waitingReads)
         else { return .proceed }
         return wait == .forAnyBatch || floor?.covers(write.lastDot) == true ? .wait : .proceed
     }
@@ -133,7 +154,7 @@ package final class AcceptorRecords: NodePart {
     /// What a repair of the own replica waits for at the other owners. They may not have applied the batch that this owner applied
     /// last. For any other batch it must not wait, because a takeover may need the repaired key.
     package func writeAwaitedByRepair(of key: ObjectKey, in group: Group) -> Dot? {
-        records[group]?.lastApplied?.writes.first { $0.key == key }?.dot
+        self[group]?.lastApplied?.writes.first { $0.key == key }?.dot
     }
 
     /// The read goes on with `ReplicaEvent.batchSettled`. It waits for the present batch only, so a busy key cannot starve it.
