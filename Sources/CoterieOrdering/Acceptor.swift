@@ -118,7 +118,9 @@ final class Acceptor: NodePart {
         return write(record, for: ballot, member)
     }
 
+    /// While room is on its way nothing is answered: the holder asks again.
     private func write(_ record: AcceptorRecord, for ballot: OrderingBallot, _ member: MemberNumber) -> Bool {
+        if context.replica.disk.isRoomComing(for: record) { return false }
         do throws(StorageFailure) {
             try context.replica.acceptors.write(record, of: context.group)
             return true

@@ -139,9 +139,17 @@ package final class DiskHealth: NodePart {
 
     /// Whether a chosen write, which may take the room that is kept for deletes, must wait for compaction.
     package func isRoomComing(forChosen write: OrderedBatch.Write, over own: CausalObject) -> Bool {
-        guard !hasAmpleRoom else { return false }
-        let bytes = demand(of: write, over: own).bytes
-        return !store.engine.hasRoom(for: bytes, .freeing) && store.engine.willHaveRoom(for: bytes, .freeing)
+        !hasAmpleRoom && isRoomComing(forOwed: demand(of: write, over: own).bytes)
+    }
+
+    /// The same for an acceptor record. The engine never refuses metadata, and each promise logs the unapplied batch again.
+    package func isRoomComing(for record: AcceptorRecord) -> Bool {
+        guard let bytes = record.unapplied?.payloadBytes, bytes > 0 else { return false }
+        return isRoomComing(forOwed: bytes)
+    }
+
+    private func isRoomComing(forOwed bytes: Int) -> Bool {
+        !store.engine.hasRoom(for: bytes, .freeing) && store.engine.willHaveRoom(for: bytes, .freeing)
     }
 
     private func demand(of write: OrderedBatch.Write, over own: CausalObject) -> RoomDemand {
