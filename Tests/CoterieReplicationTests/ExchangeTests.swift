@@ -43,6 +43,27 @@ import Testing
         #expect(cluster.held(3, "k")?.values == ["v"])
     }
 
+    /// The budgets of all sources may delay every offer so long.
+    @Test func anOfferIsTakenAfterItsPullHasTimedOut() throws {
+        var settings = ReplicationSettings()
+        settings.repairTimeout = settings.exchangeInterval
+        let cluster = try TestCluster(settings: settings)
+        cluster.kill(3)
+        _ = cluster.call(1, put("k", "v"))
+        var offers: [(message: Message, from: Int)] = []
+        cluster.swallow { message, from, _ in
+            guard case .offer = message else { return false }
+            offers.append((message, from))
+            return true
+        }
+        cluster.restart(3)
+        // The second pull shows that the first has timed out.
+        for _ in 0 ..< 200 where offers.count < 2 { cluster.pass(.milliseconds(100)) }
+        try #require(offers.count == 2 && cluster.held(3, "k") == nil)
+        cluster.deliver(offers[0].message, from: offers[0].from, to: 3)
+        #expect(cluster.held(3, "k")?.values == ["v"])
+    }
+
     @Test func onlyWhatIsMissingIsMoved() throws {
         let cluster = try TestCluster()
         for i in 0 ..< 200 { _ = cluster.call(1, put("k\(i)", "v") { $0.w = .all }) }

@@ -38,6 +38,8 @@ final class AntiEntropy: RepairPart {
     private var turns = AdvertTurns()
     /// By correlation id.
     private var pulls: [UInt64: Pulling] = [:]
+    /// Pulls that have timed out, one for each group and source. Their offers are still taken: a source's budget may delay all of them.
+    private var overdue: [UInt64: Pulling] = [:]
     /// Groups in which a peer may have more than this node.
     private(set) var suspects: Set<Group> = []
     /// What peers had handled at the last tick. What is still lacking of that is not just on its way.
@@ -56,7 +58,10 @@ final class AntiEntropy: RepairPart {
     }
 
     func tick(_ now: Now, _ effects: inout Effects) {
-        pulls = pulls.filter { now.monotonic - $0.value.since < settings.repairTimeout }
+        for (id, pull) in pulls where now.monotonic - pull.since >= settings.repairTimeout {
+            overdue = overdue.filter { $0.value.group != pull.group || $0.value.source != pull.source }
+            overdue[id] = pulls.removeValue(forKey: id)
+        }
         // Repairs ask for no barrier of their own, and only what is durable is advertised.
         if clocks.hasJournal { replica.whenDurable(nil) }
         advertiseUnlessBusy(now, &effects)
@@ -67,8 +72,12 @@ final class AntiEntropy: RepairPart {
     }
 
     /// In a new epoch everything is advertised anew.
-    func restart() { (pulls, suspects, settled, due, wanted) = ([:], [], [:], [], [:]) }
-    func interrupt(_ source: MemberNumber) { pulls = pulls.filter { $0.value.source != source } }
+    func restart() { (pulls, overdue, suspects, settled, due, wanted) = ([:], [:], [], [:], [], [:]) }
+
+    func interrupt(_ source: MemberNumber) {
+        pulls = pulls.filter { $0.value.source != source }
+        overdue = overdue.filter { $0.value.source != source }
+    }
 
     // MARK: Adverts
 
@@ -217,10 +226,10 @@ final class AntiEntropy: RepairPart {
 
     /// What cannot be taken now is asked for again at a later tick.
     func receive(_ offer: Offer, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
-        guard pulls[offer.exchange]?.source == member, let group = pulls.removeValue(forKey: offer.exchange)?.group,
-            service == .serving,
-            offer.epoch == layout.epoch
-        else { return }
+        guard let asked = pulls[offer.exchange] ?? overdue[offer.exchange], asked.source == member else { return }
+        (pulls[offer.exchange], overdue[offer.exchange]) = (nil, nil)
+        guard service == .serving, offer.epoch == layout.epoch else { return }
+        let group = asked.group
         defer { pullDue(now, &effects) }
         guard case .batch(let objects, let isLast, let isForgotten) = offer.status else { return }
         guard !view.isTooOld(offer.round) else { return counters.tooOld += 1 }
@@ -231,6 +240,8 @@ final class AntiEntropy: RepairPart {
                 over: store.load(group, object.key, &effects), now, &effects)
         }
         if replica.disk.declinesTransfers { replica.disk.decline(objects, in: group) }
+        // After an overdue offer, the pull that has replaced it goes on.
+        guard !isPulling(group), pulls.count < settings.pullsAtOnce else { return }
         if wanted[group] != nil || !isLast && clocks.clock(of: group) != before {
             pull(group, from: member, now, &effects)
         } else if isLast, isForgotten, service == .serving {
