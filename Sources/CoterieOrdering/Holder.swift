@@ -278,7 +278,10 @@ final class Holder: NodePart {
 
     func isUnavailable(_ member: MemberNumber, for ballot: OrderingBallot, _ code: ErrorCode, _ now: Now) {
         guard ballot == self.ballot, promises != nil || flight != nil else { return }
-        if member == me, promises?.isOwnPromiseDurable == false { return giveUp(code, now) }
+        if member == me, promises?.isOwnPromiseDurable == false {
+            // The promise itself may be what the disk is behind with, and each new one would be too.
+            return code == .overloaded ? passOnCommands(code) : giveUp(code, now)
+        }
         refusals[member] = code
         if let flight, flight.canBeBuried, code == .diskFull || code == .corrupt, ableOwners < context.majority {
             return bury(
@@ -348,6 +351,10 @@ final class Holder: NodePart {
     private func giveUp(_ code: ErrorCode, _ now: Now) {
         resign()
         pacing.yield(hasFailed: true, now)
+        passOnCommands(code)
+    }
+
+    private func passOnCommands(_ code: ErrorCode) {
         waiting.endAll(
             .elsewhere(Failure(code, "nothing was written: \(view.name(of: me)) cannot order commands now")), context)
     }

@@ -48,6 +48,21 @@ import Testing
         expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
     }
 
+    /// In this run an owner is short of room while duelling owners ask it for promises.
+    @Test func promisesDoNotUseUpTheRoomForCompaction() throws {
+        expectOK(try SimulationRun(plan: plan(700_771) { $0.hasSmallDisks = true }).run())
+    }
+
+    /// In this run the record of a promise is larger than the disk's backlog may be.
+    @Test func aTakeoverOutlastsTheBacklogOfItsOwnPromise() throws {
+        expectOK(try SimulationRun(plan: plan(700_107) { $0.hasSmallDisks = true }).run())
+    }
+
+    /// In this run the sources' budgets delay each offer of one object beyond `repairTimeout`.
+    @Test func anOverdueOfferIsTaken() throws {
+        expectOK(try SimulationRun(plan: plan(700_617) { $0.hasSmallDisks = true }).run())
+    }
+
     @Test func aLedgerThatTwoOwnersHaveLostIsWrittenOff() throws {
         expectOK(try SimulationRun(plan: plan(603_651) { $0.hasTwoBadDisks = true }).run())
     }
