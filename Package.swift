@@ -12,6 +12,10 @@ let strict: [SwiftSetting] = [
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let http1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
+let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
+let x509: Target.Dependency = .product(name: "X509", package: "swift-certificates")
+let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
+let cryptoExtras: Target.Dependency = .product(name: "CryptoExtras", package: "swift-crypto")
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let histogram: Target.Dependency = .product(name: "Histogram", package: "hdrhistogram-swift")
 let embedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
@@ -30,6 +34,8 @@ let simulated: Set = [
     "NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Replication", "Simulation",
 ]
 let isBuiltOnce = Context.environment["COTERIE_OPTIMISE_FOR_TESTS"] != nil
+/// `make fuzz` has our own modules instrumented for libFuzzer, and not the libraries.
+let isFuzzed = Context.environment["COTERIE_FUZZ"] != nil
 
 /// From tools version 6.2 on, SwiftPM lets other packages depend by version on one that has unsafe flags.
 func optimisation(of name: String) -> [SwiftSetting] {
@@ -48,7 +54,7 @@ func module(
         dependencies: uses.map { .target(name: $0.hasPrefix("C_") ? String($0.dropFirst(2)) : "Coterie\($0)") }
             + external,
         exclude: exclude,
-        swiftSettings: strict + optimisation(of: name))
+        swiftSettings: strict + optimisation(of: name) + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : []))
 }
 
 /// The tests of a module, beside the same name under `Tests`.
@@ -75,6 +81,10 @@ let package = Package(
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
+        .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.0"),
+        .package(url: "https://github.com/apple/swift-certificates", from: "1.21.0"),
+        .package(url: "https://github.com/apple/swift-asn1", from: "1.7.0"),
+        .package(url: "https://github.com/apple/swift-crypto", from: "4.5.0"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
@@ -162,13 +172,19 @@ let package = Package(
 
         // Shells: sockets, files, clocks.
         module("FileDisk", uses: ["Primitives", "Storage", "C_CCoterieSystem"], [nioCore]),
-        module("Transport", uses: ["Primitives", "Ring", "Wire", "Latency"], [nioCore, nioPosix, logging]),
-        module("Gateway", uses: ["Primitives", "Types", "Ring", "Wire", "Transport"], [nioCore, logging, deque]),
+        module("Transport", uses: ["Primitives", "Ring", "Wire", "Latency"], [nioCore, nioPosix, nioSSL, logging]),
+        module(
+            "Credentials", uses: ["Transport"],
+            [nioCore, nioSSL, x509, crypto, .product(name: "SwiftASN1", package: "swift-asn1")]),
+        module("Access", uses: ["Primitives", "Ring", "Wire", "Transport"], [nioCore, logging, crypto, cryptoExtras]),
+        module(
+            "Gateway", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access"],
+            [nioCore, logging, deque]),
         module("RiakConventions", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
         module(
             "HTTP",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Gateway",
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Access", "Gateway",
                 "RiakConventions",
             ],
             [
@@ -179,20 +195,21 @@ let package = Package(
         module(
             "Riak",
             uses: [
-                "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "RiakConventions",
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access", "Gateway", "RiakConventions",
                 "Protobuf",
             ],
             [nioCore, nioPosix, logging, deque, protobuf],
             exclude: ["riak.proto", "Requests/requests.proto"]),
         module(
-            "RESP", uses: ["Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Gateway"],
+            "RESP",
+            uses: ["Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Access", "Gateway"],
             [nioCore, nioPosix, logging, deque]),
         module(
             "Server",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
                 "Replication", "Latency",
-                "FileDisk", "Transport", "Gateway", "HTTP", "Riak", "RESP", "C_CCoterieSystem",
+                "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "C_CCoterieSystem",
             ],
             [
                 nioCore, nioPosix, logging, tracing, deque,
@@ -207,8 +224,8 @@ let package = Package(
 
         // The command line, by audience.
         module(
-            "CommandSupport", uses: ["Primitives", "Ring", "Wire", "FileDisk", "HTTP", "Server"],
-            [nioCore, nioPosix, http1, argumentParser]),
+            "CommandSupport", uses: ["Primitives", "Ring", "Wire", "FileDisk", "Transport", "HTTP", "Server"],
+            [nioCore, nioPosix, http1, argumentParser, .product(name: "NIOTLS", package: "swift-nio")]),
         module(
             "DataCommands",
             uses: [
@@ -219,7 +236,8 @@ let package = Package(
         module(
             "OperatingCommands",
             uses: [
-                "Primitives", "Types", "RedisTypes", "Ring", "Latency", "FileDisk", "Transport", "HTTP", "Server",
+                "Primitives", "Types", "RedisTypes", "Ring", "Wire", "Latency", "FileDisk", "Transport", "Credentials",
+                "Access", "HTTP", "Server",
                 "Client",
                 "CommandSupport",
                 "DataCommands", "C_CCoterieSystem",
@@ -311,7 +329,8 @@ let package = Package(
             "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "ClientMachine", "Seeds"],
             [nioCore]),
         tests(
-            "Transport", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport"],
+            "Transport",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Credentials"],
             [nioCore, nioPosix, logging, embedded]),
         tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
         // A node in memory, for the tests of the protocols.
@@ -320,17 +339,22 @@ let package = Package(
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire",
-                "CoterieTransport", "CoterieGateway", "CoterieHTTP", "CoterieSeeds", nioCore,
+                "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieSeeds", nioCore, logging,
             ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
+        tests("Access", uses: ["Primitives", "Ring", "Wire", "Transport", "Access", "Gateway", "FakeNode"], [nioCore]),
         tests(
             "Riak",
-            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Gateway", "Riak", "FakeNode"],
+            uses: [
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access", "Gateway", "Riak",
+                "FakeNode",
+            ],
             [nioCore, logging, embedded],
             resources: [.copy("OtherClients"), .copy("PythonClient"), .copy("Transcripts")]),
         tests(
             "RESP",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Gateway", "RESP",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Access", "Gateway",
+                "RESP",
                 "FakeNode",
             ],
             [nioCore, logging, embedded],
@@ -339,8 +363,7 @@ let package = Package(
             "HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Latency", "Transport",
-                "RiakConventions",
-                "HTTP", "FakeNode",
+                "RiakConventions", "Access", "Gateway", "HTTP", "FakeNode",
             ],
             [nioCore, nioPosix, logging, .product(name: "HTTPTypes", package: "swift-http-types")],
             resources: [.copy("Transcripts")]),
@@ -394,5 +417,22 @@ let package = Package(
                 "Primitives", "Ring", "Wire", "Replication", "History", "Simulation", "ExperimentCommands", "Seeds",
             ]),
         tests("Purity", uses: []),
+        .target(
+            name: "CoterieFuzzing",
+            dependencies: [
+                "CoteriePrimitives", "CoterieTypes", "CoterieRing", "CoterieWire", "CoterieStorage", "CoterieTransport",
+                "CoterieGateway", "CoterieHTTP", "CoterieRESP", "CoterieRiak", "CoterieFakeNode", nioCore, embedded,
+                logging,
+            ], path: "Tests/CoterieFuzzing", swiftSettings: strict),
+        .testTarget(
+            name: "CoterieFuzzingTests", dependencies: ["CoterieFuzzing", nioCore], exclude: ["findings.txt"],
+            swiftSettings: strict),
     ]
 )
+
+if isFuzzed {
+    package.targets.append(
+        .executableTarget(
+            name: "CoterieFuzzer", dependencies: ["CoterieFuzzing"], path: "Tests/CoterieFuzzer", swiftSettings: strict)
+    )
+}

@@ -3,6 +3,7 @@
 import CoterieClientMachine
 import CoteriePrimitives
 import CoterieRing
+import CoterieTransport
 import CoterieTypes
 import CoterieWire
 import Logging
@@ -38,6 +39,8 @@ public final class CoterieClient: Sendable {
         public var seeds: [Endpoint]
         /// Talks to no other cluster; nil: to that of the first node that answers.
         public var clusterName: String?
+        /// TLS and the login, for a cluster that has credentials.
+        public var security = ClientSecurity()
         /// Connections, patience, retries and bounds.
         public var settings = ClientSettings()
         /// What is refused before it is sent: sizes of keys and values. The nodes' own limits hold as well.
@@ -75,7 +78,7 @@ public final class CoterieClient: Sendable {
         /// What is wrong with it; nil where nothing is.
         public var problem: String? {
             if seeds.isEmpty { return "a client needs at least one seed" }
-            return settings.problem ?? limits.problem
+            return settings.problem ?? limits.problem ?? security.problem
         }
     }
 
@@ -95,7 +98,8 @@ public final class CoterieClient: Sendable {
         mailbox = Mailbox(
             LoopClient(
                 seeds: configuration.seeds, clusterName: configuration.clusterName, settings: configuration.settings,
-                limits: configuration.limits, eventLoop: loop, logger: configuration.logger))
+                limits: configuration.limits, security: configuration.security, eventLoop: loop,
+                logger: configuration.logger))
     }
 
     /// Makes a client for the time of `body`, and closes it when that ends, the graceful way.

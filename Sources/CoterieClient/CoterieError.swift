@@ -31,6 +31,10 @@ public struct CoterieError: Error, Hashable, Sendable, CustomStringConvertible {
         public static let operationRefused = Code(.operationRefused)
         /// A write's id is older than ids are recognised.
         public static let operationTooOld = Code(.operationTooOld)
+        /// The cluster needs a login, has refused this one, or the user was removed or has another password now.
+        public static let unauthenticated = Code(.unauthenticated)
+        /// The user's grants do not allow the request.
+        public static let forbidden = Code(.forbidden)
         // The cluster cannot now.
         public static let insufficientReplicas = Code(.insufficientReplicas)
         public static let timeout = Code(.timeout)
@@ -107,6 +111,7 @@ extension CoterieError {
             switch unanswered.reason {
             case .deadline: .timeout
             case .unreachable: .unreachable
+            case .unauthenticated: .unauthenticated
             case .lost: .ownerLost
             case .overloaded: .overloaded
             case .cancelled: .cancelled

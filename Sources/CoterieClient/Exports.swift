@@ -11,10 +11,14 @@
 @_exported import struct CoterieRing.Member
 @_exported import enum CoterieRing.OrderedMode
 @_exported import enum CoterieRing.Quorum
+@_exported import struct CoterieTransport.ClientSecurity
+@_exported import struct CoterieTransport.ClientTLS
+@_exported import struct CoterieTransport.TLSFailure
 @_exported import CoterieTypes
 @_exported import struct CoterieWire.AskedQuorum
 @_exported import enum CoterieWire.Condition
 @_exported import struct CoterieWire.Limits
+@_exported import struct CoterieWire.Login
 @_exported import struct CoterieWire.Receipt
 @_exported import struct CoterieWire.RequestOptions
 @_exported import struct CoterieWire.Responder

@@ -12,13 +12,17 @@ extension LoopClient {
     /// A client over TCP. May be made on any thread; everything else happens on `eventLoop`.
     /// - Parameters:
     ///   - seeds: at least one.
-    ///   - settings: without a `problem`, and `limits` too.
+    ///   - settings: without a `problem`, and `limits` and `security` too.
     public convenience init(
         seeds: [Endpoint], clusterName: String? = nil, settings: ClientSettings = ClientSettings(),
-        limits: Limits = Limits(), eventLoop: any EventLoop,
+        limits: Limits = Limits(), security: ClientSecurity = ClientSecurity(), eventLoop: any EventLoop,
         logger: Logger = Logger(label: "coterie.client", factory: { _ in SwiftLogNoOpLogHandler() })
     ) {
-        let network = TransportNetwork(eventLoop: eventLoop, limits: limits, connectTimeout: settings.connectTimeout)
+        precondition(security.problem == nil, security.problem ?? "")
+        let network = TransportNetwork(
+            eventLoop: eventLoop, limits: limits, security: security, connectTimeout: settings.connectTimeout)
+        var settings = settings
+        settings.connectTimeout = settings.connectTimeout + security.loginAllowance
         self.init(
             settings: settings, seeds: seeds, clusterName: clusterName, limits: limits,
             origin: UInt64.random(in: 1 ... .max), network: network, logger: logger)
@@ -32,13 +36,14 @@ final class TransportNetwork: ClientNetwork {
     private let limits: Limits
     private var settings = TransportSettings()
 
-    init(eventLoop: any EventLoop, limits: Limits, connectTimeout: TimeSpan) {
+    init(eventLoop: any EventLoop, limits: Limits, security: ClientSecurity, connectTimeout: TimeSpan) {
         self.eventLoop = eventLoop
         self.limits = limits
         tick = EndOfTick(eventLoop: eventLoop)
+        settings.client = security
         // The machine's own timer bounds the whole attempt; these are never reached before it.
         settings.connectTimeout = max(settings.connectTimeout, connectTimeout * 2)
-        settings.helloTimeout = max(settings.helloTimeout, connectTimeout * 2)
+        settings.helloTimeout = max(settings.helloTimeout, connectTimeout * 2) + security.loginAllowance
     }
 
     var now: Now {

@@ -144,6 +144,8 @@ public struct Unanswered: Hashable, Sendable {
         case deadline
         /// No node could be connected to.
         case unreachable
+        /// The same, and a node has refused the login.
+        case unauthenticated
         /// The node that had it was lost, and its life with it as far as can be known.
         case lost
         /// The client's own queue is full.
@@ -171,6 +173,7 @@ public struct Unanswered: Hashable, Sendable {
             switch reason {
             case .deadline: .timeout
             case .unreachable, .lost: .ownerLost
+            case .unauthenticated: .unauthenticated
             case .overloaded: .overloaded
             case .cancelled, .closing: .shuttingDown
             }

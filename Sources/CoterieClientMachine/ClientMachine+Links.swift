@@ -141,6 +141,8 @@ extension ClientMachine {
         guard let link = link(id) else { return }
         remove(id)
         nodes[id.node].trouble = failure.description
+        nodes[id.node].refusesLogin =
+            if case .refused(let refusal) = failure { refusal.reason == .unauthenticated } else { false }
         let wasUp = link.isUp
         if wasUp {
             effects.append(.trace(.disconnected(address(of: id), failure.description)))

@@ -116,7 +116,7 @@ extension ClientMachine {
         let patience = settings.reachPatience
         let text = unreachableText
         for sequence in calls.sequences(where: { $0.phase == .waiting && now >= $0.started + patience }) {
-            end(sequence, .unreachable, text, into: &effects)
+            end(sequence, unreachableReason, text, into: &effects)
         }
     }
 }

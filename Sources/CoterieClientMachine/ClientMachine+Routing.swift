@@ -36,7 +36,7 @@ extension ClientMachine {
             guard let call = calls[sequence] else { return }
             shortenPauses(at: now, into: &effects)
             if now >= call.started + settings.reachPatience, cannotReach {
-                return end(sequence, .unreachable, unreachableText, into: &effects)
+                return end(sequence, unreachableReason, unreachableText, into: &effects)
             }
             move(sequence, to: .waiting)
             look(by: min(call.deadline, max(call.started + settings.reachPatience, now)), into: &effects)
@@ -148,12 +148,17 @@ extension ClientMachine {
         !nodes.contains { !$0.isRetired && !$0.hasNoLink }
     }
 
+    var unreachableReason: Unanswered.Reason {
+        nodes.contains { !$0.isRetired && $0.refusesLogin } ? .unauthenticated : .unreachable
+    }
+
     /// Names the nodes and what is wrong with them, the first few.
     var unreachableText: String {
         let troubles = nodes.filter { !$0.isRetired }.map { "\($0.address): \($0.trouble ?? "not tried yet")" }
         let shown = troubles.prefix(5).joined(separator: "; ")
         let rest = troubles.count > 5 ? "; and \(troubles.count - 5) more" : ""
-        return "no node can be reached: \(shown)\(rest)"
+        let what = unreachableReason == .unauthenticated ? "no node accepts the login" : "no node can be reached"
+        return "\(what): \(shown)\(rest)"
     }
 }
 

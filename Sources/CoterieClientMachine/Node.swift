@@ -32,6 +32,8 @@ struct Node: Sendable {
     var pausedUntil: Instant?
     /// Why it is not connected.
     var trouble: String?
+    /// Whether that trouble is a refused login.
+    var refusesLogin = false
     /// It was silent for too long while it owed an answer: asked last.
     var isSuspect = false
     /// It has failed its last health check: asked last of the owners.

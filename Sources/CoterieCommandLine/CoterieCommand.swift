@@ -24,8 +24,8 @@ public struct CoterieCommand: AsyncParsableCommand {
 
             Exit codes: 0 done, 1 failed, 3 not found, 4 outcome unknown, 5 quorum not met, 6 precondition failed, 20 \
             property violated, 21 not converged, 22 runs differ, 23 crashed, 24 expectation failed, 64 bad usage, 65 \
-            malformed data, 67 no longer a member, 69 not reachable, 73 cannot create, 74 io error, 75 in use, 78 bad \
-            configuration, 130 interrupted.
+            malformed data, 67 no longer a member, 69 not reachable, 73 cannot create, 74 io error, 75 in use, 77 not \
+            permitted, 78 bad configuration, 130 interrupted.
             """,
         version: CoterieVersion.current,
         subcommands: [ReferenceCommand.self],

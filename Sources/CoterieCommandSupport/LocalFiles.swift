@@ -44,21 +44,7 @@ package enum LocalFiles {
 
     /// Replaces a file as a whole: whoever reads it sees the old text or the new one.
     package static func write(_ text: String, to path: String, for readers: Readers = .owner) throws(CommandFailure) {
-        let draft = path + ".new"
-        let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, readers.fileMode)
-        guard descriptor >= 0 else { throw failure("write", draft) }
-        let bytes = Array(text.utf8)
-        let written = bytes.withUnsafeBytes { systemWrite(descriptor, $0.baseAddress, $0.count) }
-        let isWhole = written == bytes.count && PrivateFiles.sync(descriptor)
-        let reason = errno
-        close(descriptor)
-        errno = reason
-        guard isWhole, rename(draft, path) == 0 else {
-            let failure = failure("write", path)
-            unlink(draft)
-            throw failure
-        }
-        guard PrivateFiles.syncName(in: URL(fileURLWithPath: path).deletingLastPathComponent().path) else {
+        guard PrivateFiles.replace(path, with: Array(text.utf8), mode: readers.fileMode) else {
             throw failure("write", path)
         }
     }
@@ -83,9 +69,4 @@ package enum LocalFiles {
     private static func failure(_ what: String, _ path: String) -> CommandFailure {
         CommandFailure(.cannotCreate, "cannot \(what) \(path): \(String(cString: strerror(errno)))")
     }
-}
-
-/// The system's `write`, out of the way of the method of that name.
-private func systemWrite(_ descriptor: Int32, _ bytes: UnsafeRawPointer?, _ count: Int) -> Int {
-    write(descriptor, bytes, count)
 }

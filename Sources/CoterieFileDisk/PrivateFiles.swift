@@ -26,6 +26,24 @@ package enum PrivateFiles {
         return sync(path + "/..")
     }
 
+    /// Replaces a file as a whole and durably: whoever reads it sees the old bytes or the new ones.
+    /// - Returns: false with `errno` on failure.
+    package static func replace(_ path: String, with bytes: [UInt8], mode: mode_t = fileMode) -> Bool {
+        let draft = path + ".new"
+        // A draft that was left behind would keep its own mode.
+        unlink(draft)
+        let descriptor = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
+        guard descriptor >= 0 else { return false }
+        let isWhole =
+            bytes.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) } == bytes.count && sync(descriptor)
+        let isDone = isWhole && rename(draft, path) == 0
+        let reason = errno
+        close(descriptor)
+        if !isDone { unlink(draft) }
+        errno = reason
+        return isDone && syncName(in: path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".")
+    }
+
     /// Makes a new name in a directory durable; false with `errno` on failure. A directory that this user cannot read, or that cannot be
     /// synced (a read-only file system around a mount point), is not this process's to make durable.
     package static func syncName(in directory: String) -> Bool {

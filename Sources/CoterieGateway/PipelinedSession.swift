@@ -224,6 +224,9 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
         if output.readableBytes >= Self.pieceBytes { flush() }
     }
 
+    /// Sends what was written, without waiting for the end of the turn.
+    public func flushNow() { flush() }
+
     @usableFromInline func flush(followedBy long: ByteBuffer? = nil) {
         guard let context, output.readableBytes > 0 || long != nil else { return }
         // Emptied first: sending may call back to say that the channel can take more.

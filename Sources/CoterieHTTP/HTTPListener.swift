@@ -1,6 +1,7 @@
 // The HTTP listener: Riak's conventions on Hummingbird's server. It takes requests off connections, gives them to `Routes`,
 // and writes what comes back. No router: `Target` splits paths before it decodes them.
 
+import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRing
@@ -43,6 +44,10 @@ public struct HTTPListener: Sendable {
         public var allowedHosts: [String] = []
         /// Origins such as `https://app.example.com` whose pages may use the node from a browser.
         public var allowedOrigins: [String] = []
+        /// Serves `/admin` on this port, and on no other; 0: on the port of all other routes.
+        public var adminPort = 0
+        /// Serves the demonstration at `/cart`.
+        public var servesCartPage = false
 
         public init() {}
     }
@@ -54,23 +59,30 @@ public struct HTTPListener: Sendable {
     private let tracer: (any Tracer)?
     private let logger: Logger
     private let drawName: @Sendable () -> String
+    private let control: AccessControl
+    private let users: AccountsKeeper?
 
     /// - Parameters:
     ///   - bind: where to listen; port 0 takes a free one.
+    ///     At `settings.adminPort` the listener serves `/admin`, and at another port the rest.
+    ///   - users: nil on a node without credentials.
     ///   - group: the event loops of its connections.
     ///   - tracer: reads whose span a request belongs to from its headers; the gateway finds it in the task. Nil: nobody traces.
     public init(
-        gateway: any AdminGateway, bind: Endpoint, settings: Settings = Settings(),
+        gateway: any AdminGateway, bind: Endpoint, settings: Settings = Settings(), control: AccessControl = .open,
+        users: AccountsKeeper? = nil,
         group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton, tracer: (any Tracer)? = nil, logger: Logger
     ) {
         self.init(
-            gateway: gateway, bind: bind, settings: settings, group: group, tracer: tracer, logger: logger,
+            gateway: gateway, bind: bind, settings: settings, control: control, users: users, group: group,
+            tracer: tracer, logger: logger,
             drawName: { base62(UInt128.random(in: .min ... .max)) })
     }
 
     /// With a source of names of the caller's, for tests.
     init(
-        gateway: any AdminGateway, bind: Endpoint, settings: Settings, group: any EventLoopGroup,
+        gateway: any AdminGateway, bind: Endpoint, settings: Settings, control: AccessControl = .open,
+        users: AccountsKeeper? = nil, group: any EventLoopGroup,
         tracer: (any Tracer)? = nil, logger: Logger, drawName: @escaping @Sendable () -> String
     ) {
         self.gateway = gateway
@@ -80,6 +92,8 @@ public struct HTTPListener: Sendable {
         self.tracer = tracer
         self.logger = logger
         self.drawName = drawName
+        self.control = control
+        self.users = users
     }
 
     /// Serves until its task is cancelled or a graceful shutdown is asked for; then takes no new requests, lets those
@@ -131,16 +145,21 @@ public struct HTTPListener: Sendable {
         var quiet = logger
         // The server tells at `info` that it listens; who runs the listener tells that with the node's readiness.
         if quiet.logLevel < .notice { quiet.logLevel = .notice }
+        let served: RouteSet =
+            settings.adminPort == 0
+            ? .all : settings.adminPort == bind.port ? .admin : .data(adminPort: settings.adminPort)
         return Application(
             responder: RouteResponder(
                 routes: Routes(
-                    gateway: gateway, drawName: drawName, sites: TrustedSites(settings, listenHost: bind.host)),
+                    gateway: gateway, drawName: drawName, sites: TrustedSites(settings, listenHost: bind.host),
+                    served: served, servesCart: settings.servesCartPage, users: users),
+                control: control,
                 settings: settings, registry: registry,
                 budget: ByteBudget(limit: settings.maxBodyBytes, within: held), tracer: tracer),
             server: .http1(
                 configuration: HTTP1Channel.Configuration(
                     additionalChannelHandlers: [
-                        RegisteringHandler(registry, ClientHold(budget: held, limits: limits))
+                        RegisteringHandler(registry, ClientHold(budget: held, limits: limits), control)
                     ],
                     idleTimeout: .nanoseconds(settings.idleTimeout.nanoseconds), httpDecoderConfiguration: decoder)),
             configuration: ApplicationConfiguration(

@@ -3,9 +3,11 @@
 import ArgumentParser
 
 package enum OperatingCommands {
-    package static let running = CommandGroup(name: "Run a cluster", subcommands: [LocalCommand.self, serve])
+    package static let running = CommandGroup(
+        name: "Run a cluster", subcommands: [LocalCommand.self, serve, CredentialsCommand.self])
     package static let operating = CommandGroup(
-        name: "Operate", subcommands: [ClusterCommand.self, TypeCommand.self, RingCommand.self, ExplainCommand.self])
+        name: "Operate",
+        subcommands: [ClusterCommand.self, UserCommand.self, TypeCommand.self, RingCommand.self, ExplainCommand.self])
 
     /// A `LocalCluster` starts its nodes with this command of the running executable.
     package static var serve: any ParsableCommand.Type { ServeCommand.self }

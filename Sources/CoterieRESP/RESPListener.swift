@@ -1,5 +1,6 @@
 // The listener for Redis' clients: its settings, and a session for each connection.
 
+import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieTransport
@@ -39,10 +40,12 @@ public struct RESPListener: Sendable {
 
     private let settings: Settings
     private let limits: Limits
+    private let control: AccessControl
     private let logger: Logger
     private let listener: ClientListener
 
-    public init(settings: Settings, limits: Limits, logger: Logger) {
+    public init(settings: Settings, limits: Limits, control: AccessControl, logger: Logger) {
+        self.control = control
         self.settings = settings
         self.limits = limits
         var logger = logger
@@ -65,9 +68,9 @@ public struct RESPListener: Sendable {
             let rankings = Rankings(limit: settings.rankingBytes)
             return { channel in
                 let id = statistics.accepted.add(1, ordering: .relaxed).newValue
-                let address = channel.remoteAddress.map { "\($0.endpoint)" } ?? ""
+                let gateway = ClientGateway(roster.node, for: try control.accept(channel, speaking: "resp"), on: loop)
                 let client = RESPClient(
-                    node: roster.node, statistics: statistics, rankings: rankings, id: id, address: address,
+                    node: gateway, statistics: statistics, rankings: rankings, id: id,
                     timeout: settings.requestTimeout)
                 return RESPHandler(client, roster: roster, settings: settings, held: held, logger: logger).session
             }

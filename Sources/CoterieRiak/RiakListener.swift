@@ -1,5 +1,6 @@
 // The listener for Riak's protocol buffers: its settings, and a session for each connection.
 
+import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRing
@@ -28,10 +29,12 @@ public struct RiakListener: Sendable {
 
     private let settings: Settings
     private let limits: Limits
+    private let control: AccessControl
     private let logger: Logger
     private let listener: ClientListener
 
-    public init(settings: Settings, limits: Limits, logger: Logger) {
+    public init(settings: Settings, limits: Limits, control: AccessControl, logger: Logger) {
+        self.control = control
         self.settings = settings
         self.limits = limits
         var logger = logger
@@ -50,9 +53,10 @@ public struct RiakListener: Sendable {
         let held = ByteBudget(limit: limits.maxHeldBytes)
         try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
             let roster = Roster(node: node(loop), on: loop)
-            return { _ in
+            return { channel in
+                let gateway = ClientGateway(roster.node, for: try control.accept(channel, speaking: "riak"), on: loop)
                 let conversation = RiakProtocol(
-                    node: roster.node, drawName: { base62(UInt128.random(in: .min ... .max)) })
+                    node: gateway, drawName: { base62(UInt128.random(in: .min ... .max)) })
                 return RiakHandler(conversation, roster: roster, settings: settings, held: held, logger: logger).session
             }
         }

@@ -17,6 +17,7 @@ final class Admission: @unchecked Sendable {
     private let process: UInt64
     /// Of a member its cluster's; nil where this process is to be taken in.
     private let clusterName: String?
+    private let transport: TransportSettings
     private let logger: Logger
     private let tick: EndOfTick
     private let promise: EventLoopPromise<Layout?>
@@ -32,8 +33,9 @@ final class Admission: @unchecked Sendable {
 
     init(
         _ joining: NodeSettings.Joining, process: UInt64, memberOf clusterName: String?, on eventLoop: any EventLoop,
-        logger: Logger
+        transport: TransportSettings, logger: Logger
     ) {
+        self.transport = transport
         self.eventLoop = eventLoop
         self.joining = joining
         self.process = process
@@ -72,7 +74,7 @@ final class Admission: @unchecked Sendable {
         let hello = Hello(
             clusterName: clusterName ?? "", speaker: .client(name: joining.member.name), epoch: Epoch(0),
             layoutDigest: 0)
-        let connection = NativeConnection(to: seed, hello: hello, tick: tick, owner: self)
+        let connection = NativeConnection(to: seed, hello: hello, tick: tick, settings: transport, owner: self)
         self.connection = connection
         connection.connect()
     }

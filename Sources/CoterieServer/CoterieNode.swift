@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoterieFileDisk
+import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
 import CoterieReplication
@@ -35,7 +36,9 @@ public final class CoterieNode: Sendable {
         guard settings.mayBeAMember else {
             throw .unknownNode(name: settings.node, known: settings.cluster.members.map(\.name))
         }
-        if let problem = settings.limits.problem ?? settings.replication.problem ?? settings.transport.problem {
+        if let problem = settings.problem ?? settings.limits.problem ?? settings.replication.problem
+            ?? settings.transport.problem
+        {
             throw .configuration(problem)
         }
         do throws(LayoutError) {
@@ -60,13 +63,16 @@ public final class CoterieNode: Sendable {
     /// - Throws: `NodeStartError`.
     public func run() async throws {
         let nonce = UInt64.random(in: 1 ... .max)
+        let security = try await NodeSecurity(settings: settings, logger: logger)
         let store = try OpenedStore(settings: settings, logger: logger)
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let eventLoop = group.next()
         let layout: Layout
         let member: Member
         do {
-            (layout, member) = try await findPlace(try storedLayout(in: store.engine), nonce: nonce, on: eventLoop)
+            (layout, member) = try await findPlace(
+                try storedLayout(in: store.engine), nonce: nonce, security.transport, on: eventLoop)
+            try security.check(member, in: layout)
         } catch {
             try? await group.shutdownGracefully()
             throw error
@@ -92,7 +98,7 @@ public final class CoterieNode: Sendable {
         let lanes = DiskLanes(
             disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads,
             readAroundBytes: settings.readAroundBytes)
-        var transport = settings.transport
+        var transport = security.transport
         if let host = settings.listenHost { transport.listen = Endpoint(host: host, port: member.peer.port) }
         let network = Network(
             eventLoop: eventLoop, local: LocalMember(member, nonce: nonce), layout: layout, limits: settings.limits,
@@ -104,9 +110,11 @@ public final class CoterieNode: Sendable {
             commitDelay: settings.replication.durability == .fsync ? settings.commitDelay : .zero,
             spans: RequestSpans(settings.activeTracer, node: member.name), logger: logger)
         core.whenDismissed = { [self] in Task { await self.stop() } }
-        let listeners = BinaryListeners(core: core, settings: settings, logger: logger)
+        network.gate = NativeGate(
+            node: DirectGateway(core, settings: settings), control: security.control, network: network)
+        let listeners = BinaryListeners(core: core, settings: settings, control: security.control, logger: logger)
         do {
-            try await serve(core, network, listeners)
+            try await serve(core, network, listeners, security)
         } catch {
             await shutDown(core, network, listeners, lanes, group)
             throw error
@@ -116,13 +124,14 @@ public final class CoterieNode: Sendable {
 
     /// The newest layout that is known here, and this node in it.
     private func findPlace(
-        _ stored: Layout?, nonce: UInt64, on eventLoop: any EventLoop
+        _ stored: Layout?, nonce: UInt64, _ transport: TransportSettings, on eventLoop: any EventLoop
     ) async throws -> (Layout, Member) {
         var layout = stored
         if layout == nil, let joining = settings.joining {
             if first == nil { try await checkAddresses(of: joining.member, on: eventLoop) }
             let admission = Admission(
-                joining, process: nonce, memberOf: first?.clusterName, on: eventLoop, logger: logger)
+                joining, process: nonce, memberOf: first?.clusterName, on: eventLoop, transport: transport,
+                logger: logger)
             self.admission.withLock { $0 = admission }
             layout = try await admission.ask()
             self.admission.withLock { $0 = nil }
@@ -159,38 +168,49 @@ public final class CoterieNode: Sendable {
         }
     }
 
-    private func serve(_ core: NodeCore, _ network: Network, _ listeners: BinaryListeners) async throws {
+    private func serve(_ core: NodeCore, _ network: Network, _ listeners: BinaryListeners, _ security: NodeSecurity)
+        async throws
+    {
         let member = core.member
         do {
             _ = try await network.eventLoop.flatSubmit { network.start(receiver: core) }.get()
         } catch let error as ListenError {
             throw NodeStartError.peerPort(error)
         }
-        let gateway = HTTPGateway(settings: settings, core: core, network: network)
+        let gateway = HTTPGateway(settings: settings, core: core, network: network, credentials: security.credentials)
+        let users = security.keeper(for: gateway)
         let host = settings.listenHost ?? member.http.host
         try await listeners.open(host: host)
         let announcer = LayoutAnnouncer(network)
         network.eventLoop.execute { announcer.begin() }
         defer { network.eventLoop.execute { announcer.end() } }
-        let http = HTTPListener(
-            gateway: gateway, bind: Endpoint(host: host, port: member.http.port), settings: settings.http,
-            tracer: settings.activeTracer, logger: logger)
+        let ports = [member.http.port] + (settings.http.adminPort > 0 ? [settings.http.adminPort] : [])
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             let (listening, isListening) = AsyncStream<Void>.makeStream()
-            tasks.addTask {
-                do {
-                    try await http.run { _ in isListening.finish() }
-                } catch let error as HTTPListenError {
-                    throw NodeStartError.httpPort(error)
+            for port in ports {
+                let http = HTTPListener(
+                    gateway: gateway, bind: Endpoint(host: host, port: port), settings: settings.http,
+                    control: security.control, users: users, tracer: settings.activeTracer, logger: logger)
+                tasks.addTask {
+                    do {
+                        try await http.run { _ in isListening.yield() }
+                    } catch let error as HTTPListenError {
+                        throw NodeStartError.httpPort(error)
+                    }
                 }
             }
             tasks.addTask { [self] in
-                for await _ in listening {}
+                for await _ in listening.prefix(ports.count) {}
                 try Task.checkCancellation()
                 core.eventLoop.execute { [self] in
                     core.start { [self] in announce(core) }
                 }
-                for await _ in stopping { break }
+                await withDiscardingTaskGroup { upkeep in
+                    upkeep.addTask { await users?.run() }
+                    upkeep.addTask { await security.credentials?.watch() }
+                    for await _ in stopping { break }
+                    upkeep.cancelAll()
+                }
                 await listeners.close()
                 await withCheckedContinuation { stopped in
                     core.eventLoop.execute { core.stop { stopped.resume() } }

@@ -40,6 +40,8 @@ public enum ExitStatus: Int32, Hashable, Sendable, CaseIterable, CustomStringCon
     case ioError = 74
     /// Another process holds what is needed: a data directory.
     case locked = 75
+    /// The cluster needs a login, has refused it, or the user may not do this.
+    case notPermitted = 77
     /// The configuration is wrong.
     case badConfiguration = 78
     /// Ended by Ctrl-C before it was done.
@@ -67,6 +69,7 @@ public enum ExitStatus: Int32, Hashable, Sendable, CaseIterable, CustomStringCon
         case .cannotCreate: "cannot create or write"
         case .ioError: "input/output error or corrupt store"
         case .locked: "in use by another process"
+        case .notPermitted: "login refused, or not permitted"
         case .badConfiguration: "bad configuration"
         case .interrupted: "interrupted"
         }

@@ -1,6 +1,6 @@
 // Of two members the one with the smaller number dials. One that was wiped, or away, may have a layout whose other members have all
 // left: it dials nobody who answers, and nobody dials it. So a member tells its layout to those with smaller numbers that are not
-// connected, over a client's connection, which they take from anybody.
+// connected, over a client's connection, which they take from any node of the cluster.
 
 import CoteriePrimitives
 import CoterieRing
@@ -47,7 +47,7 @@ final class LayoutAnnouncer: @unchecked Sendable {
             clusterName: layout.clusterName, speaker: .client(name: network.local.name), epoch: layout.epoch,
             layoutDigest: 0)
         let connection = NativeConnection(
-            to: absent[attempts % absent.count].peer, hello: hello, tick: tick, owner: self)
+            to: absent[attempts % absent.count].peer, hello: hello, tick: tick, settings: network.settings, owner: self)
         self.connection = connection
         connection.connect()
     }

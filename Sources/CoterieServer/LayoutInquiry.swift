@@ -12,6 +12,7 @@ import NIOCore
 final class LayoutInquiry: @unchecked Sendable {
     private unowned let core: NodeCore
     private let seeds: [Endpoint]
+    private let transport: TransportSettings
     private let tick: EndOfTick
     private var timer: Scheduled<Void>?
     private var connection: NativeConnection?
@@ -21,7 +22,8 @@ final class LayoutInquiry: @unchecked Sendable {
     /// How often it asks.
     private static let pause = TimeAmount.milliseconds(500)
 
-    init(_ core: NodeCore, seeds: [Endpoint]) {
+    init(_ core: NodeCore, seeds: [Endpoint], transport: TransportSettings) {
+        self.transport = transport
         self.core = core
         self.seeds = seeds
         tick = EndOfTick(eventLoop: core.eventLoop)
@@ -59,7 +61,7 @@ final class LayoutInquiry: @unchecked Sendable {
         let hello = Hello(
             clusterName: layout.clusterName, speaker: .client(name: core.member.name), epoch: layout.epoch,
             layoutDigest: 0)
-        let connection = NativeConnection(to: other, hello: hello, tick: tick, owner: self)
+        let connection = NativeConnection(to: other, hello: hello, tick: tick, settings: transport, owner: self)
         self.connection = connection
         connection.connect()
     }

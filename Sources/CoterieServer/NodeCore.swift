@@ -26,8 +26,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     let clock = SharedClock()
     private let network: Network
     private let lanes: DiskLanes
-    /// How long a part of a listing is tried again for a native client.
-    private let listingPatience: TimeAmount
     /// What goes on without waiting for anybody: pages of a listing of the own store, batches that members have asked for.
     private let longWork: YieldQueue
     /// Nil where nobody traces.
@@ -64,7 +62,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     private var isAdmitting = false
     /// Whom it asks for the layout besides the members, while it reaches none.
     private let seeds: [Endpoint]
-    private lazy var inquiry = LayoutInquiry(self, seeds: seeds)
+    private lazy var inquiry = LayoutInquiry(self, seeds: seeds, transport: network.settings)
     /// Why the store takes nothing, as it was logged last.
     private var refusal: String?
     private var whenServing: (@Sendable () -> Void)?
@@ -84,7 +82,6 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         self.machine = machine
         self.network = network
         self.lanes = lanes
-        listingPatience = limits.defaultTimeout.timeAmount
         longWork = YieldQueue(on: eventLoop)
         admitting = YieldQueue(on: eventLoop)
         self.limits = limits
@@ -299,17 +296,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             feed(.peer(message, from: member))
             endLongTick()
         case .client(let connection):
-            if case .listPage(let page) = message { return list(page, for: connection) }
             if let spans, case .request(let request) = message { spans.received(request, from: connection) }
             arrive(.connection(message, from: ConnectionToken(rawValue: connection.rawValue)))
-        }
-    }
-
-    /// A native client lists as the doors do: one page, one answer.
-    private func list(_ page: ListPage, for client: ConnectionID) {
-        list(page, until: .now() + listingPatience) { [self] status in
-            let listed = ListedPage(exchange: page.exchange, epoch: machine.layout.epoch, status: status)
-            _ = network.send(.listedPage(listed), to: client)
         }
     }
 

@@ -25,6 +25,9 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     case nameTaken(name: String, at: Endpoint)
     /// Neither the configuration nor the data directory makes this node a member, and it is told nobody to ask.
     case notAdmitted(name: String, directory: String)
+    /// The node would listen on a network without credentials.
+    case exposed(name: String, host: String)
+    case credentials(directory: String, reason: String)
     case cannotCreate(directory: String, reason: String)
     /// Another process has the data directory.
     case locked(String)
@@ -57,6 +60,17 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
                 + "another name. If that one is gone for ever, coterie cluster leave \(name) --lost and commit free its name"
         case .notAdmitted(let name, let directory):
             "\(directory) does not show that \(name) was taken into a cluster: start it with --join, --peer and --http"
+        case .exposed(let name, let host):
+            """
+            \(name) would listen on \(host) without credentials: whoever reaches it could read and change everything.
+            Make the cluster's credentials once, and give each node its own:
+              coterie credentials init creds --config cluster.yaml
+              coterie serve … --credentials creds/nodes/\(name)
+            For a node that joins a cluster with credentials:
+              coterie credentials add creds \(name) --host HOST
+            Or add --insecure, on a network where everybody is trusted.
+            """
+        case .credentials(let directory, let reason): "the credentials in \(directory) cannot be used: \(reason)"
         case .cannotCreate(let directory, let reason): "cannot use \(directory) as data directory: \(reason)"
         case .locked(let text): text
         case .store(let error): "\(error)"
@@ -71,7 +85,7 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
     public var exitStatus: ExitStatus {
         switch self {
         case .unknownNode, .layout, .configuration, .unknownType, .otherCluster, .nameTaken: .badConfiguration
-        case .notAdmitted, .otherMember: .badConfiguration
+        case .notAdmitted, .otherMember, .exposed, .credentials: .badConfiguration
         case .left: .noMember
         case .cannotCreate: .cannotCreate
         case .locked: .locked

@@ -10,7 +10,7 @@ import Synchronization
 public final class ClientListener: Sendable {
     /// Makes a connection's handler, on the connection's event loop. At a `ChannelShouldQuiesceEvent` that is to answer what is
     /// under way, and close.
-    public typealias SessionMaker = @Sendable (any Channel) -> any ChannelHandler
+    public typealias SessionMaker = @Sendable (any Channel) throws -> any ChannelHandler
 
     private struct State {
         var listener: (any Channel)?

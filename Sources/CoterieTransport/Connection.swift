@@ -27,6 +27,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         /// Dialled: it has our hello and owes us its own.
         case greeting(Peer)
         case member(Peer)
+        /// A client whose login is being checked.
+        case loggingIn
         case client(ConnectionID)
         /// A newcomer under a number whose bearer is being probed.
         case candidate(Peer)
@@ -44,6 +46,10 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     var identity = Identity.unknown
     /// As a client has introduced itself; kept where faults are allowed.
     var clientName = ""
+    /// Of a connection that a node with credentials has accepted.
+    var connectionGuard: ConnectionGuard?
+    /// Of a client, if the network has a gate.
+    var permit: (any ClientPermit)?
     private(set) var traffic = Traffic()
     private(set) var remoteAddress = "unknown address"
     private(set) var wasOpened = false
@@ -102,6 +108,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         let timeout = settings.helloTimeout
         helloTimer = tick.eventLoop.assumeIsolated().scheduleTask(in: timeout.timeAmount) { [self] in
             if case .candidate = identity { return }
+            // The guard's deadline bounds a login.
+            if case .loggingIn = identity { return }
             refuse(Refusal(.malformed, "no hello within \(timeout)"))
         }
     }
@@ -125,6 +133,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             doom(.lost("a message did not come to its end (transport.frameTimeout)"))
         }
     }
+
+    /// The member that the other end's certificate names, once a message has come.
+    var certifiedNode: CertifiedNode? { channel.flatMap { settings.tls?.certifiedNode(at: $0) } }
 
     /// Whether messages can be sent and are received.
     var isOpen: Bool {
@@ -353,6 +364,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         hold = nil
         patience?.end()
         patience = nil
+        permit = nil
         context?.close(promise: nil)
         owner?.connectionEnded(self, told)
     }
@@ -526,5 +538,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     func handlerRemoved(context: ChannelHandlerContext) { finish(.lost("the channel is gone")) }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { finish(.lost("\(error)")) }
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        guard let failure = TLSFailure(error) else { return finish(.lost("\(error)")) }
+        finish(traffic.framesIn == 0 ? .notConnected("\(failure)") : .lost("\(failure)"))
+    }
 }

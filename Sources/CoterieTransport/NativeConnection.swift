@@ -36,6 +36,8 @@ public final class NativeConnection: @unchecked Sendable {
         settings: TransportSettings = TransportSettings(), owner: any NativeConnectionOwner
     ) {
         self.endpoint = endpoint
+        var hello = hello
+        hello.login = settings.client.login
         self.hello = hello
         self.tick = tick
         self.limits = limits
@@ -105,6 +107,10 @@ extension NativeConnection: ConnectionOwner {
         switch message {
         case .refused(let refusal): connection.finish(.refused(refusal))
         case .hello(let hello) where !isConnected:
+            // A node that calls as a client takes a layout from the answer, so it believes only nodes of its cluster.
+            if let objection = settings.tls?.objection(to: connection.certifiedNode, being: nil) {
+                return connection.refuse(Refusal(.unauthenticated, objection))
+            }
             isConnected = true
             connection.raiseLimits(
                 maxFrameBytes: limits.maxFrameBytes, maxBacklogBytes: settings.maxClientBacklogBytes, pauseBytes: nil)

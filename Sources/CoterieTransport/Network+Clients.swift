@@ -1,6 +1,11 @@
-// Back-pressure on native clients, whose large requests wait at the node.
+// What a node does with one native client: back-pressure while its large requests wait, and sending it away.
+
+import CoterieWire
 
 extension Network {
+    /// Says why, and ends the connection.
+    public func refuse(_ client: ConnectionID, _ refusal: Refusal) { clients[client]?.refuse(refusal) }
+
     /// Nil if the client has gone.
     public func flow(of client: ConnectionID) -> ClientFlow? { clients[client]?.hold?.flow }
 

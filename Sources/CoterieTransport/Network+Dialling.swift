@@ -42,7 +42,8 @@ extension Network {
     /// The dialled end's hello: it has accepted ours.
     func accept(_ peer: Peer, _ connection: Connection, _ hello: Hello) {
         let objection =
-            Handshake(local: local, layout: layout).objection(to: hello) ?? objectionToBeing(peer, hello)
+            certificateObjection(to: hello, connection.certifiedNode)
+            ?? Handshake(local: local, layout: layout).objection(to: hello) ?? objectionToBeing(peer, hello)
         if let objection { return connection.refuse(objection) }
         guard case .member(_, _, let nonce) = hello.speaker else { return }
         establish(peer, connection, hello, nonce: nonce)
@@ -90,6 +91,11 @@ func connect(
         .channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
                 try settings.prepareChannel?(channel, .dialled)
+                if let tls = settings.tls {
+                    try channel.pipeline.syncOperations.addHandler(tls.diallingHandler())
+                } else {
+                    try settings.client.tls?.secure(channel, host: endpoint.host)
+                }
                 try channel.pipeline.syncOperations.addHandler(make.value())
             }
         }

@@ -29,6 +29,9 @@ extension Network {
                 channel.eventLoop.makeCompletedFuture {
                     try settings.prepareChannel?(channel, .accepted)
                     let connection = Connection(side: .accepted, owner: self, tick: self.tick, settings: settings)
+                    connection.connectionGuard = try settings.tls.map {
+                        try ConnectionGuard(guarding: channel, tls: $0, servesPeers: true, refusals: self.refusals)
+                    }
                     try channel.pipeline.syncOperations.addHandler(connection)
                 }
             }
@@ -62,11 +65,18 @@ extension Network {
     /// The first message of an inbound connection.
     func admit(_ connection: Connection, _ hello: Hello) {
         if isCut(hello) { return connection.doom(Self.cutEnd) }
+        let certified = connection.certifiedNode
+        if let objection = certificateObjection(to: hello, certified) {
+            // Not `turnAway`: who has not proved its name must not be reported as that member.
+            refusedCount += 1
+            refusals.report(objection.text, from: connection.connectionGuard?.host ?? "")
+            return connection.refuse(objection)
+        }
         if let objection = Handshake(local: local, layout: layout).objection(to: hello) {
             return turnAway(connection, hello, objection)
         }
         switch hello.speaker {
-        case .client: admitClient(connection, hello)
+        case .client: askGate(connection, hello, node: certified?.name)
         case .member(let number, _, let nonce):
             guard let peer = peers[number] else {
                 return turnAway(connection, hello, Refusal(.unknownMember, "\(number) is not in the layout"))
@@ -75,13 +85,40 @@ extension Network {
         }
     }
 
-    private func admitClient(_ connection: Connection, _ hello: Hello) {
+    /// A member needs its own certificate. A client needs none, but one that it shows must be of this cluster.
+    func certificateObjection(to hello: Hello, _ certified: CertifiedNode?) -> Refusal? {
+        let text: String? =
+            switch hello.speaker {
+            case .member(_, let name, _): settings.tls?.objection(to: certified, being: name)
+            case .client: certified.flatMap { settings.tls?.objection(to: $0, being: nil) }
+            }
+        return text.map { Refusal(.unauthenticated, $0) }
+    }
+
+    private func askGate(_ connection: Connection, _ hello: Hello, node: String?) {
+        lastClient += 1
+        let id = ConnectionID(rawValue: lastClient)
+        guard let gate else { return admitClient(connection, hello, as: id) }
+        connection.identity = .loggingIn
+        let claim = ClientClaim(
+            id: id, address: connection.remoteAddress, login: hello.login, node: node,
+            connection: connection.connectionGuard)
+        gate.admit(claim) { [self] verdict in
+            guard connection.isOpen else { return }
+            switch verdict {
+            case .failure(let refusal): turnAway(connection, hello, refusal)
+            case .success(let permit):
+                connection.permit = permit
+                admitClient(connection, hello, as: id)
+            }
+        }
+    }
+
+    private func admitClient(_ connection: Connection, _ hello: Hello, as id: ConnectionID) {
         guard clients.count < settings.maxInboundConnections else {
             let objection = Refusal(.tooManyConnections, "\(local.name) has \(clients.count) clients already")
             return turnAway(connection, hello, objection)
         }
-        lastClient += 1
-        let id = ConnectionID(rawValue: lastClient)
         strangers[ObjectIdentifier(connection)] = nil
         clients[id] = connection
         connection.identity = .client(id)

@@ -19,7 +19,7 @@ extension Network: ConnectionOwner {
         switch connection.identity {
         case .member(let peer): receive(message, from: peer, connection)
         case .client(let id): receive(message, from: id, connection)
-        case .unknown, .greeting, .candidate: receiveFirst(message, connection)
+        case .unknown, .greeting, .candidate, .loggingIn: receiveFirst(message, connection)
         }
     }
 
@@ -43,6 +43,7 @@ extension Network: ConnectionOwner {
     private func receive(_ message: Message, from client: ConnectionID, _ connection: Connection) {
         switch message {
         case .request, .layoutRequest, .layoutReply, .joinRequest, .listPage:
+            guard connection.permit?.passes(message) != false else { return }
             tick.touch()
             receiver?.received(message, from: .client(client))
         case .heartbeat(let heartbeat): if !heartbeat.isReply { answer(heartbeat, connection) }
@@ -69,6 +70,7 @@ extension Network: ConnectionOwner {
     func establish(_ peer: Peer, _ connection: Connection, _ hello: Hello, nonce: UInt64) {
         strangers[ObjectIdentifier(connection)] = nil
         connection.identity = .member(peer)
+        connection.connectionGuard?.setTrusted(true)
         connection.raiseLimits(
             maxFrameBytes: limits.maxFrameBytes, maxBacklogBytes: limits.maxPeerBacklogBytes, pauseBytes: nil)
         connection.acceptPieces()
@@ -88,7 +90,7 @@ extension Network: ConnectionOwner {
         strangers[ObjectIdentifier(connection)] = nil
         strangerEnded(connection, end)
         switch connection.identity {
-        case .unknown: break
+        case .unknown, .loggingIn: break
         case .greeting(let peer):
             if case .greeting(let current) = peer.state, current === connection { dialEnded(peer, end) }
         case .candidate(let peer):

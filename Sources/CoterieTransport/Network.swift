@@ -16,10 +16,13 @@ public final class Network: @unchecked Sendable {
     private let member: LocalMember
     /// Asked on the event loop for each handshake (`Hello.clusterID`). To be set before `start`.
     public var clusterID: () -> UInt64 = { 0 }
+    /// Decides about native clients; without one, all come in and may send anything. To be set before `start`.
+    public var gate: (any ClientGate)?
     public internal(set) var layout: Layout
     let limits: Limits
-    let settings: TransportSettings
+    public let settings: TransportSettings
     let logger: Logger
+    let refusals: RefusalLog
     let tick: EndOfTick
 
     /// From `start` to `shutdown`.
@@ -56,6 +59,7 @@ public final class Network: @unchecked Sendable {
         self.limits = limits
         self.settings = settings
         self.logger = logger
+        refusals = RefusalLog(logger: logger)
         tick = EndOfTick(eventLoop: eventLoop)
         heldByClients = ByteBudget(limit: limits.maxHeldBytes)
         faults = settings.allowsFaults ? NetworkFaults() : nil
@@ -162,6 +166,7 @@ public final class Network: @unchecked Sendable {
         stopListening()
         isShutDown = true
         receiver = nil
+        gate = nil
         tick.whenTouched = nil
         let goodbye = Refusal(.shuttingDown, "\(local.name) is shutting down")
         let connections =

@@ -38,7 +38,12 @@ public struct TransportSettings: Sendable {
     /// Whether links can be broken and slowed on purpose (`Network.setFaults`). For tests of a cluster, never for use.
     public var allowsFaults = false
 
-    /// Runs on the event loop for each new channel, before anything is read or written: the place to add TLS.
+    /// Of a node that has credentials: its connections with other nodes use mutual TLS.
+    public var tls: NodeTLS?
+    /// Of a client.
+    public var client = ClientSecurity()
+
+    /// Runs on the event loop for each new channel, before anything is read or written.
     public var prepareChannel: (@Sendable (any Channel, ConnectionSide) throws -> Void)?
 
     public init() {}

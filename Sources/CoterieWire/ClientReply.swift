@@ -111,6 +111,10 @@ public enum ErrorCode: UInt16, Hashable, Sendable, CaseIterable, CustomStringCon
     case operationRefused = 12
     /// The operation's name is older than names are recognised. This try has applied nothing; an earlier one may have.
     case operationTooOld = 13
+    /// Nobody is logged in, or the login no longer holds.
+    case unauthenticated = 14
+    /// The user's grants do not allow the request.
+    case forbidden = 15
     // The cluster cannot now.
     case insufficientReplicas = 20
     case timeout = 21
@@ -147,6 +151,8 @@ public enum ErrorCode: UInt16, Hashable, Sendable, CaseIterable, CustomStringCon
         case .wrongType: "wrong_type"
         case .operationRefused: "operation_refused"
         case .operationTooOld: "operation_too_old"
+        case .unauthenticated: "unauthenticated"
+        case .forbidden: "forbidden"
         case .insufficientReplicas: "insufficient_replicas"
         case .timeout: "timeout"
         case .overloaded: "overloaded"

@@ -43,6 +43,8 @@ public struct ListingProgress: Sendable {
     /// Takes the answer to `next`; what of it is new.
     public mutating func take(_ status: ListedPage.Status) throws(Failure) -> [ListedPage.Item] {
         switch status {
+        case .refused(let code) where code == .forbidden || code == .unauthenticated:
+            throw Failure(code, "this listing needs a login with the role read for some of its keys")
         case .refused(let code):
             throw Failure(code, "no owner of partition \(partition) can list it now; the listing is not complete")
         case .items(let items, let next):

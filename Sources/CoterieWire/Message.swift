@@ -81,6 +81,8 @@ public struct Hello: Hashable, Sendable {
     public var layoutDigest: UInt64
     /// The random id that the members of one cluster share; 0 from a client, and from a member that has not learnt it yet.
     public var clusterID: UInt64 = 0
+    /// From a client of a cluster that has credentials.
+    public var login: Login?
 
     /// What this program speaks with clients, whose messages are the same in both versions.
     public static let versions: ClosedRange<UInt32> = 3 ... 4
@@ -118,6 +120,8 @@ public struct Refusal: Error, Hashable, Sendable {
         case differentLayout = 6
         case shuttingDown = 7
         case tooManyConnections = 8
+        /// The login or the certificate is missing or wrong.
+        case unauthenticated = 9
         /// A reason of a newer node that this one does not know.
         case other = 255
     }

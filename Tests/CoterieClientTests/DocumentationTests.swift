@@ -126,6 +126,7 @@ import Testing
         let run = try [
             "DocumentationTests.swift", "BucketTests.swift", "ServiceTests.swift",
             "../CoterieCommandLineTests/OrderedClientTests.swift",
+            "../CoterieCommandLineTests/SecureClusterTests.swift",
         ]
         .map { try String(contentsOf: here.appending(path: $0), encoding: .utf8) }.joined()
         let blocks = text.components(separatedBy: "```swift\n").dropFirst()

@@ -158,6 +158,8 @@ func withDoor<Result: Sendable>(
 ) async throws -> Result {
     let (ports, port) = AsyncStream<Int>.makeStream()
     let names = NameSource()
+    var settings = settings
+    settings.servesCartPage = true
     let door = HTTPListener(
         gateway: node, bind: Endpoint(host: "127.0.0.1", port: 0), settings: settings,
         group: MultiThreadedEventLoopGroup.singleton, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },

@@ -1,5 +1,6 @@
 // A client's connection, without sockets: bytes in, bytes out.
 
+import CoterieAccess
 import CoterieCausality
 import CoterieFakeNode
 import CoterieGateway
@@ -144,6 +145,7 @@ final class Conversation {
     /// - Parameter other: a connection of the same event loop.
     init(
         _ node: ScriptedGateway = ScriptedGateway(), beside other: Conversation? = nil, held: ByteBudget? = nil,
+        as session: AccessSession = AccessSession(address: "127.0.0.1:1"),
         _ change: (inout RESPListener.Settings) -> Void = { _ in }
     ) throws {
         self.node = node
@@ -153,8 +155,8 @@ final class Conversation {
         change(&settings)
         // What is drawn is always the first.
         client = RESPClient(
-            node: node, statistics: ListenerStatistics { 0 }, rankings: Rankings(limit: settings.rankingBytes), id: 7,
-            address: "127.0.0.1:1"
+            node: ClientGateway(node, for: session, on: loop), statistics: ListenerStatistics { 0 },
+            rankings: Rankings(limit: settings.rankingBytes), id: 7
         ) { _ in 0 }
         channel = EmbeddedChannel(
             handler: RESPHandler(

@@ -1,5 +1,6 @@
 // A client's connection, without sockets: bytes in, bytes out.
 
+import CoterieAccess
 import CoterieCausality
 import CoterieFakeNode
 import CoterieGateway
@@ -76,19 +77,20 @@ final class Conversation {
     let node = ScriptedGateway()
     let channel: EmbeddedChannel
 
-    init(_ change: (inout RiakListener.Settings) -> Void = { _ in }) throws {
+    init(as access: AccessSession = AccessSession(), _ change: (inout RiakListener.Settings) -> Void = { _ in }) throws
+    {
         var settings = RiakListener.Settings()
         change(&settings)
         let names = Mutex(0)
+        let loop = EmbeddedEventLoop()
         let conversation = RiakProtocol(
-            node: node,
+            node: ClientGateway(node, for: access, on: loop),
             drawName: {
                 names.withLock {
                     $0 += 1
                     return "name\($0)"
                 }
             })
-        let loop = EmbeddedEventLoop()
         let session = RiakHandler(
             conversation, roster: Roster(node: node, on: loop), settings: settings,
             held: ByteBudget(limit: node.limits.maxHeldBytes),

@@ -97,9 +97,11 @@ final class PageReader: @unchecked Sendable {
         let hello = Hello(
             clusterName: client.layout?.clusterName ?? "",
             speaker: .client(name: client.configuration.settings.name), epoch: Epoch(0), layoutDigest: 0)
+        var settings = TransportSettings()
+        settings.client = client.configuration.security
         let connection = NativeConnection(
             to: members[turn % members.count].peer, hello: hello, tick: tick, limits: client.configuration.limits,
-            owner: self)
+            settings: settings, owner: self)
         self.connection = connection
         isConnected = false
         connection.connect()
@@ -129,6 +131,9 @@ extension PageReader: NativeConnectionOwner {
         self.connection = nil
         isConnected = false
         guard question != nil else { return }
+        if case .refused(let refusal) = end, refusal.reason == .unauthenticated {
+            return self.end(.failure(CoterieError(.unauthenticated, refusal.text)))
+        }
         question?.losses += 1
         guard let losses = question?.losses, losses <= 2 * (client.layout?.members.count ?? 1) else {
             return self.end(.failure(CoterieError(.unreachable, "no node can be asked for a listing: \(end)")))

@@ -29,7 +29,7 @@ extension AdminClient {
             guard let endpoint = node.httpToTry else { continue }
             let call = HTTPCall(
                 endpoint: endpoint, method: method, path: path, headers: [("Content-Type", "application/json")],
-                body: bytes, timeout: timeout)
+                body: bytes, timeout: timeout, security: cluster.security)
             let answer: HTTPAnswer
             do throws(HTTPCallError) {
                 answer = try await call.perform()
@@ -47,6 +47,7 @@ extension AdminClient {
     }
 
     private static func decode<Answer: Decodable>(_ answer: HTTPAnswer, as type: Answer.Type) throws -> Answer {
+        if let denial = answer.denial { throw denial }
         guard answer.status == 200 else {
             let text = answer.text.trimmingCharacters(in: .whitespacesAndNewlines)
             let isUnknown = answer.header("X-Coterie-Outcome") == "unknown"

@@ -3,6 +3,7 @@
 import CoterieHTTP
 import CoterieRing
 import CoterieServer
+import CoterieTransport
 import Foundation
 import NIOCore
 
@@ -25,7 +26,9 @@ package struct AdminClient: Sendable {
         for node in await nodesToTry() {
             guard let endpoint = node.httpToTry else { continue }
             do {
-                let answer = try await HTTPCall(endpoint: endpoint, path: path, timeout: timeout).perform()
+                let answer = try await HTTPCall(
+                    endpoint: endpoint, path: path, timeout: timeout, security: cluster.security
+                ).perform()
                 return (try Self.decode(answer, from: node, path: path), node)
             } catch let error as HTTPCallError {
                 failures.append("  \(node.name.map { "\($0): " } ?? "")\(error)")
@@ -42,7 +45,10 @@ package struct AdminClient: Sendable {
         guard timeout > .seconds(3), nodes.count > 1 else { return nodes }
         for index in nodes.indices {
             guard let endpoint = nodes[index].httpToTry else { continue }
-            if (try? await HTTPCall(endpoint: endpoint, path: "/ping", timeout: .seconds(1)).perform()) != nil {
+            let ping = HTTPCall(
+                endpoint: endpoint, path: "/ping", timeout: .seconds(1),
+                security: ClientSecurity(tls: cluster.security.tls))
+            if (try? await ping.perform()) != nil {
                 nodes.insert(nodes.remove(at: index), at: 0)
                 break
             }
@@ -51,8 +57,11 @@ package struct AdminClient: Sendable {
     }
 
     /// One node's own account of itself; throws where it does not answer.
-    package static func status(at endpoint: Endpoint, timeout: TimeAmount) async throws -> NodeStatus {
-        let answer = try await HTTPCall(endpoint: endpoint, path: "/admin/status", timeout: timeout).perform()
+    package static func status(at endpoint: Endpoint, timeout: TimeAmount, security: ClientSecurity = ClientSecurity())
+        async throws -> NodeStatus
+    {
+        let answer = try await HTTPCall(endpoint: endpoint, path: "/admin/status", timeout: timeout, security: security)
+            .perform()
         guard answer.status == 200 else { throw HTTPCallError.notHTTP(endpoint) }
         return try JSONDecoder().decode(NodeStatus.self, from: Data(answer.body.readableBytesView))
     }
@@ -60,6 +69,7 @@ package struct AdminClient: Sendable {
     private static func decode<Answer: Decodable>(
         _ answer: HTTPAnswer, from node: KnownNode, path: String
     ) throws -> Answer {
+        if let denial = answer.denial { throw denial }
         guard answer.status == 200 else {
             let text = answer.text.trimmingCharacters(in: .whitespacesAndNewlines)
             let status: ExitStatus = answer.status == 400 ? .usage : answer.status == 404 ? .notFound : .failed

@@ -1,9 +1,15 @@
 // One HTTP/1.1 request on a connection of its own: enough for `/admin` and for probing. Not for the data path.
 
+import CoteriePrimitives
 import CoterieRing
+import CoterieServer
+import CoterieTransport
+import CoterieWire
+import Foundation
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import NIOTLS
 
 /// An answer with its whole body.
 package struct HTTPAnswer: Sendable {
@@ -12,6 +18,16 @@ package struct HTTPAnswer: Sendable {
     package var body = ByteBuffer()
 
     package var text: String { String(buffer: body) }
+
+    /// What a command ends with if the node wants a login, or the user may not do this.
+    package var denial: CommandFailure? {
+        let text = text.trimmingCharacters(in: .whitespacesAndNewlines).printable
+        return switch header("X-Coterie-Error") {
+        case "forbidden": CommandFailure(.notPermitted, text)
+        case "unauthenticated", "tls_required": CommandFailure(.notPermitted, "\(text)\n\(LoginOptions.advice)")
+        default: nil
+        }
+    }
 
     /// The first header of this name, whatever its case.
     func header(_ name: String) -> String? {
@@ -48,11 +64,13 @@ package struct HTTPCall: Sendable {
     package var body: ByteBuffer
     /// For the whole of it: connecting, asking, answering.
     package var timeout: TimeAmount
+    private let security: ClientSecurity
 
     package init(
         endpoint: Endpoint, method: HTTPMethod = .GET, path: String, headers: [(String, String)] = [],
-        body: ByteBuffer = ByteBuffer(), timeout: TimeAmount = .seconds(5)
+        body: ByteBuffer = ByteBuffer(), timeout: TimeAmount = .seconds(5), security: ClientSecurity = ClientSecurity()
     ) {
+        self.security = security
         self.endpoint = endpoint
         self.method = method
         self.path = path
@@ -64,7 +82,18 @@ package struct HTTPCall: Sendable {
     /// The longest body that is taken.
     static let maxBodyBytes = 64 << 20
 
+    /// Follows a node that serves `/admin` on another port of the same host.
     package func perform() async throws(HTTPCallError) -> HTTPAnswer {
+        let answer = try await performOnce()
+        guard answer.status == 421, let port = answer.header("X-Coterie-Admin-Port").flatMap({ UInt16($0) }) else {
+            return answer
+        }
+        var again = self
+        again.endpoint = Endpoint(host: endpoint.host, port: Int(port))
+        return try await again.performOnce()
+    }
+
+    private func performOnce() async throws(HTTPCallError) -> HTTPAnswer {
         do {
             return try await exchange()
         } catch let error as HTTPCallError {
@@ -97,15 +126,16 @@ package struct HTTPCall: Sendable {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let answer = loop.makePromise(of: HTTPAnswer.self)
         let endpoint = endpoint
-        let timeout = timeout
+        let timeout = timeout + security.loginAllowance.timeAmount
         let expiry = loop.scheduleTask(in: timeout) { answer.fail(HTTPCallError.timedOut(endpoint, timeout)) }
         defer { expiry.cancel() }
         let channel: any Channel
         do {
             channel = try await ClientBootstrap(group: loop)
-                .connectTimeout(timeout)
+                .connectTimeout(self.timeout)
                 .channelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
+                        try security.tls?.secure(channel, host: endpoint.host)
                         try channel.pipeline.syncOperations.addHTTPClientHandlers()
                         try channel.pipeline.syncOperations.addHandler(AnswerHandler(answer, endpoint))
                     }
@@ -129,6 +159,10 @@ package struct HTTPCall: Sendable {
         head.headers.add(name: "Host", value: endpoint.description)
         head.headers.add(name: "Connection", value: "close")
         head.headers.add(name: "User-Agent", value: "coterie")
+        if let login = security.login {
+            let credentials = Data("\(login.user):\(login.password)".utf8).base64EncodedString()
+            head.headers.add(name: "Authorization", value: "Basic \(credentials)")
+        }
         for (name, value) in headers { head.headers.add(name: name, value: value) }
         if body.readableBytes > 0 || method == .POST || method == .PUT {
             head.headers.replaceOrAdd(name: "Content-Length", value: "\(body.readableBytes)")
@@ -144,6 +178,7 @@ private final class AnswerHandler: ChannelInboundHandler {
     private let promise: EventLoopPromise<HTTPAnswer>
     private let endpoint: Endpoint
     private var answer: HTTPAnswer?
+    private var hasShakenHands = false
 
     init(_ promise: EventLoopPromise<HTTPAnswer>, _ endpoint: Endpoint) {
         self.promise = promise
@@ -169,11 +204,19 @@ private final class AnswerHandler: ChannelInboundHandler {
         }
     }
 
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if case TLSUserEvent.handshakeCompleted = event { hasShakenHands = true }
+    }
+
     func channelInactive(context: ChannelHandlerContext) {
         promise.fail(HTTPCallError.notHTTP(endpoint))
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        // Before the end of the handshake the request has not left.
+        if !hasShakenHands, let failure = TLSFailure(error) {
+            promise.fail(HTTPCallError.unreachable(endpoint, "\(failure)"))
+        }
         promise.fail(error is IOError ? error : HTTPCallError.notHTTP(endpoint))
         context.close(promise: nil)
     }

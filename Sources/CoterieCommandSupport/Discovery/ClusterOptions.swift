@@ -23,6 +23,8 @@ public struct ClusterOptions: ParsableArguments {
         completion: .directory)
     public var data: String?
 
+    @OptionGroup(title: "Login") var login: LoginOptions
+
     public init() {}
 
     /// The nodes to try, in order. Without a choice: all of the cluster's.
@@ -30,6 +32,12 @@ public struct ClusterOptions: ParsableArguments {
     /// `--node HOST:PORT` > `--node NAME` and `--data` > `COTERIE_NODES` > `.coterie/cluster.yaml`.
     /// Reads the file system, connects to nothing. Throws a `CommandFailure` that says what to give.
     public func find(environment: [String: String] = ProcessInfo.processInfo.environment) throws -> KnownCluster {
+        var cluster = try findNodes(environment: environment)
+        cluster.security = try login.security(environment: environment)
+        return cluster
+    }
+
+    private func findNodes(environment: [String: String]) throws -> KnownCluster {
         let listed = data == nil ? environment["COTERIE_NODES", default: ""] : ""
         var cluster: KnownCluster?
         if !listed.isEmpty {

@@ -4,6 +4,7 @@ import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
+import CoterieTransport
 import Foundation
 
 /// A node by what is known of it: from a cluster file everything, from an address only that.
@@ -35,6 +36,8 @@ public struct KnownCluster: Sendable {
     public var isChosen = false
     /// Where the nodes were found, for messages: a path, `COTERIE_NODES`, `--node`.
     public var source: String
+    /// How to log in.
+    public var security = ClientSecurity()
 
     /// Where `coterie local` keeps a cluster when nobody says where.
     public static let defaultDirectory = ".coterie"
@@ -62,12 +65,6 @@ public struct KnownCluster: Sendable {
         guard !nodes.isEmpty else {
             throw CommandFailure(.usage, "COTERIE_NODES names no node: give HOST:PORT,HOST:PORT")
         }
-    }
-
-    /// One node of it, which is not the user's choice.
-    init(only node: KnownNode, source: String) {
-        nodes = [node]
-        self.source = source
     }
 
     private init(chosen node: KnownNode, source: String) {
@@ -125,9 +122,15 @@ extension KnownCluster {
     /// The node that was chosen, or every member: each by itself.
     package func chosenOrAll() async throws -> [(name: String, node: KnownCluster)] {
         if isChosen { return [(nodes[0].name ?? "\(nodes[0])", self)] }
-        return try await layout().members.map { member in
-            let node = KnownNode(name: member.name, http: try Endpoint.parse(member.http))
-            return (member.name, KnownCluster(only: node, source: source))
+        return try await members()
+    }
+
+    /// Every member by itself.
+    package func members() async throws -> [(name: String, node: KnownCluster)] {
+        try await layout().members.map { member in
+            var one = self
+            (one.nodes, one.isChosen) = ([KnownNode(name: member.name, http: try Endpoint.parse(member.http))], false)
+            return (member.name, one)
         }
     }
 }

@@ -18,6 +18,7 @@ package struct DataSession {
         self.cluster = cluster
         var configuration = CoterieClient.Configuration(seeds: cluster.nodes.compactMap(\.peerToTry))
         configuration.types = .standard
+        configuration.security = cluster.security
         configuration.settings.name = "coterie command line"
         // `--node` means that node and no other.
         configuration.settings.routing = cluster.isChosen ? .seeds : .owners
@@ -70,6 +71,7 @@ package struct DataSession {
             }
         } else {
             message = "\(error.code): \(message)"
+            if error.code == .unauthenticated { message += "\n\(LoginOptions.advice)" }
             if error.outcome == .unknown {
                 message += "\nthe outcome is unknown: the write may have been applied, or may still appear"
             }
@@ -103,6 +105,7 @@ extension CoterieError {
             .wrongType:
             return .usage
         case .malformedContext, .contextTooLarge, .contextOfAnotherKey, .unreadableContent: return .badData
+        case .unauthenticated, .forbidden: return .notPermitted
         case .cancelled: return .interrupted
         default: return .failed
         }

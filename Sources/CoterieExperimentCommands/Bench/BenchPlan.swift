@@ -7,6 +7,7 @@ import CoterieLab
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
+import CoterieTransport
 import CoterieWire
 
 /// What a run does. A value: the same for all threads.
@@ -15,6 +16,7 @@ package struct BenchPlan: Sendable {
     /// Of the door; never empty.
     var endpoints: [Endpoint]
     package var routing: ClientSettings.Routing
+    let security: ClientSecurity
     var mix: RequestMix
     /// At the beginning; inserts add some.
     package var keys: Int
@@ -48,6 +50,11 @@ package struct BenchPlan: Sendable {
         door = command.door
         endpoints = cluster.nodes.compactMap(door.endpoint)
         routing = cluster.isChosen ? .seeds : .owners
+        security = cluster.security
+        guard door == .native || security.tls == nil && security.login == nil else {
+            throw CommandFailure(
+                .usage, "bench has TLS and logins only for the native protocol; for Redis' use redis-benchmark --tls")
+        }
         mix = try command.mix()
         keys = command.keys ?? mix.keys ?? 100_000
         theta = command.theta

@@ -26,25 +26,34 @@ final class BlackBoxClients: Sendable {
 
     private let seeds: [Endpoint]
     private let clusterName: String?
+    private let security: ClientSecurity
     private let state: Mutex<State>
 
     /// Client processes are called c1, c2, … for the nodes, and what asks nodes' doors, door.
     ///
     /// - Parameter doors: the nodes whose own doors can be asked; may be empty.
-    init(count: Int, seeds: [Endpoint], doors: [Endpoint], clusterName: String? = nil) throws(CoterieError) {
+    init(
+        count: Int, seeds: [Endpoint], doors: [Endpoint], clusterName: String? = nil,
+        security: ClientSecurity = ClientSecurity()
+    ) throws(CoterieError) {
+        self.security = security
         self.seeds = seeds
         self.clusterName = clusterName
         var owners: [CoterieClient] = []
-        for index in 0 ..< count { owners.append(try Self.client(.owners, seeds, clusterName, "c\(index + 1)")) }
+        for index in 0 ..< count {
+            owners.append(try Self.client(.owners, seeds, clusterName, "c\(index + 1)", security))
+        }
         var ofDoors: [CoterieClient] = []
-        for door in doors { ofDoors.append(try Self.client(.seeds, [door], clusterName, "door")) }
+        for door in doors { ofDoors.append(try Self.client(.seeds, [door], clusterName, "door", security)) }
         state = Mutex(State(owners: owners, lives: Array(repeating: 0, count: count), doors: ofDoors))
     }
 
     private static func client(
-        _ routing: ClientSettings.Routing, _ seeds: [Endpoint], _ clusterName: String?, _ name: String
+        _ routing: ClientSettings.Routing, _ seeds: [Endpoint], _ clusterName: String?, _ name: String,
+        _ security: ClientSecurity
     ) throws(CoterieError) -> CoterieClient {
         var configuration = CoterieClient.Configuration(seeds: seeds, clusterName: clusterName)
+        configuration.security = security
         configuration.settings.routing = routing
         configuration.settings.name = name
         // A node that is down is a fault that the run is about, not a reason to wait.
@@ -68,7 +77,7 @@ final class BlackBoxClients: Sendable {
 
     /// Replaces a client process: its requests are never answered.
     func restart(_ index: Int) throws(CoterieError) {
-        let fresh = try Self.client(.owners, seeds, clusterName, "c\(index + 1)")
+        let fresh = try Self.client(.owners, seeds, clusterName, "c\(index + 1)", security)
         state.withLock { state in
             state.closing.append(state.owners[index])
             state.owners[index] = fresh

@@ -8,6 +8,7 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieServer
 import CoterieSimulation
+import CoterieTransport
 import Foundation
 
 struct CheckCommand: AsyncParsableCommand {
@@ -86,14 +87,15 @@ struct CheckCommand: AsyncParsableCommand {
         let seeds = known.nodes.compactMap(\.peerToTry)
         let directory = cluster.data ?? CoterieCommandSupport.KnownCluster.defaultDirectory
         let isLocal = known.source == CoterieCommandSupport.KnownCluster.file(in: directory)
-        let local = isLocal ? try LocalCluster(in: LocalDirectory(directory)) : nil
+        let local = isLocal && known.security.login == nil ? try LocalCluster(in: LocalDirectory(directory)) : nil
         if disrupt, local?.members.count ?? 0 < 3 {
             throw CommandFailure(.usage, "--disrupt needs a cluster of coterie local with at least 3 nodes")
         }
         let run = CheckRun(
             plan: plan, seed: seed, seconds: seconds, retention: Retention(maximumRecords: keep),
             patience: .nanoseconds(patience.span.nanoseconds),
-            local: local, disrupts: disrupt, output: Output.error.isTerminal && !json ? .error : nil)
+            local: local, security: known.security, disrupts: disrupt,
+            output: Output.error.isTerminal && !json ? .error : nil)
         let report = try await run.perform(seeds: seeds, until: SignalWatch())
         if json {
             Output.standard.line(try JSONText.of(report.summary))

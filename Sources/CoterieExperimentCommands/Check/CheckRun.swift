@@ -19,6 +19,7 @@ struct CheckRun: Sendable {
     let patience: Duration
     /// The cluster, if `coterie local` runs it. Only then are its processes and Redis ports known.
     let local: LocalCluster?
+    let security: ClientSecurity
     let disrupts: Bool
     /// Where progress is shown; nil: nowhere.
     let output: Output?
@@ -37,10 +38,10 @@ struct CheckRun: Sendable {
 
     /// A signal ends the load, and what was seen until then is judged; another one, or one at another time, ends all of it.
     func perform(seeds: [Endpoint], until signals: SignalWatch) async throws -> Report {
-        let layout = try await signals.interrupting { try await Self.layout(seeds) }
+        let layout = try await signals.interrupting { try await learnLayout(seeds) }
         let clients = try BlackBoxClients(
             count: plan.clients, seeds: layout.members.map(\.peer), doors: layout.members.map(\.peer),
-            clusterName: layout.clusterName)
+            clusterName: layout.clusterName, security: security)
         do {
             let report = try await perform(layout, clients, signals)
             await clients.close()
@@ -51,8 +52,8 @@ struct CheckRun: Sendable {
         }
     }
 
-    private static func layout(_ seeds: [Endpoint]) async throws -> Layout {
-        let learning = try BlackBoxClients(count: 1, seeds: seeds, doors: [])
+    private func learnLayout(_ seeds: [Endpoint]) async throws -> Layout {
+        let learning = try BlackBoxClients(count: 1, seeds: seeds, doors: [], security: security)
         do {
             let layout = try await learning.layout()
             await learning.close()
@@ -126,7 +127,7 @@ struct CheckRun: Sendable {
         let deadline = ContinuousClock().now + patience
         var layout = first
         while true {
-            if let learnt = try? await Self.layout(layout.members.map(\.peer)), learnt.epoch >= layout.epoch {
+            if let learnt = try? await learnLayout(layout.members.map(\.peer)), learnt.epoch >= layout.epoch {
                 layout = learnt
             }
             if layout.moves.isEmpty { break }
@@ -136,7 +137,8 @@ struct CheckRun: Sendable {
             try await Task.sleep(for: .milliseconds(200))
         }
         let peers = layout.members.map(\.peer)
-        let clients = try BlackBoxClients(count: 0, seeds: peers, doors: peers, clusterName: layout.clusterName)
+        let clients = try BlackBoxClients(
+            count: 0, seeds: peers, doors: peers, clusterName: layout.clusterName, security: security)
         let reading = FinalReading(keys: keys, layout: layout, recorder: recorder, clients: clients, patience: patience)
         let result = await reading.read()
         await clients.close()

@@ -25,7 +25,7 @@ struct LiveCluster: Sendable {
         var reports: [FreshnessReport] = []
         for member in layout.members {
             // One that is down has nothing to tell.
-            if let report = try? await Self.report(of: member) { reports.append(report) }
+            if let report = try? await Self.report(of: member, known) { reports.append(report) }
         }
         let (reads, writes) = (reports.flatMap(\.reads.quantiles), reports.flatMap(\.writes.quantiles))
         let own = reports.flatMap(\.ownWrites.quantiles)
@@ -46,8 +46,10 @@ struct LiveCluster: Sendable {
         let coterie: Own
     }
 
-    private static func report(of member: Member) async throws -> FreshnessReport? {
-        let answer = try await HTTPCall(endpoint: member.http, path: "/stats", timeout: .seconds(5)).perform()
+    private static func report(of member: Member, _ cluster: KnownCluster) async throws -> FreshnessReport? {
+        let answer = try await HTTPCall(
+            endpoint: member.http, path: "/stats", timeout: .seconds(5), security: cluster.security
+        ).perform()
         return try JSONDecoder().decode(Stats.self, from: Data(answer.body.readableBytesView)).coterie.freshness
     }
 

@@ -59,6 +59,22 @@ public struct NodeStatus: Codable, Hashable, Sendable {
     public var missing: [Missing] = []
     /// What does not come about, and why.
     public var waiting: [Waiting] = []
+    /// Absent on a node without credentials.
+    public var certificate: Certificate?
+
+    /// The certificate that the node shows now. Dates are ISO 8601, in UTC.
+    public struct Certificate: Codable, Hashable, Sendable {
+        public var expires: String
+        public var authorityExpires: String?
+        /// Until the earlier of the two.
+        public var secondsLeft: Int
+
+        public init(expires: String, authorityExpires: String?, secondsLeft: Int) {
+            self.expires = expires
+            self.authorityExpires = authorityExpires
+            self.secondsLeft = secondsLeft
+        }
+    }
 
     public init(
         node: String, number: UInt32, incarnation: String, cluster: String, epoch: UInt64, version: String,

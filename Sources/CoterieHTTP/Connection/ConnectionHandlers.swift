@@ -1,5 +1,6 @@
 // What the door adds to a connection's pipeline beside the server's own handlers.
 
+import CoterieAccess
 import CoterieTransport
 import NIOCore
 
@@ -10,21 +11,25 @@ final class RegisteringHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     private let registry: ConnectionRegistry
     private let hold: ClientHold
+    private let control: AccessControl
 
-    init(_ registry: ConnectionRegistry, _ hold: ClientHold) {
+    init(_ registry: ConnectionRegistry, _ hold: ClientHold, _ control: AccessControl) {
+        self.control = control
         self.registry = registry
         self.hold = hold
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
-        // Before all others, where bytes leave the pipeline as they are.
+        // Before the HTTP encoder, so that its bytes leave as they are.
         try? context.pipeline.syncOperations.addHandler(InterimAnswerHandler(), position: .first)
+        var connectionGuard: ConnectionGuard?
         do {
             try WireDetailsHandler.add(to: context.pipeline.syncOperations)
+            connectionGuard = try control.guardConnection(context.channel)
         } catch {
             context.close(promise: nil)
         }
-        if !registry.add(context.channel) {
+        if !registry.add(context.channel, under: connectionGuard) {
             try? context.pipeline.syncOperations.addHandler(RefusingHandler(Self.refusal), position: .first)
         }
     }

@@ -1,5 +1,6 @@
 // The listener's open connections, so that they can be asked to end: each finishes the request it is in and closes.
 
+import CoterieTransport
 import NIOCore
 import Synchronization
 
@@ -8,6 +9,7 @@ final class ConnectionRegistry: Sendable {
     private struct State {
         var listener: (any Channel)?
         var connections: [ObjectIdentifier: any Channel] = [:]
+        var guards: [ObjectIdentifier: ConnectionGuard] = [:]
         var isStopping = false
     }
 
@@ -31,10 +33,13 @@ final class ConnectionRegistry: Sendable {
 
     /// Remembers a connection; asks it to end at once where the listener is stopping.
     /// - Returns: false if there is no room for it.
-    func add(_ channel: any Channel) -> Bool {
+    func add(_ channel: any Channel, under connectionGuard: ConnectionGuard?) -> Bool {
         let (hasRoom, isStopping) = state.withLock { state in
             let hasRoom = state.connections.count < limit
-            if hasRoom { state.connections[ObjectIdentifier(channel)] = channel }
+            if hasRoom {
+                state.connections[ObjectIdentifier(channel)] = channel
+                state.guards[ObjectIdentifier(channel)] = connectionGuard
+            }
             return (hasRoom, state.isStopping)
         }
         if isStopping { Self.quiesce(channel) }
@@ -42,7 +47,15 @@ final class ConnectionRegistry: Sendable {
     }
 
     func remove(_ channel: any Channel) {
-        state.withLock { _ = $0.connections.removeValue(forKey: ObjectIdentifier(channel)) }
+        state.withLock { state in
+            state.connections[ObjectIdentifier(channel)] = nil
+            state.guards[ObjectIdentifier(channel)] = nil
+        }
+    }
+
+    /// Nil on a node without credentials, and once the connection has ended.
+    func connectionGuard(of channel: any Channel) -> ConnectionGuard? {
+        state.withLock { $0.guards[ObjectIdentifier(channel)] }
     }
 
     /// Closes the listening channel and asks every connection to end behind its request in progress.

@@ -1,6 +1,8 @@
 // Between the server and the routes: a request's head and body become a `Call`, its `Answer` a response.
 
+import CoterieAccess
 import CoteriePrimitives
+import CoterieRing
 import CoterieTransport
 import CoterieWire
 import HTTPTypes
@@ -24,6 +26,7 @@ private struct HeaderReader: Extractor {
 /// Answers the server's requests by the routes.
 struct RouteResponder: HTTPResponder {
     let routes: Routes
+    let control: AccessControl
     let settings: HTTPListener.Settings
     let registry: ConnectionRegistry
     let budget: ByteBudget
@@ -48,6 +51,10 @@ struct RouteResponder: HTTPResponder {
         call.hasInvalidUTF8 = head.details.contains(.invalidUTF8)
         call.problem = head.problem
         call.body = { try await reader.collect($0) }
+        var routes = routes
+        routes.session = AccessSession(
+            control, speaking: "http", address: context.channel.remoteAddress.map { "\($0.endpoint)" } ?? "",
+            connection: registry.connectionGuard(of: context.channel))
         var answer = try await routes.answer(call)
         // Without chunks only the end of the connection can end a body of unknown length.
         if !head.keepsAlive || (head.isHTTP10 && answer.more != nil) { answer.closesConnection = true }

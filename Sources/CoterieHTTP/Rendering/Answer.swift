@@ -77,6 +77,7 @@ extension HTTPField.Name {
     static let operationID = known("X-Coterie-Operation-Id")
     static let errorCode = known("X-Coterie-Error")
     static let outcome = known("X-Coterie-Outcome")
+    static let adminPort = known("X-Coterie-Admin-Port")
     static let wireDetails = known("X-Coterie-Wire-Details")
     static let secondHost = known("Host")
 }

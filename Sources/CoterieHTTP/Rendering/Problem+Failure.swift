@@ -16,6 +16,11 @@ extension Problem {
         let detail = RiakConventions.text(of: failure, receipt, isWrite: kind == .write)
         self.init(failure.code.httpStatus, failure.code.description, detail)
         if kind == .write { outcome = failure.outcome }
+        if failure.code == .unauthenticated {
+            headers[values: .wwwAuthenticate] = [
+                "Basic realm=\"Coterie\", charset=\"UTF-8\"", "Bearer realm=\"Coterie\"",
+            ]
+        }
         if failure.code == .overloaded { headers[.retryAfter] = "1" }
     }
 }
@@ -27,6 +32,8 @@ extension ErrorCode {
         case .badRequest, .nMismatch, .badQuorum, .keyTooLarge, .contextTooLarge, .badOperation: .badRequest
         // As Riak refuses a data type where there is none.
         case .wrongType: .forbidden
+        case .unauthenticated: .unauthorized
+        case .forbidden: .forbidden
         case .unknownBucketType: .notFound
         case .valueTooLarge: .contentTooLarge
         case .preconditionFailed: .preconditionFailed

@@ -1,6 +1,7 @@
 // A request as the routes see it, and the answering of all of them: which resource, which method, and the headers that
 // every answer has.
 
+import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRiakConventions
@@ -8,6 +9,7 @@ import CoterieRing
 import CoterieWire
 import HTTPTypes
 import NIOCore
+import Synchronization
 
 /// One HTTP request, whatever server it came through.
 struct Call: Sendable {
@@ -25,6 +27,16 @@ struct Call: Sendable {
     /// the connection ends before the body does.
     var body: @Sendable (BodyLimit) async throws -> ByteBuffer = { _ in ByteBuffer() }
 
+    /// What the log says of an administrative change, beside its method and path.
+    let auditNote = AuditNote()
+
+    final class AuditNote: Sendable {
+        private let note = Mutex("")
+
+        var text: String { note.withLock { $0 } }
+        func set(_ text: String) { note.withLock { $0 = String(text.prefix(1_024)) } }
+    }
+
     /// How large a body may be, and how an error names it.
     struct BodyLimit: Hashable, Sendable {
         let bytes: Int
@@ -36,12 +48,30 @@ struct Call: Sendable {
     }
 }
 
-/// The HTTP API without its sockets: takes calls, gives answers.
+/// Which routes a listener serves.
+enum RouteSet: Hashable, Sendable {
+    case all
+    /// `/admin` is on that other port.
+    case data(adminPort: Int)
+    /// `/admin`, and `/ping`.
+    case admin
+}
+
+/// The HTTP API without its sockets: takes a call, gives its answer.
 struct Routes: Sendable {
     let gateway: any AdminGateway
     /// Draws a name of 22 base62 characters: a generated key, a boundary.
     let drawName: @Sendable () -> String
     var sites = TrustedSites()
+    var served = RouteSet.all
+    var servesCart = false
+    /// Nil on a node without credentials.
+    var users: AccountsKeeper?
+    /// Of the one call that this value answers.
+    var session = AccessSession()
+
+    /// Keys, listings and properties, as far as the call's user may have them.
+    var data: ClientGateway { ClientGateway(gateway, for: session, on: nil) }
 
     /// Answers a call. Throws only what the reading of its body threw.
     func answer(_ call: Call) async throws -> Answer {
@@ -59,7 +89,7 @@ struct Routes: Sendable {
             answer.headers[.contentSecurityPolicy] = answer.headers[.contentSecurityPolicy] ?? "sandbox"
             answer.headers[.xContentTypeOptions] = "nosniff"
         }
-        if !answer.headers.contains(.receipt) {
+        if !answer.headers.contains(.receipt), !session.isStranger {
             answer.headers[.receipt] = ReceiptText(layout: gateway.layout).local(gateway.info.member)
         }
         return answer
@@ -73,7 +103,8 @@ struct Routes: Sendable {
         }
         let target = try Target(parsing: call.target)
         let resource = try Resource(target.segments)
-        if resource == .adminFaults, gateway.faults == nil { throw Resource.unknown }
+        let isAdmin = target.segments.first == Array("admin".utf8)
+        try checkServed(resource, isAdmin: isAdmin)
         if call.method == .options, call.headers.contains(.accessControlRequestMethod) {
             return CrossOrigin.preflight(resource)
         }
@@ -84,8 +115,44 @@ struct Routes: Sendable {
         }
         let reads = call.method == .get || call.method == .head
         if !reads { try checkWrite(call) }
+        try await session.logIn(by: call.headers)
+        guard isAdmin, !reads, !session.isStranger else { return try await route(call, to: resource, target) }
+        var outcome = "unknown"
+        defer {
+            let change = [call.method.rawValue, String(call.target.prefix(1_024)), call.auditNote.text]
+            session.audit(change.filter { !$0.isEmpty }.joined(separator: " "), outcome: outcome)
+        }
+        do {
+            let answer = try await route(call, to: resource, target)
+            outcome = "done"
+            return answer
+        } catch let problem as Problem {
+            if problem.outcome != .unknown { outcome = problem.code }
+            throw problem
+        }
+    }
+
+    private func checkServed(_ resource: Resource, isAdmin: Bool) throws(Problem) {
+        switch served {
+        case .data(let port) where isAdmin:
+            throw Problem(
+                .misdirectedRequest, "admin_port", "this node serves /admin on port \(port) (http.adminPort)",
+                headers: [.adminPort: "\(port)"])
+        case .admin where !isAdmin && resource != .ping:
+            throw Problem(.notFound, "unknown_path", "this port serves only /admin and /ping (http.adminPort)")
+        default: break
+        }
+        if resource == .adminFaults, gateway.faults == nil { throw Resource.unknown }
+        if resource == .cart, !servesCart {
+            throw Problem(.notFound, "unknown_path", "the cart page is switched off: http.cartPage switches it on")
+        }
+    }
+
+    private func route(_ call: Call, to resource: Resource, _ target: Target) async throws -> Answer {
+        try session.require(resource.action(call.method))
+        let reads = call.method == .get || call.method == .head
         switch resource {
-        case .root: return ResourceList.answer(Accept(call.headers[.accept]))
+        case .root: return ResourceList.answer(Accept(call.headers[.accept]), hasCart: servesCart)
         case .ping: return Answer(.ok, text: "OK", contentType: "text/html")
         case .stats: return Answer(.ok, json: await stats())
         case .cart: return CartPage.answer
@@ -104,6 +171,8 @@ struct Routes: Sendable {
         case .adminRecover: return try await recover(call)
         case .adminLost: return try await lost(call, target.query)
         case .adminBackground: return try await backgroundRate(call)
+        case .adminUsers: return try await listUsers()
+        case .adminUser(let name, let part): return try await changeUser(call, name, part)
         case .object(let path, let key):
             if reads { return try await read(call, path, key, target.query) }
             return call.method == .delete

@@ -18,7 +18,7 @@ enum CrossOrigin {
         var answer = Answer(.noContent)
         answer.headers[.accessControlAllowMethods] = resource.methods.map(\.rawValue).joined(separator: ", ")
         answer.headers[.accessControlAllowHeaders] =
-            "Accept, Content-Type, If-Match, If-None-Match, X-Riak-Vclock, X-Coterie-Min-Context, "
+            "Accept, Authorization, Content-Type, If-Match, If-None-Match, X-Riak-Vclock, X-Coterie-Min-Context, "
             + "X-Coterie-Operation-Id"
         answer.headers[.accessControlMaxAge] = "600"
         return answer

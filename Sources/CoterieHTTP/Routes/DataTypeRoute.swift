@@ -65,7 +65,7 @@ extension Routes {
         var options = try RequestParameters(query, n: bucketType.n, limits: limits, isDelete: false).options
         options.returnBody = false
         options.floor = try call.headers.context(.minContext, of: objectKey, limits: limits)
-        let reply = await gateway.perform(ClientRequest(key: objectKey, operation: .get, options: options))
+        let reply = await data.perform(ClientRequest(key: objectKey, operation: .get, options: options))
         let names = ReceiptText(layout: gateway.layout)
         return try receipted(names.text(reply.receipt, kind: .read), call) { () throws(Problem) in
             switch reply.result {
@@ -161,8 +161,8 @@ extension Routes {
         for removal: BlindRemoval, of key: ObjectKey, _ options: RequestOptions
     ) async throws(Problem) -> VersionVector {
         let read = BlindRemoval.read(of: key, before: options)
-        var reply = await gateway.perform(read)
-        if let again = removal.confirmation(of: read, answeredBy: reply) { reply = await gateway.perform(again) }
+        var reply = await data.perform(read)
+        if let again = removal.confirmation(of: read, answeredBy: reply) { reply = await data.perform(again) }
         var problem: Problem
         switch reply.result {
         case .object(let object):
@@ -195,7 +195,7 @@ extension Routes {
         {
             context = try await self.context(for: removal, of: objectKey, options)
         }
-        let reply = await gateway.perform(
+        let reply = await data.perform(
             ClientRequest(
                 key: objectKey, operation: .update(operation, context: context, id: nil), options: options))
         let names = ReceiptText(layout: gateway.layout)

@@ -1,5 +1,6 @@
 // `GET /admin/explain?type=&bucket=&key=`: this node's replica of one key, event by event.
 
+import CoterieAccess
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
@@ -11,6 +12,7 @@ import HTTPTypes
 extension Routes {
     func explain(_ query: Query) async throws(Problem) -> ReplicaReport {
         let (key, bucketType) = try namedKey(query, of: "/admin/explain")
+        try session.require(.read(key))
         let layout = gateway.layout
         let kind = bucketType.kind.rawValue
         let type: AnyReplicatedType

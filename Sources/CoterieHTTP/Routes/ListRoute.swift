@@ -132,7 +132,7 @@ extension Routes {
         _ progress: inout ListingProgress, _ deadline: NIODeadline
     ) async throws -> [ListedPage.Item]? {
         guard let page = progress.next else { return nil }
-        let status = await gateway.list(page, until: deadline)
+        let status = await data.list(page, until: deadline)
         guard NIODeadline.now() < deadline else {
             throw Problem(
                 ErrorCode.timeout.httpStatus, ErrorCode.timeout.description,

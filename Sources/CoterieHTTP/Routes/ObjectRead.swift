@@ -22,7 +22,7 @@ extension Routes {
         var options = parameters.options
         options.returnBody = false
         options.floor = try call.headers.context(.minContext, of: objectKey, limits: limits)
-        let reply = await gateway.perform(ClientRequest(key: objectKey, operation: .get, options: options))
+        let reply = await data.perform(ClientRequest(key: objectKey, operation: .get, options: options))
         let names = ReceiptText(layout: gateway.layout)
         let receipt = await receiptText(reply.receipt, .read, path, parameters)
         return try receipted(receipt, call) { () throws(Problem) in

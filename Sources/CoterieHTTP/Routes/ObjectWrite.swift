@@ -31,7 +31,7 @@ extension Routes {
             Call.BodyLimit(bytes: limits.maxValueBytes, what: "the value", name: "limits.maxValueBytes"))
 
         let operation = Operation.put(stored.content(value), context: context, condition: condition)
-        let reply = await gateway.perform(ClientRequest(key: objectKey, operation: operation, options: options))
+        let reply = await data.perform(ClientRequest(key: objectKey, operation: operation, options: options))
         let receipt = await receiptText(reply.receipt, .write, path, parameters)
         return try receipted(receipt, call) { () throws(Problem) in
             switch reply.result {
@@ -88,12 +88,12 @@ extension Routes {
         var options = parameters.options
         options.returnBody = false
         options.operationID = try call.headers.operationID()
-        var reply = await gateway.perform(
+        var reply = await data.perform(
             ClientRequest(key: objectKey, operation: .delete(context: context, condition: condition), options: options))
         if context == nil, call.headers.contains(.ifMatch), reply.result.failure?.code == .preconditionFailed {
             // The delete of an absent key is 404 with a condition as without (RFC 9110, section 13.2.1).
             (options.operationID, options.decidesWrite) = (nil, true)
-            let read = await gateway.perform(ClientRequest(key: objectKey, operation: .get, options: options))
+            let read = await data.perform(ClientRequest(key: objectKey, operation: .get, options: options))
             if case .object(let object) = read.result, object.siblings.isEmpty { reply.result = read.result }
         }
         let receipt = await receiptText(reply.receipt, .write, path, parameters)

@@ -20,14 +20,14 @@ extension Routes {
         case .put:
             let members = try await sentProperties(call)
             // As set, not as effective: a value stays set when the type comes to have the same one, or had it already.
-            let overridden = await gateway.properties(bucket: prefix, of: type).overridden
+            let overridden = try await data.properties(bucket: prefix, of: type).overridden
             do { changed = try form.apply(members, to: overridden) } catch { throw Problem.bad(error.text) }
         case .delete: break
         default:
-            let effective = await gateway.properties(bucket: prefix, of: type).effective
+            let effective = try await data.properties(bucket: prefix, of: type).effective
             return Answer(.ok, json: ["props": form.members(effective, isDurable: gateway.info.isDurable)])
         }
-        if let failure = await gateway.setProperties(changed, bucket: prefix) {
+        if let failure = await data.setProperties(changed, bucket: prefix) {
             throw Problem(failure, receipt: nil, kind: .write)
         }
         return Answer(.noContent)

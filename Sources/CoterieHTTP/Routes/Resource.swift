@@ -65,6 +65,8 @@ enum Resource: Hashable, Sendable {
     case adminBackground
     /// Only where faults are allowed.
     case adminFaults
+    case adminUsers
+    case adminUser(String, UserPart)
 
     /// The paths that there are, for an error.
     static let known =
@@ -73,7 +75,7 @@ enum Resource: Hashable, Sendable {
         + "/types/T/buckets/B/index/NAME/TERM, /types/T/buckets/B/datatypes/K, /types/T/buckets/B/datatypes, /buckets/B/counters/K, "
         + "/types/T/buckets/B/props, /types/T/props, /ping, /stats, /cart, /admin/status, /admin/ring, /admin/layout, "
         + "/admin/explain, /admin/staged, /admin/plan, /admin/commit, /admin/abort, /admin/types, "
-        + "/admin/recover, /admin/lost, /admin/background"
+        + "/admin/recover, /admin/lost, /admin/background, /admin/users"
 
     init(_ segments: [[UInt8]]) throws(Problem) {
         let words = segments.map { String(decoding: $0, as: UTF8.self) }
@@ -100,6 +102,10 @@ enum Resource: Hashable, Sendable {
         case "admin" where words == ["admin", "lost"]: self = .adminLost
         case "admin" where words == ["admin", "background"]: self = .adminBackground
         case "admin" where words == ["admin", "faults"]: self = .adminFaults
+        case "admin" where words == ["admin", "users"]: self = .adminUsers
+        case "admin" where words.starts(with: ["admin", "users"]) && words.count <= 4:
+            guard let part = UserPart(rawValue: words.dropFirst(3).joined()) else { throw Self.unknown }
+            self = .adminUser(words[2], part)
         case "riak" where words.count == 2:
             self = .oldestBucket(BucketPath(type: none, bucket: try name(1, "bucket"), form: .oldest))
         case "riak" where words.count == 3:
@@ -158,13 +164,15 @@ enum Resource: Hashable, Sendable {
     /// Its methods, as an `Allow` header lists them.
     var methods: [HTTPRequest.Method] {
         switch self {
-        case .root, .ping, .stats, .cart, .adminStatus, .adminRing, .adminLayout, .adminExplain, .adminPlan:
+        case .root, .ping, .stats, .cart, .adminStatus, .adminRing, .adminLayout, .adminExplain, .adminPlan,
+            .adminUsers:
             [.get, .head]
         case .adminStaged: [.get, .head, .post, .delete]
         case .adminCommit, .adminAbort, .adminTypes, .adminRecover: [.post]
         case .adminLost: [.get, .head, .delete]
         case .adminBackground: [.get, .head, .put]
         case .adminFaults: [.get, .head, .put, .delete]
+        case .adminUser(_, let part): part.methods
         case .object: [.get, .head, .put, .post, .delete]
         case .keys: [.get, .head, .post]
         case .datatypes: [.post]

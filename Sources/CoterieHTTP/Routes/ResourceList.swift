@@ -30,7 +30,8 @@ enum ResourceList {
     ]
 
     /// As JSON, or as a page of links where HTML is named.
-    static func answer(_ accept: Accept) -> Answer {
+    static func answer(_ accept: Accept, hasCart: Bool) -> Answer {
+        let resources = resources.filter { hasCart || $0.path != "/cart" }
         var answer: Answer
         if accept.namesHTML, !accept.prefersJSON {
             let items = resources.map { "<li><a href=\"\($0.path)\">\($0.name)</a></li>\n" }.joined()

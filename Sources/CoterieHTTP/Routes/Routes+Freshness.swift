@@ -29,7 +29,7 @@ extension Routes {
             return nil
         }
         let bucket = ObjectKey.bucketPrefix(type: path.type, bucket: path.bucket)
-        let properties = await gateway.properties(bucket: bucket, of: type).effective
+        guard let properties = try? await data.properties(bucket: bucket, of: type).effective else { return nil }
         let other = ((kind == .read ? properties.w : properties.r) ?? .quorum).resolved(n: asked.n)
         let (r, w) = kind == .read ? (asked.quorum, other) : (other, asked.quorum)
         // An answer takes at least one replica.

@@ -3,6 +3,7 @@
 import CoterieCommandSupport
 import CoterieHTTP
 import CoterieRing
+import CoterieTransport
 import NIOCore
 
 /// The answer of `coterie cluster status --json`.
@@ -50,11 +51,12 @@ struct ClusterReport: Codable, Hashable, Sendable {
 
     /// What the other members say of themselves, those that answer in time.
     static func ask(
-        _ layout: LayoutDescription, but asked: String, timeout: TimeAmount = .milliseconds(1_000)
+        _ layout: LayoutDescription, but asked: String, security: ClientSecurity,
+        timeout: TimeAmount = .milliseconds(1_000)
     ) async -> [NodeStatus] {
         await withTaskGroup(of: NodeStatus?.self) { group in
             for member in layout.members where member.name != asked {
-                group.addTask { await status(of: member, in: layout, timeout) }
+                group.addTask { await status(of: member, in: layout, timeout, security) }
             }
             var answers: [NodeStatus] = []
             for await status in group { if let status { answers.append(status) } }
@@ -64,19 +66,23 @@ struct ClusterReport: Codable, Hashable, Sendable {
 
     /// What these members say of themselves, those that answer in time: one is asked after another. Nodes that share a machine would all
     /// answer at once else, again and again, and requests would wait for that.
-    static func ask(_ names: Set<String>, of layout: LayoutDescription) async -> [NodeStatus] {
+    static func ask(_ names: Set<String>, of layout: LayoutDescription, security: ClientSecurity) async -> [NodeStatus]
+    {
         var answers: [NodeStatus] = []
         for member in layout.members where names.contains(member.name) {
-            if let status = await status(of: member, in: layout, .milliseconds(500)) { answers.append(status) }
+            if let status = await status(of: member, in: layout, .milliseconds(500), security) {
+                answers.append(status)
+            }
         }
         return answers
     }
 
     private static func status(
-        of member: LayoutDescription.Member, in layout: LayoutDescription, _ timeout: TimeAmount
+        of member: LayoutDescription.Member, in layout: LayoutDescription, _ timeout: TimeAmount,
+        _ security: ClientSecurity
     ) async -> NodeStatus? {
         guard let endpoint = try? Endpoint.parse(member.http),
-            let status = try? await AdminClient.status(at: endpoint, timeout: timeout)
+            let status = try? await AdminClient.status(at: endpoint, timeout: timeout, security: security)
         else { return nil }
         // Another cluster's node may listen there.
         return status.node == member.name && status.cluster == layout.cluster ? status : nil

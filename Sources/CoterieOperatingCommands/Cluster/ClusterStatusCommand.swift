@@ -30,7 +30,7 @@ struct ClusterStatusCommand: AsyncParsableCommand {
         var same = known
         same.nodes = [node]
         let view = try await AdminClient(cluster: same).get("/admin/status", as: NodeStatus.self).answer
-        let others = await ClusterReport.ask(layout, but: view.node)
+        let others = await ClusterReport.ask(layout, but: view.node, security: known.security)
         let report = ClusterReport(layout: layout, status: view, others: others)
         if json {
             Output.standard.line(try JSONText.of(report))

@@ -17,7 +17,8 @@ struct ClusterStatusText {
         let title =
             "\(layout.cluster): epoch \(layout.epoch), \(layout.partitions) partitions, \(layout.replicas) replicas, "
             + "as \(report.status.node) sees it"
-        return [title] + members + disagreements + clocks + [""] + repairs + yielding + missing + waiting + [""]
+        return [title] + members + disagreements + clocks + certificates + [""] + repairs + yielding + missing + waiting
+            + [""]
             + layoutLines
     }
 
@@ -98,6 +99,20 @@ struct ClusterStatusText {
                 if let state = member.otherwise[name] { parts.append("\(state.rawValue) for \(name)") }
             }
             return parts.isEmpty ? nil : "  \(member.name): \(parts.joined(separator: "; "))"
+        }
+    }
+
+    /// When the members' certificates expire; in yellow from 30 days before.
+    private var certificates: [String] {
+        statuses.compactMap { status in
+            guard let certificate = status.certificate else { return nil }
+            let days = certificate.secondsLeft / 86_400
+            let end = min(certificate.expires, certificate.authorityExpires ?? certificate.expires)
+            let what = end == certificate.expires ? "certificate" : "certificate's authority"
+            let when =
+                certificate.secondsLeft > 0 ? "expires on \(end.prefix(10)), in \(days) days" : "expired at \(end)"
+            let line = "  \(status.node): its \(what) \(when)"
+            return days < 30 ? output.styled(line, .yellow) : line
         }
     }
 

@@ -62,7 +62,7 @@ package struct HandoverWatch: Sendable {
         while true {
             let layout = try await cluster.layout()
             takers.formUnion(layout.members.filter { $0.arriving ?? 0 > 0 }.map(\.name))
-            let statuses = await ClusterReport.ask(takers, of: layout)
+            let statuses = await ClusterReport.ask(takers, of: layout, security: cluster.security)
             let progress = meter.look(layout, statuses, at: ContinuousClock().now)
             try view.show(progress)
             if progress.isOver { break }

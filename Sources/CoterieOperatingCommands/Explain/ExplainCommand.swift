@@ -54,7 +54,7 @@ struct ExplainCommand: AsyncParsableCommand {
             "?type=\(AdminClient.encoded(type))&bucket=\(AdminClient.encoded(bucket))&key=\(AdminClient.encoded(key))"
         let client = AdminClient(cluster: try cluster.find())
         let lookup = try await client.get("/admin/ring" + query, as: RingLookup.self).answer
-        let answers = try await Self.ask(lookup.primaries, "/admin/explain" + query, timeout: client.timeout)
+        let answers = try await Self.ask(lookup.primaries, "/admin/explain" + query, as: client)
         let reports = answers.compactMap(\.told)
         let picture = KeyPicture(
             answers, bucketType: type, datatype: reports.first?.datatype ?? "?", bucket: bucket, key: key)
@@ -84,11 +84,11 @@ struct ExplainCommand: AsyncParsableCommand {
 
     /// All owners at once, in their order.
     private static func ask(
-        _ owners: [RingLookup.Place], _ path: String, timeout: TimeAmount
+        _ owners: [RingLookup.Place], _ path: String, as client: AdminClient
     ) async throws -> [ReplicaAnswer] {
         try await withThrowingTaskGroup(of: (Int, ReplicaAnswer).self) { group in
             for (index, owner) in owners.enumerated() {
-                group.addTask { (index, try await ask(owner, path, timeout: timeout)) }
+                group.addTask { (index, try await ask(owner, path, as: client)) }
             }
             var answers: [Int: ReplicaAnswer] = [:]
             for try await (index, answer) in group { answers[index] = answer }
@@ -97,13 +97,16 @@ struct ExplainCommand: AsyncParsableCommand {
     }
 
     private static func ask(
-        _ owner: RingLookup.Place, _ path: String, timeout: TimeAmount
+        _ owner: RingLookup.Place, _ path: String, as client: AdminClient
     ) async throws -> ReplicaAnswer {
         guard let endpoint = try? Endpoint.parse(owner.http) else {
             return .silent(node: owner.name, why: "its address \(owner.http) cannot be read")
         }
         do {
-            let answer = try await HTTPCall(endpoint: endpoint, path: path, timeout: timeout).perform()
+            let answer = try await HTTPCall(
+                endpoint: endpoint, path: path, timeout: client.timeout, security: client.cluster.security
+            ).perform()
+            if let denial = answer.denial { throw denial }
             guard answer.status == 200 else {
                 let text = answer.text.trimmingCharacters(in: .whitespacesAndNewlines)
                 return .silent(node: owner.name, why: "status \(answer.status): \(text)")

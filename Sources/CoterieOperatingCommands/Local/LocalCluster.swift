@@ -99,7 +99,7 @@ package struct LocalCluster: Sendable {
             arguments: [
                 "serve", "--config", directory.clusterFile, "--node", member.name, "--data",
                 directory.data(member.name), "--riak-port", "\(Self.riakPort(beside: member.peer))", "--resp-port",
-                "\(Self.respPort(beside: member.peer))",
+                "\(Self.respPort(beside: member.peer))", "--http-cart-page",
             ],
             environment: Self.withoutSettings, log: directory.log(member.name))
         let pid: Int32

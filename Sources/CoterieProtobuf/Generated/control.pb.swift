@@ -47,6 +47,8 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
   case errorWrongType // = 11
   case errorOperationRefused // = 12
   case errorOperationTooOld // = 13
+  case errorUnauthenticated // = 14
+  case errorForbidden // = 15
   case errorInsufficientReplicas // = 20
   case errorTimeout // = 21
   case errorOverloaded // = 22
@@ -84,6 +86,8 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     case 11: self = .errorWrongType
     case 12: self = .errorOperationRefused
     case 13: self = .errorOperationTooOld
+    case 14: self = .errorUnauthenticated
+    case 15: self = .errorForbidden
     case 20: self = .errorInsufficientReplicas
     case 21: self = .errorTimeout
     case 22: self = .errorOverloaded
@@ -119,6 +123,8 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     case .errorWrongType: return 11
     case .errorOperationRefused: return 12
     case .errorOperationTooOld: return 13
+    case .errorUnauthenticated: return 14
+    case .errorForbidden: return 15
     case .errorInsufficientReplicas: return 20
     case .errorTimeout: return 21
     case .errorOverloaded: return 22
@@ -154,6 +160,8 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     .errorWrongType,
     .errorOperationRefused,
     .errorOperationTooOld,
+    .errorUnauthenticated,
+    .errorForbidden,
     .errorInsufficientReplicas,
     .errorTimeout,
     .errorOverloaded,
@@ -228,6 +236,11 @@ package nonisolated struct ProtoHello: Sendable {
 
     package var name: String = String()
 
+    /// empty: no login
+    package var user: String = String()
+
+    package var password: String = String()
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
@@ -276,6 +289,7 @@ package nonisolated struct ProtoRefusal: Sendable {
     case differentLayout // = 6
     case shuttingDown // = 7
     case tooManyConnections // = 8
+    case unauthenticated // = 9
     case other // = 255
     case UNRECOGNIZED(Int)
 
@@ -294,6 +308,7 @@ package nonisolated struct ProtoRefusal: Sendable {
       case 6: self = .differentLayout
       case 7: self = .shuttingDown
       case 8: self = .tooManyConnections
+      case 9: self = .unauthenticated
       case 255: self = .other
       default: self = .UNRECOGNIZED(rawValue)
       }
@@ -310,6 +325,7 @@ package nonisolated struct ProtoRefusal: Sendable {
       case .differentLayout: return 6
       case .shuttingDown: return 7
       case .tooManyConnections: return 8
+      case .unauthenticated: return 9
       case .other: return 255
       case .UNRECOGNIZED(let i): return i
       }
@@ -326,6 +342,7 @@ package nonisolated struct ProtoRefusal: Sendable {
       .differentLayout,
       .shuttingDown,
       .tooManyConnections,
+      .unauthenticated,
       .other,
     ]
 
@@ -1463,7 +1480,7 @@ package nonisolated struct ProtoListPage: Sendable {
 fileprivate nonisolated let _protobuf_package = "coterie.v1"
 
 nonisolated extension ProtoErrorCode: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ERROR_UNSPECIFIED\0\u{1}ERROR_BAD_REQUEST\0\u{1}ERROR_UNKNOWN_BUCKET_TYPE\0\u{1}ERROR_N_MISMATCH\0\u{1}ERROR_BAD_QUORUM\0\u{1}ERROR_KEY_TOO_LARGE\0\u{1}ERROR_VALUE_TOO_LARGE\0\u{1}ERROR_CONTEXT_TOO_LARGE\0\u{1}ERROR_PRECONDITION_FAILED\0\u{1}ERROR_TOO_MANY_SIBLINGS\0\u{1}ERROR_BAD_OPERATION\0\u{1}ERROR_WRONG_TYPE\0\u{1}ERROR_OPERATION_REFUSED\0\u{1}ERROR_OPERATION_TOO_OLD\0\u{2}\u{7}ERROR_INSUFFICIENT_REPLICAS\0\u{1}ERROR_TIMEOUT\0\u{1}ERROR_OVERLOADED\0\u{1}ERROR_NOT_IN_SYNC\0\u{1}ERROR_WRONG_EPOCH\0\u{1}ERROR_NOT_OWNER\0\u{1}ERROR_SHUTTING_DOWN\0\u{1}ERROR_OWNER_LOST\0\u{1}ERROR_RIGHTS_UNREACHABLE\0\u{2}\u{c}ERROR_READ_ONLY\0\u{1}ERROR_DISK_FULL\0\u{1}ERROR_CORRUPT\0\u{1}ERROR_IO_ERROR\0\u{2}\u{11}ERROR_CAUSALITY_FAULT\0\u{1}ERROR_INTERNAL_ERROR\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ERROR_UNSPECIFIED\0\u{1}ERROR_BAD_REQUEST\0\u{1}ERROR_UNKNOWN_BUCKET_TYPE\0\u{1}ERROR_N_MISMATCH\0\u{1}ERROR_BAD_QUORUM\0\u{1}ERROR_KEY_TOO_LARGE\0\u{1}ERROR_VALUE_TOO_LARGE\0\u{1}ERROR_CONTEXT_TOO_LARGE\0\u{1}ERROR_PRECONDITION_FAILED\0\u{1}ERROR_TOO_MANY_SIBLINGS\0\u{1}ERROR_BAD_OPERATION\0\u{1}ERROR_WRONG_TYPE\0\u{1}ERROR_OPERATION_REFUSED\0\u{1}ERROR_OPERATION_TOO_OLD\0\u{1}ERROR_UNAUTHENTICATED\0\u{1}ERROR_FORBIDDEN\0\u{2}\u{5}ERROR_INSUFFICIENT_REPLICAS\0\u{1}ERROR_TIMEOUT\0\u{1}ERROR_OVERLOADED\0\u{1}ERROR_NOT_IN_SYNC\0\u{1}ERROR_WRONG_EPOCH\0\u{1}ERROR_NOT_OWNER\0\u{1}ERROR_SHUTTING_DOWN\0\u{1}ERROR_OWNER_LOST\0\u{1}ERROR_RIGHTS_UNREACHABLE\0\u{2}\u{c}ERROR_READ_ONLY\0\u{1}ERROR_DISK_FULL\0\u{1}ERROR_CORRUPT\0\u{1}ERROR_IO_ERROR\0\u{2}\u{11}ERROR_CAUSALITY_FAULT\0\u{1}ERROR_INTERNAL_ERROR\0")
 }
 
 nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -1565,7 +1582,7 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension ProtoHello.Client: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoHello.protoMessageName + ".Client"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}user\0\u{1}password\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1574,6 +1591,8 @@ nonisolated extension ProtoHello.Client: SwiftProtobuf.Message, SwiftProtobuf._M
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.password) }()
       default: break
       }
     }
@@ -1583,11 +1602,19 @@ nonisolated extension ProtoHello.Client: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 2)
+    }
+    if !self.password.isEmpty {
+      try visitor.visitSingularStringField(value: self.password, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoHello.Client, rhs: ProtoHello.Client) -> Bool {
     if lhs.name != rhs.name {return false}
+    if lhs.user != rhs.user {return false}
+    if lhs.password != rhs.password {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1669,7 +1696,7 @@ nonisolated extension ProtoRefusal: SwiftProtobuf.Message, SwiftProtobuf._Messag
 }
 
 nonisolated extension ProtoRefusal.Reason: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0REASON_UNSPECIFIED\0\u{1}REASON_WRONG_CLUSTER\0\u{1}REASON_UNSUPPORTED_VERSION\0\u{1}REASON_UNKNOWN_MEMBER\0\u{1}REASON_DUPLICATE_MEMBER\0\u{1}REASON_MALFORMED\0\u{1}REASON_DIFFERENT_LAYOUT\0\u{1}REASON_SHUTTING_DOWN\0\u{1}REASON_TOO_MANY_CONNECTIONS\0\u{2}w\u{3}REASON_OTHER\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0REASON_UNSPECIFIED\0\u{1}REASON_WRONG_CLUSTER\0\u{1}REASON_UNSUPPORTED_VERSION\0\u{1}REASON_UNKNOWN_MEMBER\0\u{1}REASON_DUPLICATE_MEMBER\0\u{1}REASON_MALFORMED\0\u{1}REASON_DIFFERENT_LAYOUT\0\u{1}REASON_SHUTTING_DOWN\0\u{1}REASON_TOO_MANY_CONNECTIONS\0\u{1}REASON_UNAUTHENTICATED\0\u{2}v\u{3}REASON_OTHER\0")
 }
 
 nonisolated extension ProtoHeartbeat: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

@@ -118,13 +118,16 @@ extension Command {
         .init("SINTER", "key ...", .set, keys: .all, "What is in all of the sets", RESPClient.sinter),
         .init("SDIFF", "key ...", .set, keys: .all, "What is in the first set alone", RESPClient.sdiff),
         .init(
-            "SUNIONSTORE", "destination key ...", .set, keys: .all, writes: true, "Keeps what SUNION tells",
+            "SUNIONSTORE", "destination key ...", .set, keys: .destinationAndSources, writes: true,
+            "Keeps what SUNION tells",
             RESPClient.sunionstore),
         .init(
-            "SINTERSTORE", "destination key ...", .set, keys: .all, writes: true, "Keeps what SINTER tells",
+            "SINTERSTORE", "destination key ...", .set, keys: .destinationAndSources, writes: true,
+            "Keeps what SINTER tells",
             RESPClient.sinterstore),
         .init(
-            "SDIFFSTORE", "destination key ...", .set, keys: .all, writes: true, "Keeps what SDIFF tells",
+            "SDIFFSTORE", "destination key ...", .set, keys: .destinationAndSources, writes: true,
+            "Keeps what SDIFF tells",
             RESPClient.sdiffstore),
         .init("SSCAN", "key cursor [MATCH pattern] [COUNT count]", .set, "All members at once", RESPClient.sscan),
     ]
@@ -162,7 +165,7 @@ extension Command {
             "PFCOUNT", "key ...", .hyperloglog, keys: .all, "About how many distinct elements were counted",
             RESPClient.pfcount),
         .init(
-            "PFMERGE", "destination [key ...]", .hyperloglog, keys: .all, writes: true,
+            "PFMERGE", "destination [key ...]", .hyperloglog, keys: .destinationAndSources, writes: true,
             "Counts what others have counted",
             RESPClient.pfmerge),
     ]
@@ -171,19 +174,21 @@ extension Command {
         .init("PING", "[message]", .connection, keys: .none, "Answers", RESPClient.ping),
         .init("ECHO", "message", .connection, keys: .none, "Answers with the message", RESPClient.echo),
         .init(
-            "HELLO", "[version [AUTH user password] [SETNAME name]]", .connection, keys: .none,
+            "HELLO", "[version [AUTH user password] [SETNAME name]]", .connection, keys: .none, needsLogin: false,
             "Chooses the protocol's version: 2 or 3", RESPClient.hello),
         .init(
-            "AUTH", "[user] password", .connection, keys: .none, "Accepts the user default with any password",
+            "AUTH", "[user] password", .connection, keys: .none, needsLogin: false, "Logs in",
             RESPClient.auth),
+        .init("ACL", "WHOAMI [argument ...]", .connection, keys: .none, "The user of this connection", RESPClient.acl),
         .init("SELECT", "index", .connection, keys: .none, "There is one database, 0", RESPClient.select),
         .init(
             "CLIENT", "ID|GETNAME|SETNAME|SETINFO|INFO [value ...]", .connection, keys: .none, "Of this connection",
             RESPClient.client),
-        .init("QUIT", "", .connection, keys: .none, "Ends the connection", RESPClient.quit),
+        .init("QUIT", "", .connection, keys: .none, needsLogin: false, "Ends the connection", RESPClient.quit),
         // It may change `ordered`, as COTERIE.OPT does, so both wait for the writes that began under the old mode.
         .init(
-            "RESET", "", .connection, keys: .everything, "Leaves the connection as it was when it began",
+            "RESET", "", .connection, keys: .everything, needsLogin: false,
+            "Leaves the connection as it was when it began",
             RESPClient.reset),
     ]
 

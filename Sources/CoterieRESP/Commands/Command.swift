@@ -19,6 +19,8 @@ final class Command: Sendable {
         case first
         case firstTwo
         case all
+        /// All, of which it writes only the first.
+        case destinationAndSources
         /// Every other one, from the first.
         case everyOther
         /// No word, and yet all that there are.
@@ -35,6 +37,7 @@ final class Command: Sendable {
     let group: Group
     let keys: Keys
     let isWrite: Bool
+    let needsLogin: Bool
     /// Whether these arguments make it set a TTL; nil for a command that never does.
     let setsTTL: (@Sendable (Arguments) -> Bool)?
     /// Whether these arguments make it a write that depends on nothing that the key held; nil for a command that never is one.
@@ -45,6 +48,7 @@ final class Command: Sendable {
     /// Words outside of brackets in `syntax` are required; `...` stands for more of them.
     init(
         _ name: String, _ syntax: String, _ group: Group, keys: Keys = .first, writes: Bool = false,
+        needsLogin: Bool = true,
         setsTTL: (@Sendable (Arguments) -> Bool)? = nil, isPlainWrite: (@Sendable (Arguments) -> Bool)? = nil,
         _ summary: String, _ perform: @escaping Perform
     ) {
@@ -53,6 +57,7 @@ final class Command: Sendable {
         self.group = group
         self.keys = keys
         isWrite = writes
+        self.needsLogin = needsLogin
         self.setsTTL = setsTTL
         self.isPlainWrite = isPlainWrite
         self.summary = summary
@@ -77,7 +82,7 @@ final class Command: Sendable {
 
     var hasManyKeys: Bool {
         switch keys {
-        case .all, .everyOther: true
+        case .all, .destinationAndSources, .everyOther: true
         case .none, .first, .firstTwo, .everything: false
         }
     }
@@ -91,7 +96,7 @@ final class Command: Sendable {
         case .none, .everything: (0, 0, 0)
         case .first: (1, 1, 1)
         case .firstTwo: (1, 2, 1)
-        case .all: (1, -1, 1)
+        case .all, .destinationAndSources: (1, -1, 1)
         case .everyOther: (1, -1, 2)
         }
     }
@@ -103,7 +108,8 @@ final class Command: Sendable {
         case .everything: return .everything
         case .first: return .key(arguments.makeKey(), isWrite: isWrite)
         case .firstTwo: return .keys(names(stride(from: 1, to: 3, by: 1)), isWrite: isWrite)
-        case .all: return .keys(names(stride(from: 1, to: arguments.count, by: 1)), isWrite: isWrite)
+        case .all, .destinationAndSources:
+            return .keys(names(stride(from: 1, to: arguments.count, by: 1)), isWrite: isWrite)
         case .everyOther: return .keys(names(stride(from: 1, to: arguments.count, by: 2)), isWrite: isWrite)
         }
     }

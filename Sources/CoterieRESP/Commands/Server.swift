@@ -1,5 +1,6 @@
 // The connection, and what a node tells of itself.
 
+import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisTypes
@@ -31,19 +32,26 @@ extension RESPClient {
             }
             chosen = version
         }
-        // As in Redis, options take effect one by one, and the version only after all of them.
+        var (login, name): (Login?, ByteBuffer?)
         var place = 2
         while place < arguments.count {
             switch arguments.word(place) {
             case "AUTH" where place + 2 < arguments.count:
-                try checkUser(arguments[place + 1])
+                login = Login(user: arguments.text(place + 1), password: arguments.text(place + 2))
                 place += 3
             case "SETNAME" where place + 1 < arguments.count:
-                try setName(arguments[place + 1])
+                name = arguments[place + 1]
                 place += 2
             default: throw .bad("Syntax error in HELLO option '\(arguments.text(place).prefix(64))'")
             }
         }
+        guard let login else { return try greet(in: chosen, name: name) }
+        return try logIn(login) { [chosen, name] () throws(RESPError) in try self.greet(in: chosen, name: name) }
+    }
+
+    private func greet(in chosen: RESPVersion, name: ByteBuffer?) throws(RESPError) -> Step {
+        do throws(Failure) { try node.session.check(.connect) } catch { throw RESPError(error) }
+        if let name { try setName(name) }
         version = chosen
         return .answer(
             .map([
@@ -51,24 +59,6 @@ extension RESPClient {
                 .count(version.rawValue), .string("id"), .count(id), .string("mode"), .string("standalone"),
                 .string("role"), .string("master"), .string("modules"), .array([]),
             ]))
-    }
-
-    func auth(_ arguments: Arguments) throws(RESPError) -> Step {
-        guard arguments.count < 4 else { throw .syntax }
-        guard arguments.count == 3 else {
-            throw .bad(
-                "AUTH <password> called without any password configured for the default user. Are you sure your "
-                    + "configuration is correct?")
-        }
-        try checkUser(arguments[1])
-        return .answer(.ok)
-    }
-
-    /// As in a Redis without passwords: there is one user, and any password fits.
-    private func checkUser(_ user: ByteBuffer) throws(RESPError) {
-        guard user == ByteBuffer(string: "default") else {
-            throw RESPError("WRONGPASS invalid username-password pair or user is disabled.")
-        }
     }
 
     func select(_ arguments: Arguments) throws(RESPError) -> Step {
@@ -98,7 +88,7 @@ extension RESPClient {
         case ("INFO", 2):
             return .answer(
                 .text(
-                    "id=\(id) addr=\(address) name=\(String(buffer: name)) db=0 lib-name=\(String(buffer: library)) "
+                    "id=\(id) addr=\(node.session.address) name=\(String(buffer: name)) db=0 lib-name=\(String(buffer: library)) "
                         + "resp=\(version.rawValue)\n"))
         default:
             throw .bad(

@@ -14,14 +14,14 @@ extension RESPClient {
     @inline(__always)
     func get(_ key: ObjectKey) -> Step { .ask(reading(key), then: answerString) }
 
-    static func string(in reply: ClientReply, of node: any NodeGateway) throws(RESPError) -> RESPValue {
+    static func string(in reply: ClientReply, of node: ClientGateway) throws(RESPError) -> RESPValue {
         if let usual = usualString(in: reply, of: node) { return usual }
         return .bulkOrNull(try string(try Found(reply, on: node).content))
     }
 
     /// Of a key that one SET has left, or none; nil where it takes more to tell.
     @inline(__always)
-    private static func usualString(in reply: ClientReply, of node: any NodeGateway) -> RESPValue? {
+    private static func usualString(in reply: ClientReply, of node: ClientGateway) -> RESPValue? {
         switch reply.result {
         case .object(let object):
             guard node.isClockAgreed else { return nil }

@@ -10,6 +10,7 @@ extension RESPClient {
     /// Runs a command; one that sets a TTL, once the clock is confirmed. A node that has just started holds a read back until it has
     /// heard the other members' time, so a read of the key serves as the wait.
     func dispatch(_ command: Command, _ arguments: Arguments) throws(RESPError) -> Step {
+        try checkRights(command, arguments)
         guard let setsTTL = command.setsTTL, !node.isClockAgreed, setsTTL(arguments) else {
             return try command.perform(self)(arguments)
         }

@@ -1,5 +1,6 @@
 // What a connection is to its commands: who the client is, what it has chosen, and how keys are read.
 
+import CoterieAccess
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
@@ -12,12 +13,11 @@ import NIOCore
 
 /// One client. Confined to the event loop of its connection.
 final class RESPClient: @unchecked Sendable {
-    let node: any NodeGateway
+    let node: ClientGateway
     let statistics: ListenerStatistics
     let rankings: Rankings
     /// Counts connections.
     let id: Int
-    let address: String
     /// Draws a number from 0 up to one below the given one.
     let draw: @Sendable (Int) -> Int
 
@@ -34,7 +34,7 @@ final class RESPClient: @unchecked Sendable {
     let answerString: @Sendable (ClientReply) throws(RESPError) -> Step
 
     init(
-        node: any NodeGateway, statistics: ListenerStatistics, rankings: Rankings, id: Int, address: String = "",
+        node: ClientGateway, statistics: ListenerStatistics, rankings: Rankings, id: Int,
         timeout: TimeSpan = RESPListener.Settings().requestTimeout,
         draw: @escaping @Sendable (Int) -> Int = { Int.random(in: 0 ..< $0) }
     ) {
@@ -42,7 +42,6 @@ final class RESPClient: @unchecked Sendable {
         self.statistics = statistics
         self.rankings = rankings
         self.id = id
-        self.address = address
         self.draw = draw
         var options = RequestOptions()
         options.timeLimit = timeout
@@ -55,6 +54,7 @@ final class RESPClient: @unchecked Sendable {
         version = .two
         name = ByteBuffer()
         options = defaultOptions
+        node.session.logOut()
     }
 
     /// How long a command may wait for replicas, in all its steps together.
@@ -89,7 +89,7 @@ final class RESPClient: @unchecked Sendable {
         private let object: CausalObject
         private let isWhole: Bool
 
-        init(_ reply: ClientReply, _ selection: RedisSelection = .all, on node: any NodeGateway) throws(RESPError) {
+        init(_ reply: ClientReply, _ selection: RedisSelection = .all, on node: ClientGateway) throws(RESPError) {
             let stored = try RESPClient.object(reply)
             guard node.isClockAgreed || RedisUnion.end(of: stored) == nil else { throw .unconfirmedClock }
             let now = node.now
@@ -206,6 +206,8 @@ extension RESPError {
             self.init("NOREPLICAS \(failure.message)\(outcome)")
         case .overloaded, .notInSync, .wrongEpoch, .notOwner, .shuttingDown:
             self.init("TRYAGAIN \(failure.message)\(outcome)")
+        case .unauthenticated: self.init("NOAUTH Authentication required: \(failure.message)")
+        case .forbidden: self.init("NOPERM \(failure.message)")
         case .readOnly, .diskFull, .ioError: self.init("MISCONF \(failure.message)\(outcome)")
         case .unknownBucketType:
             self.init(

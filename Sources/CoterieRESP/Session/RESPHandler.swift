@@ -1,5 +1,6 @@
 // RESP over a `PipelinedSession`: parses commands, runs their steps at the node, and encodes the answers.
 
+import CoterieAccess
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
@@ -15,7 +16,7 @@ import Synchronization
 final class RESPHandler: PipelineHandler, @unchecked Sendable {
     /// What is kept of a command in progress.
     struct CommandState {
-        let version: RESPVersion
+        var version: RESPVersion
         /// How long the command may still wait for replicas.
         var timeLeft = TimeSpan.zero
         /// See `Command.isOrdered`.
@@ -24,6 +25,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
 
     let session: PipelinedSession
     private let client: RESPClient
+    private let access: AccessSession
     /// What all clients may hold together: an answer that is longer would not even fit into that.
     private let longestAnswer: Int
     private var reader: CommandReader
@@ -43,13 +45,16 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             idleTimeout: settings.idleTimeout, bytesReadWhileBlocked: settings.maxCommandBytes)
         session = PipelinedSession(settings: rules, roster: roster, held: held, logger: logger)
         self.client = client
+        access = client.node.session
         reader = CommandReader(maxBytes: settings.maxCommandBytes, maxArguments: settings.maxArguments)
         longestAnswer = min(held.limit, Int(UInt32.max) / 2)
         answers = AnswerQueue(hold: session.hold, maxPipelined: settings.maxPipelined)
         session.handler = self
     }
 
-    var backlog: Backlog { answers.backlog(unreadBytes: reader.waiting, hasParsed: !ahead.isEmpty) }
+    var backlog: Backlog {
+        answers.backlog(unreadBytes: reader.waiting, hasParsed: !ahead.isEmpty || access.isLoggingIn)
+    }
 
     /// Commands have waited for the client, not for replicas.
     func writabilityChanged() { stall.end() }
@@ -64,19 +69,28 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     func beginRequests() {
         guard !ahead.isEmpty || reader.waiting > 0 else { return }
         var slice = TimeSlice(on: session.roster.eventLoop)
-        while answers.hasRoom {
+        while answers.hasRoom, !access.isLoggingIn {
             if ahead.isEmpty {
                 readAhead()
                 session.roster.announce()
             }
             guard let turn = ahead.popFirst() else { return }
             switch consume turn {
-            case .answer(let value): answer(value)
+            case .answer(let value):
+                // What is answered without being run, such as MULTI, needs a login too.
+                guard let denial = access.denial(of: .connect) else {
+                    answer(value)
+                    break
+                }
+                transaction = Transaction()
+                answer(.error(RESPError(denial)))
             case .end(let error):
                 answer(.error(error))
                 session.stopReading()
             case .command(let command, let arguments, let reach):
                 let isOrdered = command.isOrdered(arguments)
+                // It may change the user, and a command of several steps must end as the user that began it.
+                let reach = command.needsLogin || !access.control.requiresLogin ? reach : .everything
                 guard isOrdered && client.options.ordered != .off ? answers.admitsOrdered(reach) : answers.admits(reach)
                 else { return ahead.prepend(.command(command, arguments, reach)) }
                 begin(command, arguments, reach, isOrdered: isOrdered)
@@ -127,7 +141,13 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         while ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
             if !transaction.isOpen, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
             do throws(ProtocolFault) {
-                guard let words = try reader.next() else { break }
+                guard let words = try reader.next() else {
+                    if ahead.isEmpty, access.isTooLongForStranger(reader.waiting) {
+                        ahead.append(
+                            .end(RESPError("NOAUTH Authentication required: log in before a command this long")))
+                    }
+                    break
+                }
                 if let answer = transaction.answer(to: words) {
                     ahead.append(.answer(answer))
                 } else {
@@ -176,6 +196,15 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         case .write(let request, let then): if ask(request, ticket, then) { release(ticket) }
         case .askAll(let requests, let then):
             ask(Gathering(requests, hold: session.hold, limit: longestAnswer), ticket, then)
+        case .logIn(let login, let then):
+            access.logIn(login, on: session.roster.eventLoop) { refusal in
+                self.goOn(ticket) { () throws(RESPError) in
+                    if let refusal { throw RESPError(refusal) }
+                    let step = try then()
+                    self.answers[ticket].version = self.client.version
+                    return step
+                }
+            }
         case .list(let page, let deadline, let then):
             client.node.list(page, until: deadline) { status in
                 self.stall.end()

@@ -16,6 +16,8 @@ enum Step: ~Copyable {
     /// Several at once; the command fails if one does. Their answers come in the same order.
     case askAll([ClientRequest], then: @Sendable ([ClientReply]) throws(RESPError) -> Step)
     case list(ListPage, until: NIODeadline, then: @Sendable (ListedPage.Status) throws(RESPError) -> Step)
+    /// Goes on only if the login succeeds.
+    case logIn(Login, then: @Sendable () throws(RESPError) -> Step)
     /// The connection ends behind this answer.
     case end(RESPValue)
 }

@@ -22,12 +22,15 @@ package enum RequestCode: UInt8, CaseIterable, Sendable {
     case getCounter = 52
     case fetchTyped = 80
     case updateTyped = 82
+    case authenticate = 253
+    case startTLS = 255
 
     /// The code of its answer.
     package var answer: UInt8 {
         switch self {
         case .getBucketType: Self.getBucket.answer
         case .setBucketType: Self.setBucket.answer
+        case .startTLS: rawValue
         default: rawValue + 1
         }
     }

@@ -3,6 +3,7 @@
 // Riak's clients send a request and wait. One that sends several at once gets what it would get one by one: a request waits while
 // another of the same key is in progress, and one that concerns no key while any is.
 
+import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieTransport
@@ -78,11 +79,14 @@ final class RiakHandler: PipelineHandler, @unchecked Sendable {
 
     private func nextFrame() -> RiakFrame? {
         do throws(FrameFault) {
-            return try frames.next()
+            if let frame = try frames.next() { return frame }
+            if conversation.node.session.isTooLongForStranger(frames.waiting) {
+                end(with: RiakError(.unauthenticated, "log in before a message this long"), answers.begin(.nothing, ()))
+            }
+            return nil
         } catch {
             logger.warning("a client sent a malformed frame", metadata: ["reason": "\(error)"])
-            answer(answers.begin(.nothing, ()), Self.frame(of: .bad("\(error)")))
-            session.stopReading()
+            end(with: .bad("\(error)"), answers.begin(.nothing, ()))
             return nil
         }
     }
@@ -103,14 +107,40 @@ final class RiakHandler: PipelineHandler, @unchecked Sendable {
         case .answer(let frames): answer(ticket, frames)
         case .ask(let request, let then): node.perform(request, from: session.hold.flow, resuming(ticket, then))
         case .properties(let bucket, let type, let then):
-            node.properties(bucket: bucket, of: type, resuming(ticket, then))
+            node.properties(
+                bucket: bucket, of: type,
+                resuming(ticket) { (known) throws(RiakError) in
+                    try then(try known.mapError { RiakError($0.code, $0.message) }.get())
+                })
         case .set(let properties, let bucket, let then):
             node.setProperties(properties, bucket: bucket, resuming(ticket, then))
         case .list(let page, let deadline, let then): node.list(page, until: deadline, resuming(ticket, then))
         case .part(let frame, let then):
             stream = Stream(ticket: ticket, unwritten: frame, rest: then)
             session.scheduleTurn()
+        case .logIn(let login):
+            node.session.logIn(
+                login, on: session.roster.eventLoop,
+                resuming(ticket) { (refusal) throws(RiakError) in
+                    if let refusal { throw RiakError(.unauthenticated, "Authentication failed: \(refusal)") }
+                    return .answer(.authenticate)
+                })
+        case .startTLS:
+            // Clear text behind STARTTLS would later pass for what the client has sent under TLS.
+            guard frames.waiting == 0 else {
+                return end(with: .bad("nothing may follow STARTTLS before its answer"), ticket)
+            }
+            perform(.answer(.startTLS), ticket)
+            // Before more is read, and behind all earlier answers: this request is the only one in progress.
+            _ = writeAnswers()
+            session.flushNow()
+            do { try node.session.connection?.startTLS() } catch { session.stopReading() }
         }
+    }
+
+    private func end(with error: RiakError, _ ticket: Ticket) {
+        answer(ticket, Self.frame(of: error))
+        session.stopReading()
     }
 
     /// The callback that goes on with a request when the node has answered.

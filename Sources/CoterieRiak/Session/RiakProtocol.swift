@@ -1,6 +1,7 @@
 // From a frame to its answer: what is asked of the node, and what is said of its reply. No sockets, no state but the
 // connection's client id: a test gives it a frame and a reply.
 
+import CoterieAccess
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
@@ -21,6 +22,8 @@ enum Step {
     case list(ListPage, until: NIODeadline, then: @Sendable (ListedPage.Status) throws(RiakError) -> Step)
     /// A frame of an answer that has more; the rest is made when the client has taken it.
     case part(ByteBuffer, then: @Sendable () -> Step)
+    case startTLS
+    case logIn(Login)
 
     /// An answer whose body `write` writes.
     static func answer(
@@ -37,7 +40,7 @@ enum Step {
 
 /// The conversation of one connection.
 struct RiakProtocol {
-    let node: any NodeGateway
+    let node: ClientGateway
     /// Draws a name of 22 base62 characters for a key that has none.
     let drawName: @Sendable () -> String
     /// As Riak has it for who does not say.
@@ -74,7 +77,10 @@ struct RiakProtocol {
             throw .bad("there is no message with the code \(frame.code), or none that is served here")
         }
         let body = frame.body
+        try check(code == .startTLS || code == .authenticate ? .greet : .connect)
         switch code {
+        case .startTLS: return try startTLS()
+        case .authenticate: return try authenticate(body)
         case .ping: return .answer(code)
         case .getClientID:
             let clientID = clientID
@@ -127,10 +133,13 @@ struct RiakProtocol {
     /// The bucket type of a request, which must be there.
     func type(_ name: ByteBuffer) throws(RiakError) -> BucketType {
         guard let type = node.layout.bucketType(named: name) else {
+            let known = node.layout.bucketTypes.map(\.name).filter {
+                node.session.rights.allows(.browse(Scope(type: ByteBuffer(string: $0), bucket: nil)))
+            }
             throw RiakError(
                 .unknownBucketType,
                 "No bucket-type named '\(String(buffer: name))'; there are "
-                    + node.layout.bucketTypes.map(\.name).joined(separator: ", "))
+                    + known.joined(separator: ", "))
         }
         return type
     }

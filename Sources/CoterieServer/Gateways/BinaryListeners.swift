@@ -1,5 +1,6 @@
 // The listeners for Riak's and Redis' clients, and the event loops that they run on: the machine's, or some of their own.
 
+import CoterieAccess
 import CoterieGateway
 import CoterieRESP
 import CoterieRiak
@@ -18,11 +19,11 @@ struct BinaryListeners: Sendable {
     private let ownLoops: MultiThreadedEventLoopGroup?
     private let loops: any EventLoopGroup
 
-    init(core: NodeCore, settings: NodeSettings, logger: Logger) {
+    init(core: NodeCore, settings: NodeSettings, control: AccessControl, logger: Logger) {
         self.core = core
         self.settings = settings
-        riak = RiakListener(settings: settings.riak, limits: settings.limits, logger: logger)
-        resp = RESPListener(settings: settings.resp, limits: settings.limits, logger: logger)
+        riak = RiakListener(settings: settings.riak, limits: settings.limits, control: control, logger: logger)
+        resp = RESPListener(settings: settings.resp, limits: settings.limits, control: control, logger: logger)
         ownLoops = settings.eventLoops > 1 ? MultiThreadedEventLoopGroup(numberOfThreads: settings.eventLoops - 1) : nil
         loops = ownLoops ?? core.eventLoop
     }

@@ -18,11 +18,13 @@ final class HTTPGateway: AdminGateway {
     let core: NodeCore
     private let direct: DirectGateway
     private let network: Network
+    private let credentials: NodeCredentials?
     private let startedAt = NIODeadline.now()
     private let forecaster: Forecaster
     private let described: OncePerTick<NodeStatus>
 
-    init(settings: NodeSettings, core: NodeCore, network: Network) {
+    init(settings: NodeSettings, core: NodeCore, network: Network, credentials: NodeCredentials?) {
+        self.credentials = credentials
         self.network = network
         self.settings = settings
         forecaster = Forecaster(
@@ -100,6 +102,7 @@ final class HTTPGateway: AdminGateway {
         described.storage = status.storage.named
         described.storage["leftover_keys"] = status.transition.leftovers
         described.network = network.statistics.named
+        described.certificate = credentials?.status
         described.deletes = deletes(status.reclaim)
         if let hindrance = described.deletes?.hindrance {
             described.waiting.append(

@@ -97,7 +97,9 @@ extension NodeSettings {
     }
 
     /// Variables that are ours and no settings of a node.
-    public static let clientVariables = ["COTERIE_NODES", "COTERIE_CONFIG"]
+    public static let clientVariables = [
+        "COTERIE_NODES", "COTERIE_CONFIG", "COTERIE_USER", "COTERIE_PASSWORD", "COTERIE_PASSWORD_FILE", "COTERIE_CA",
+    ]
 }
 
 extension NodeSettings.Loaded {

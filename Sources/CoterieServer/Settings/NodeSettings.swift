@@ -1,6 +1,7 @@
 // Everything that one node is told: who it is, where its data lies, its cluster, its limits. Precedence: flags, then the
 // environment, then the YAML file, then defaults. `SettingsTable` names every setting once.
 
+import CoterieAccess
 import CoterieHTTP
 import CoteriePrimitives
 import CoterieRESP
@@ -55,6 +56,14 @@ public struct NodeSettings: Sendable {
     public var resp = RESPListener.Settings()
     /// The address to listen on; nil listens on the hosts of the member's own endpoints.
     public var listenHost: String?
+    /// The directory with this node's `ca.pem`, `node.pem` and `node.key`. Without one there is neither TLS nor a login, and the node
+    /// listens only on loopback.
+    public var credentials: String?
+    /// Listens on a network without `credentials`.
+    public var isInsecure = false
+    public var logins = AccessControl.Policy()
+    /// How long a connection may stay open without a login.
+    public var loginTimeout = TimeSpan.seconds(10)
     public var logLevel = Logger.Level.info
     public var logFormat = LogFormat.auto
 
@@ -99,6 +108,13 @@ public struct NodeSettings: Sendable {
         case logfmt
         /// One JSON object a line.
         case json
+    }
+
+    /// What contradicts itself outside of the sections; nil if nothing does.
+    var problem: String? {
+        if credentials != nil, isInsecure { return "credentials and insecure exclude each other: give one of them" }
+        guard http.adminPort > 0, http.adminPort == (member ?? joining?.member)?.http.port else { return nil }
+        return "http.adminPort is the node's HTTP port, \(http.adminPort): give another"
     }
 
     /// The member that this node is; nil where the cluster has none of its name.

@@ -6,7 +6,8 @@ public enum SettingsHelp {
     public static let common = SettingsTable.all.filter { commonNames.contains($0.name) }
 
     private static let commonNames: Set = [
-        "node", "data", "durability", "eventLoops", "listenHost", "logLevel", "logFormat", "limits.maxValueBytes",
+        "node", "data", "durability", "eventLoops", "listenHost", "credentials", "insecure", "logLevel", "logFormat",
+        "limits.maxValueBytes",
         "limits.maxSiblings", "limits.defaultTimeout", "limits.maxHeldBytes", "replication.maxClockSkew",
         "replication.maxHintBytes", "background.operationsPerSecond", "background.bytesPerSecond",
         "storage.compactionSpareBytes", "storage.recentBytes", "http.maxConnections", "riak.port", "resp.port",

@@ -72,6 +72,10 @@ extension SettingsTable {
             of: "an origin such as https://app.example.com, without a path",
             where: { Origin(parsing: $0) != nil },
             "Origins whose web pages may read, write and administer, beside the members' own."),
+        .count(
+            "http.adminPort", \.http.adminPort, 0 ... LayoutLimits.ports.upperBound,
+            "A port of its own for /admin, which the HTTP port then does not serve; 0: none."),
+        .flag("http.cartPage", \.http.servesCartPage, "Serve the cart demo at /cart, as local clusters do."),
     ]
 
     static let riak: [Setting] = [

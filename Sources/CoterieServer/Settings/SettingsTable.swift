@@ -11,7 +11,7 @@ import Logging
 public enum SettingsTable {
     /// Every row, in the order in which they are shown.
     public static let all: [Setting] =
-        node + limits + replication + background + membership + storage + transport + http + riak + resp
+        node + security + limits + replication + background + membership + storage + transport + http + riak + resp
 
     /// Former settings. `coterie local up` may have written them into a cluster's file, which must still load.
     static let removed: Set = [

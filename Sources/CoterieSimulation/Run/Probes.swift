@@ -179,7 +179,7 @@ extension ProbeCounts {
     mutating func reach(unanswered reason: Unanswered.Reason) {
         switch reason {
         case .deadline: reach(.clientDeadline)
-        case .unreachable: reach(.clientUnreachable)
+        case .unreachable, .unauthenticated: reach(.clientUnreachable)
         case .lost: reach(.clientLost)
         case .overloaded: reach(.overloaded)
         case .cancelled, .closing: break

@@ -16,11 +16,15 @@ extension Hello: ProtobufConvertible {
             maxVersion: narrow(proto.maxVersion, "max_version"), epoch: Epoch(proto.epoch),
             layoutDigest: proto.layoutDigest)
         clusterID = proto.clusterID
+        if !proto.client.user.isEmpty { login = Login(user: proto.client.user, password: proto.client.password) }
     }
 
     package func fill(_ proto: inout ProtoHello) {
         switch speaker {
-        case .client(let name): proto.client.name = name
+        case .client(let name):
+            (proto.client.name, proto.client.user, proto.client.password) = (
+                name, login?.user ?? "", login?.password ?? ""
+            )
         case .member(let number, let name, let nonce):
             (proto.member.number, proto.member.name, proto.member.nonce) = (number.proto, name, nonce)
         }

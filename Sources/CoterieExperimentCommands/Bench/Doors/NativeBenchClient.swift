@@ -14,7 +14,8 @@ final class NativeBenchClient: BenchClient, CompletionReceiver, @unchecked Senda
     private var receiver: (any BenchReceiver)?
 
     init(_ plan: BenchPlan, on eventLoop: any EventLoop) {
-        client = LoopClient(seeds: plan.endpoints, settings: plan.clientSettings, eventLoop: eventLoop)
+        client = LoopClient(
+            seeds: plan.endpoints, settings: plan.clientSettings, security: plan.security, eventLoop: eventLoop)
         options = plan.options
     }
 

@@ -6,7 +6,7 @@ import CoterieRing
 import CoterieWire
 import NIOCore
 
-extension AdminGateway {
+extension ClientGateway {
     func perform(_ request: ClientRequest) async -> ClientReply {
         await withCheckedContinuation { done in perform(request, from: nil) { done.resume(returning: $0) } }
     }
@@ -15,8 +15,11 @@ extension AdminGateway {
         await withCheckedContinuation { done in list(page, until: deadline) { done.resume(returning: $0) } }
     }
 
-    func properties(bucket: ByteBuffer, of type: BucketType) async -> KnownProperties {
-        await withCheckedContinuation { done in properties(bucket: bucket, of: type) { done.resume(returning: $0) } }
+    func properties(bucket: ByteBuffer, of type: BucketType) async throws(Problem) -> KnownProperties {
+        let known = await withCheckedContinuation { done in
+            properties(bucket: bucket, of: type) { done.resume(returning: $0) }
+        }
+        return try known.mapError { Problem($0, receipt: nil, kind: .read) }.get()
     }
 
     func setProperties(_ properties: BucketProperties?, bucket: ByteBuffer) async -> Failure? {

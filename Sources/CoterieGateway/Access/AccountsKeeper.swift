@@ -1,0 +1,139 @@
+// Keeps a node's view of the users up to date, and changes them. The users are one key of the store, and this type is its client.
+//
+// What must hold:
+// 1. No change is lost to a concurrent one: each is a conditional write, and so an ordered command.
+// 2. A node never goes back to older users: it adopts only a version that is not below its own.
+// 3. A node that reaches a quorum has a change within `interval`. One that does not goes by the copy that it saved last.
+// 4. The users survive the loss of their key's owners: a node that knows a newer version than the key's writes that back.
+
+import CoterieAccess
+import CoterieCausality
+import CoteriePrimitives
+import CoterieRing
+import CoterieTypes
+import CoterieWire
+import Logging
+import NIOCore
+
+public actor AccountsKeeper {
+    private let node: any NodeGateway
+    private let control: AccessControl
+    private let logger: Logger
+    private let save: @Sendable ([UInt8]) -> Void
+    private let seed: @Sendable () -> AdminSeed?
+    private var newest: Accounts?
+    /// The last value that was read, so that it is not decoded every second.
+    private var lastRead: (context: VersionVector, accounts: Accounts)?
+
+    private static let interval = Duration.seconds(1)
+    /// How long a starting node tries for a quorum before it trusts its saved copy, which may have users that were removed since.
+    private static let startPatience = Duration.seconds(2)
+
+    /// - Parameters:
+    ///   - node: callable from any thread.
+    ///   - saved: what `save` was given last.
+    public init(
+        node: any NodeGateway, control: AccessControl, saved: Accounts?, logger: Logger,
+        seed: @escaping @Sendable () -> AdminSeed?, save: @escaping @Sendable ([UInt8]) -> Void
+    ) {
+        self.node = node
+        self.control = control
+        self.logger = logger
+        self.seed = seed
+        self.save = save
+        newest = saved
+    }
+
+    /// Returns when its task is cancelled.
+    public func run() async {
+        let started = ContinuousClock.now
+        while !Task.isCancelled {
+            let isCurrent = (try? await current()) != nil
+            if control.accounts == nil, .now > started + Self.startPatience, let newest { control.publish(newest) }
+            try? await Task.sleep(for: isCurrent || control.accounts != nil ? Self.interval : .milliseconds(100))
+        }
+    }
+
+    /// The users as a quorum has them now. They hold at this node when it returns.
+    public func current() async throws(Failure) -> Accounts { try await update(within: .seconds(1)) { _ in } }
+
+    public func apply(_ change: AccountChange, to user: String) async throws(Failure) -> Accounts {
+        try await update(within: .seconds(10)) { (accounts) throws(Failure) in try accounts.apply(change, to: user) }
+    }
+
+    private func update(within timeout: TimeSpan, _ edit: (inout Accounts) throws(Failure) -> Void)
+        async throws(Failure) -> Accounts
+    {
+        for attempt in 1 ... 30 {
+            let (context, stored) = try await read(timeout)
+            // Another task of this node may have adopted a later version while the read was under way. Then the write's condition fails.
+            var accounts = newest.flatMap { $0.version > stored.version ? $0 : nil } ?? stored
+            if accounts.version > 0 { adopt(accounts) }
+            let seeded = seed().flatMap { accounts.apply($0) ? $0.user : nil }
+            try edit(&accounts)
+            guard accounts.version > stored.version else { return accounts }
+            if try await write(accounts, over: context, timeout) {
+                if let seeded {
+                    logger.notice(
+                        "administrative change",
+                        metadata: ["change": "made \(seeded) an administrator", "from": "admin.json"])
+                }
+                adopt(accounts)
+                return accounts
+            }
+            try? await Task.sleep(for: .milliseconds(Int.random(in: 0 ... 10 * attempt)))
+        }
+        throw Failure(.overloaded, "too many changes of users are made at once: try again")
+    }
+
+    private func adopt(_ accounts: Accounts) {
+        guard accounts.version >= newest?.version ?? 0, accounts != control.accounts else { return }
+        newest = accounts
+        control.publish(accounts)
+        if let json = try? accounts.json() { save(json) }
+    }
+
+    private func read(_ timeout: TimeSpan) async throws(Failure) -> (context: VersionVector, accounts: Accounts) {
+        let result = await ask(.get, timeout)
+        guard case .object(let object) = result else { throw result.failure ?? Self.unreadable }
+        if let lastRead, lastRead.context == object.context { return lastRead }
+        let values = object.siblings.map { sibling in
+            (try? Content(decoding: sibling.payload)).flatMap { Accounts(json: $0.value.readableBytesView) }
+        }
+        guard !values.contains(nil) else { throw Self.unreadable }
+        // There are siblings only after a majority of the owners was lost.
+        let read = (object.context, values.compactMap { $0 }.max { $0.version < $1.version } ?? Accounts())
+        lastRead = read
+        return read
+    }
+
+    private static let unreadable = Failure(
+        .corrupt, "the cluster's users are stored in a form that this node cannot read")
+
+    /// False if the key has changed since it was read.
+    private func write(_ accounts: Accounts, over context: VersionVector, _ timeout: TimeSpan) async throws(Failure)
+        -> Bool
+    {
+        guard let json = try? accounts.json() else { throw Failure(.internalError, "the users cannot be encoded") }
+        let condition = context == VersionVector() ? Condition.absent : .unmodified(context)
+        let result = await ask(.put(Content(ByteBuffer(bytes: json)), context: context, condition: condition), timeout)
+        guard let failure = result.failure else { return true }
+        guard failure.code == .preconditionFailed else { throw failure }
+        return false
+    }
+
+    /// Names every option, so that no property of the bucket type weakens it.
+    private func ask(_ operation: Operation, _ timeout: TimeSpan) async -> ClientResult {
+        var options = RequestOptions()
+        if operation.isWrite {
+            (options.w, options.pw, options.dw) = (.quorum, .quorum, .quorum)
+        } else {
+            (options.r, options.pr, options.notfoundOK, options.basicQuorum) = (.quorum, .quorum, true, false)
+        }
+        (options.ordered, options.sloppy, options.timeout) = (.default, false, min(timeout, node.limits.maxTimeout))
+        let request = ClientRequest(key: Accounts.key, operation: operation, options: options)
+        return await withCheckedContinuation { done in
+            node.perform(request, from: nil) { done.resume(returning: $0.result) }
+        }
+    }
+}

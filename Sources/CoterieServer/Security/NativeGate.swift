@@ -1,0 +1,80 @@
+// Logins and rights of native clients, and their listings.
+
+import CoterieAccess
+import CoterieGateway
+import CoteriePrimitives
+import CoterieRing
+import CoterieTransport
+import CoterieWire
+import NIOCore
+
+/// Confined to the node's event loop.
+final class NativeGate: ClientGate {
+    private let node: any NodeGateway
+    private let control: AccessControl
+    private let network: Network
+
+    init(node: any NodeGateway, control: AccessControl, network: Network) {
+        self.node = node
+        self.control = control
+        self.network = network
+    }
+
+    func admit(_ client: ClientClaim, _ done: @escaping (Result<any ClientPermit, Refusal>) -> Void) {
+        let session = AccessSession(
+            control, speaking: "native", address: client.address, connection: client.connection, node: client.node)
+        let permit = NativePermit(
+            client.id, ClientGateway(node, for: session, on: network.eventLoop), network, member: client.node)
+        guard let login = client.login, control.requiresLogin else {
+            return done(
+                session.denial(of: .connect).map { .failure(Refusal(.unauthenticated, $0.message)) } ?? .success(permit)
+            )
+        }
+        session.logIn(login, on: network.eventLoop) { refusal in
+            guard let refusal else { return done(.success(permit)) }
+            let isFinal = refusal == .wrong || refusal == .needsTLS
+            done(.failure(Refusal(isFinal ? .unauthenticated : .other, "\(refusal)")))
+        }
+    }
+}
+
+/// Confined to the node's event loop.
+private final class NativePermit: ClientPermit, @unchecked Sendable {
+    private let client: ConnectionID
+    private let gateway: ClientGateway
+    private let network: Network
+    /// The member that the client's certificate names.
+    private let member: String?
+
+    init(_ client: ConnectionID, _ gateway: ClientGateway, _ network: Network, member: String?) {
+        self.client = client
+        self.gateway = gateway
+        self.network = network
+        self.member = member
+    }
+
+    func passes(_ message: Message) -> Bool {
+        switch message {
+        case .listPage(let page):
+            gateway.list(page, until: .now() + gateway.limits.defaultTimeout.timeAmount) { [self] status in
+                answer(.listedPage(ListedPage(exchange: page.exchange, epoch: gateway.layout.epoch, status: status)))
+            }
+            return false
+        case .layoutReply where isFormerOrFutureMember && network.reachesMembers:
+            // A former member's certificate is still valid. Only a node that is cut off has to believe a member that it does not know.
+            return false
+        default: break
+        }
+        guard let denial = gateway.session.denial(of: Action(message)) else { return true }
+        if case .request(let request) = message {
+            answer(.response(Response(id: request.id, reply: gateway.reply(denial))))
+        } else {
+            network.refuse(client, Refusal(.unauthenticated, denial.message))
+        }
+        return false
+    }
+
+    private var isFormerOrFutureMember: Bool { member.map { gateway.layout.member(named: $0) == nil } == true }
+
+    private func answer(_ message: Message) { _ = network.send(message, to: client) }
+}

@@ -1,0 +1,88 @@
+// A node's side of TLS: its certificate for all its ports, replaceable while it serves. Open connections keep the one they began with.
+
+import NIOCore
+import NIOSSL
+import Synchronization
+
+/// The member of a cluster that a certificate is good for.
+public struct CertifiedNode: Hashable, Sendable, CustomStringConvertible {
+    public let cluster: String
+    public let name: String
+
+    public init(cluster: String, name: String) {
+        self.cluster = cluster
+        self.name = name
+    }
+
+    public var description: String { "\(name) of the cluster \"\(cluster)\"" }
+}
+
+/// Any thread.
+public final class NodeTLS: Sendable {
+    /// One certificate with its key and the trusted authorities, ready for handshakes.
+    package struct Contexts: Sendable {
+        /// Asks for no certificate, so browsers offer none.
+        fileprivate let forClients: NIOSSLContext
+        /// The peer port also serves native clients, so a certificate is verified if one is shown, and the hello decides who needs one.
+        fileprivate let forPeers: NIOSSLContext
+        /// A peer is known by the member that its certificate names, not by its address.
+        fileprivate let dialling: NIOSSLContext
+
+        package init(chain: [NIOSSLCertificate], key: NIOSSLPrivateKey, authorities: [NIOSSLCertificate]) throws {
+            func context(_ verification: CertificateVerification) throws -> NIOSSLContext {
+                var configuration = TLSConfiguration.makeServerConfiguration(
+                    certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key)
+                ).withOurLimits
+                configuration.trustRoots = .certificates(authorities)
+                configuration.certificateVerification = verification
+                return try NIOSSLContext(configuration: configuration)
+            }
+            forClients = try context(.none)
+            forPeers = try context(.optionalVerification)
+            dialling = try context(.noHostnameVerification)
+        }
+    }
+
+    /// This node, as its certificate names it.
+    public let node: CertifiedNode
+    /// How long a connection may stay without a login.
+    let loginTimeout: TimeAmount
+    private let contexts: Mutex<Contexts>
+    private let identify: @Sendable (NIOSSLCertificate) -> CertifiedNode?
+
+    /// - Parameter identify: the member that a verified certificate names.
+    package init(
+        node: CertifiedNode, contexts: Contexts, loginTimeout: TimeAmount,
+        identify: @escaping @Sendable (NIOSSLCertificate) -> CertifiedNode?
+    ) {
+        self.node = node
+        self.contexts = Mutex(contexts)
+        self.loginTimeout = loginTimeout
+        self.identify = identify
+    }
+
+    package func replace(_ contexts: Contexts) { self.contexts.withLock { $0 = contexts } }
+
+    func acceptingHandler(forPeers: Bool) -> NIOSSLServerHandler {
+        NIOSSLServerHandler(context: contexts.withLock { forPeers ? $0.forPeers : $0.forClients })
+    }
+
+    func diallingHandler() throws -> NIOSSLClientHandler {
+        try NIOSSLClientHandler(context: contexts.withLock { $0.dialling }, serverHostname: nil)
+    }
+
+    /// The member that the other end of a finished handshake has proved to be, of whichever cluster; nil if it showed no node's certificate.
+    func certifiedNode(at channel: any Channel) -> CertifiedNode? {
+        (try? channel.pipeline.syncOperations.nioSSL_peerCertificate()).flatMap(identify)
+    }
+
+    /// Why the other end does not pass for the member `name` of this cluster; without a name, for any member.
+    func objection(to certified: CertifiedNode?, being name: String?) -> String? {
+        let claimed = name ?? "a node"
+        guard let certified else {
+            return "\(claimed) has shown no node's certificate: start every node with --credentials"
+        }
+        guard certified != CertifiedNode(cluster: node.cluster, name: name ?? certified.name) else { return nil }
+        return "the certificate of \(certified) does not pass for \(claimed) of \"\(node.cluster)\""
+    }
+}

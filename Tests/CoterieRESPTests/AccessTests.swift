@@ -1,0 +1,104 @@
+// Every command against every role, and logging in.
+
+import CoterieAccess
+import CoterieFakeNode
+import CoteriePrimitives
+import CoterieWire
+import NIOCore
+import NIOEmbedded
+import Synchronization
+import Testing
+
+@testable import CoterieRESP
+
+@Suite struct AccessTests {
+    /// The command with its required words: keys that begin with `k`, and 1 for all else.
+    private func words(of command: Command) -> [String] {
+        if command.name == "ACL" { return ["ACL", "WHOAMI"] }
+        if command.name == "SCAN" { return ["SCAN", "0"] }
+        var words = [command.name] + Array(repeating: "1", count: command.words.lowerBound - 1)
+        if command.keyPlaces.first > 0 { words[1] = "k" }
+        if command.keys == .firstTwo || command.keys == .destinationAndSources, words.count > 2 { words[2] = "k2" }
+        return words
+    }
+
+    private func refusal(of command: Command, for persona: Persona) -> String? {
+        let listsKeys = ["SCAN", "KEYS", "RANDOMKEY", "DBSIZE"].contains(command.name)
+        switch persona {
+        case .stranger: return ["QUIT", "RESET"].contains(command.name) ? nil : "-NOAUTH"
+        case .guest, .monitor, .outsider: return command.keyPlaces.first > 0 || listsKeys ? "-NOPERM" : nil
+        case .reader: return command.isWrite ? "-NOPERM" : nil
+        case .writer, .admin: return nil
+        }
+    }
+
+    @Test(arguments: Persona.allCases) func everyCommandIsAllowedOrRefusedAsTheRoleSays(_ persona: Persona) async throws
+    {
+        let (control, node) = (try Persona.control(), ScriptedGateway())
+        _ = try Conversation(node).say("SET ksecret secret\r\nSET k secret\r\n")
+        // A login is checked on another thread, which these connections do not have. Real nodes test it.
+        for command in Command.all where command.name != "AUTH" {
+            node.fake.state.withLock { $0.requests = [] }
+            let client = try Conversation(node, as: try await persona.session(at: control))
+            let answer = try client.say(
+                Conversation.command(words(of: command).map { command.name == "HELLO" && $0 == "1" ? "3" : $0 }))
+            if let refusal = refusal(of: command, for: persona) {
+                #expect(answer.hasPrefix(refusal) && !answer.contains("secret"), "\(command.name): \(answer)")
+                #expect(node.fake.requests.isEmpty, "\(command.name)")
+            } else {
+                #expect(
+                    !answer.isEmpty && !answer.hasPrefix("-NOAUTH") && !answer.hasPrefix("-NOPERM"),
+                    "\(command.name): \(answer)")
+            }
+            // Whatever the table says of the command.
+            if persona != .writer, persona != .admin { #expect(!node.fake.requests.contains { $0.operation.isWrite }) }
+        }
+    }
+
+    private func client(with grants: Grant..., on node: ScriptedGateway) async throws -> Conversation {
+        let control = try Persona.control()
+        for grant in grants { try control.apply(.grant(grant), to: "guest") }
+        return try Conversation(node, as: try await Persona.guest.session(at: control))
+    }
+
+    @Test(arguments: [
+        "MSET app:1 a other b", "DEL app:set other", "SMOVE app:set other m", "SUNIONSTORE app:set other",
+        "MGET app:1 other",
+    ])
+    func aCommandWithOneForbiddenKeyDoesNothing(_ command: String) async throws {
+        let node = ScriptedGateway()
+        let client = try await client(with: Grant(.write, prefix: "app:"), on: node)
+        #expect(try client.say("SADD app:set m\r\n") == ":1\r\n")
+        node.fake.state.withLock { $0.requests = [] }
+        #expect(try client.say(command + "\r\n").hasPrefix("-NOPERM guest may not"))
+        #expect(node.fake.requests.isEmpty)
+    }
+
+    @Test func sourcesNeedOnlyBeReadableAndListingsShowOnlyWhatIs() async throws {
+        let node = ScriptedGateway()
+        _ = try Conversation(node).say("SADD shared:a m\r\nSET secret x\r\n")
+        let client = try await client(with: Grant(.write, prefix: "app:"), Grant(.read, prefix: "shared:"), on: node)
+        #expect(
+            try client.say("SUNIONSTORE app:copy shared:a\r\nDBSIZE\r\nKEYS s*\r\n")
+                == ":1\r\n:2\r\n*1\r\n$8\r\nshared:a\r\n")
+    }
+
+    @Test func resetLogsOut() async throws {
+        let client = try await client(on: ScriptedGateway())
+        #expect(try client.say("ACL WHOAMI\r\nRESET\r\nPING\r\n").hasPrefix("$5\r\nguest\r\n+RESET\r\n-NOAUTH"))
+    }
+
+    @Test func aStrangerOpensNoTransaction() async throws {
+        let client = try Conversation(as: try await Persona.stranger.session(at: Persona.control()))
+        #expect(try client.say("MULTI\r\n").hasPrefix("-NOAUTH"))
+        #expect(try client.say("HELLO 9\r\n").hasPrefix("-NOPROTO"))
+    }
+
+    @Test func aStrangersLongCommandIsRefusedBeforeItsEnd() async throws {
+        let client = try Conversation(as: try await Persona.stranger.session(at: Persona.control()))
+        #expect(
+            try client.say("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1000000\r\n" + String(repeating: "x", count: 20_000))
+                .hasPrefix("-NOAUTH"))
+        #expect(!client.channel.isActive)
+    }
+}
