@@ -20,9 +20,11 @@
 # make random       the random tests of single modules with more seeds (SEEDS=n multiplies them)
 # make scenario     Scenarios/ on the simulator, and the directed schedules (SEEDS=n)
 # make scenario-processes   Scenarios/ on real nodes
-# make clients      both of the next two
+# make clients      the next three
 # make riak-client  the integration tests of Riak's Python client, also while a node is killed
 # make redis-tools  redis-benchmark and redis-cli against three nodes (REDIS_REQUESTS=n)
+# make secure-hosts three hosts with TLS and passwords, and those clients (network namespaces need root)
+# make fuzz         coverage-guided fuzzers on the parsers, side by side (FUZZ_MINUTES=n, FUZZ_TARGETS="resp json"; Linux)
 # make races        real nodes under the thread sanitizer (a build of its own)
 # make connections  10,000 idle connections to one node (CONNECTIONS=n)
 # make trouble      five nodes under load are killed, halted and partitioned
@@ -32,6 +34,7 @@
 # make soak         many hours of seeds, kills and keys (MINUTES=n for each swarm)
 #
 # make bench        three nodes beside redis-server (BENCH_FLAGS=--quick, or --ordered)
+# make tls-cost     SET and GET with TLS and a login, against the same without
 # make scale        speed against values, clients, nodes, keys and faults (SCALE_FLAGS="--keys 10000000")
 # make parts        instructions, allocations and references against their budget (PARTS_FLAGS=--renew)
 # make rebalance    five nodes grow to eight and shrink to four under load (KEYS=n, KILL=, REBALANCE_FLAGS=--hold)
@@ -115,11 +118,14 @@ dist: toolchain $(ALLOCATOR)
 	@$(NEED) redis-tools redis-server python3
 	$(SCRIPTS)/dist $(PRODUCTS)/dist $(TOOLCHAIN)llvm-profdata $(COMPILE) $(RELEASE) --product coterie
 
+# By product, since SwiftPM otherwise also compiles the protoc that comes with swift-protobuf, for ten minutes.
 build: toolchain
-	$(COMPILE) $(DEBUG) $(IMPORT_CHECK)
+	$(COMPILE) $(DEBUG) $(IMPORT_CHECK) --product coterie
 
 test-build: toolchain
-	$(COMPILE) $(DEBUG) $(IMPORT_CHECK) --build-tests
+	$(COMPILE) $(DEBUG) $(IMPORT_CHECK) --product coteriePackageTests
+	$(COMPILE) $(DEBUG) $(IMPORT_CHECK) --product coterie
+	$(COMPILE) $(DEBUG) $(IMPORT_CHECK) --product coterie-dev
 
 clean:
 	rm -rf $(PRODUCTS)
@@ -215,7 +221,7 @@ scenario: release test-build
 scenario-processes: release
 	@$(SCRIPTS)/unprivileged $(COTERIE) scenario run Scenarios --on processes
 
-clients: riak-client redis-tools
+clients: riak-client redis-tools secure-hosts
 
 riak-client: release
 	@$(NEED) python3-venv
@@ -225,6 +231,18 @@ REDIS_REQUESTS ?= 20000
 redis-tools: release
 	@$(NEED) redis-tools python3
 	@$(SCRIPTS)/redis-tools $(COTERIE) $(REDIS_REQUESTS)
+
+secure-hosts: release
+	@$(NEED) redis-tools curl openssl python3-venv iproute2
+	@$(SCRIPTS)/secure-hosts $(COTERIE) $(PRODUCTS)/riak-client
+
+FUZZ_MINUTES ?= 10
+FUZZ_TARGETS ?= resp protobuf frames json log
+FUZZ_SCRATCH ?= $(PRODUCTS)/fuzz
+LIBFUZZER = $(wildcard $(TOOLCHAIN)../lib/clang/*/lib/linux/libclang_rt.fuzzer_no_main-$(shell uname -m).a)
+fuzz: toolchain
+	COTERIE_FUZZ=yes $(COMPILE) --scratch-path $(FUZZ_SCRATCH) --product CoterieFuzzer -Xlinker $(LIBFUZZER) -Xlinker -lstdc++
+	@$(SCRIPTS)/fuzz $(FUZZ_SCRATCH)/debug/CoterieFuzzer $(FUZZ_SCRATCH)/corpus $(FUZZ_MINUTES) $(FUZZ_TARGETS)
 
 races: toolchain
 	@$(NEED) redis-tools curl python3
@@ -255,6 +273,10 @@ deletes: dev
 bench: release
 	@$(NEED) redis-tools redis-server python3
 	@python3 Tests/Benchmarks/compare.py --coterie $(COTERIE) $(BENCH_FLAGS)
+
+tls-cost: release
+	@$(NEED) redis-tools python3
+	@python3 Tests/Security/tls_cost.py --coterie $(COTERIE)
 
 scale: release
 	@$(NEED) redis-tools redis-server gcc python3
