@@ -9,7 +9,8 @@ import Testing
 
 @Suite struct RepeatFilterTests {
     private let ballot = OrderingBallot(epoch: Epoch(1), number: 1, member: MemberNumber(1), nonce: 1)
-    private let (peer, start) = (MemberNumber(2), Instant(nanoseconds: 0))
+    private let peer = MemberNumber(2)
+    private let start = Instant(nanoseconds: 0)
 
     /// The first object has all the bytes.
     private func promise(bytes: Int, objects: Int = 1) -> Ordering.Item {

@@ -68,7 +68,12 @@ struct CredentialsCommand: ParsableCommand {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "init", abstract: "Make an authority, each node's certificate and an administrator.",
-            discussion: "If DIR has a ca.pem and a ca.key of your own, that authority signs the certificates.")
+            discussion: """
+                If DIR has a ca.pem and a ca.key of your own, that authority signs the certificates.
+
+                Examples:
+                  coterie credentials init creds --config cluster.yaml
+                """)
 
         @OptionGroup var place: Place
         @Option(
@@ -107,7 +112,12 @@ struct CredentialsCommand: ParsableCommand {
     }
 
     struct Add: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Make the certificate of a node that is to join.")
+        static let configuration = CommandConfiguration(
+            abstract: "Make the certificate of a node that is to join.",
+            discussion: """
+                Examples:
+                  coterie credentials add creds n4 --host 10.0.0.4
+                """)
 
         @OptionGroup var place: Place
         @Argument(help: "The node's name.") var node: String
@@ -138,7 +148,12 @@ struct CredentialsCommand: ParsableCommand {
     struct Renew: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Replace certificates and keys. A running node reloads them.",
-            discussion: "A new certificate names the hosts of the old one, and those of --host.")
+            discussion: """
+                A new certificate names the hosts of the old one, and those of --host.
+
+                Examples:
+                  coterie credentials renew creds
+                """)
 
         @OptionGroup var place: Place
         @Argument(help: ArgumentHelp("The nodes (default: all).", valueName: "node")) var nodes: [String] = []
@@ -164,7 +179,11 @@ struct CredentialsCommand: ParsableCommand {
 
     struct Administrator: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "admin", abstract: "Make a new password for an administrator, without logging in.")
+            commandName: "admin", abstract: "Make a new password for an administrator, without logging in.",
+            discussion: """
+                Examples:
+                  coterie credentials admin creds
+                """)
 
         @OptionGroup var place: Place
         @OptionGroup var administrator: AdministratorOptions

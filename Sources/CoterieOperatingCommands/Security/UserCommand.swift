@@ -114,7 +114,13 @@ struct UserCommand: ParsableCommand {
     }
 
     struct Add: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Make a user, with a first role.")
+        static let configuration = CommandConfiguration(
+            abstract: "Make a user, with a first role.",
+            discussion: """
+                Examples:
+                  coterie user add shop write --bucket carts
+                  coterie user add prometheus monitor
+                """)
 
         @OptionGroup var subject: Subject
         @Argument(help: "The role.") var role: Role?
@@ -135,7 +141,12 @@ struct UserCommand: ParsableCommand {
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show the users and their roles.")
+        static let configuration = CommandConfiguration(
+            abstract: "Show the users and their roles.",
+            discussion: """
+                Examples:
+                  coterie user list
+                """)
 
         @Flag(help: "Print one JSON array.") var json = false
         @OptionGroup var cluster: ClusterOptions
@@ -151,7 +162,12 @@ struct UserCommand: ParsableCommand {
     }
 
     struct GrantRole: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "grant", abstract: "Give a user a role.")
+        static let configuration = CommandConfiguration(
+            commandName: "grant", abstract: "Give a user a role.",
+            discussion: """
+                Examples:
+                  coterie user grant shop write --type redis --prefix shop:
+                """)
 
         @OptionGroup var subject: Subject
         @Argument(help: "The role.") var role: Role
@@ -162,7 +178,11 @@ struct UserCommand: ParsableCommand {
 
     struct RevokeRole: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "revoke", abstract: "Take back a role, named as it was granted.")
+            commandName: "revoke", abstract: "Take back a role, named as it was granted.",
+            discussion: """
+                Examples:
+                  coterie user revoke shop write --bucket carts
+                """)
 
         @OptionGroup var subject: Subject
         @Argument(help: "The role.") var role: Role
@@ -173,7 +193,12 @@ struct UserCommand: ParsableCommand {
 
     struct Password: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "passwd", abstract: "Replace a password, and end the user's logins and token.")
+            commandName: "passwd", abstract: "Replace a password, and end the user's logins and token.",
+            discussion: """
+                Examples:
+                  coterie user passwd shop
+                  coterie user passwd shop --new-password-file shop.password
+                """)
 
         @OptionGroup var subject: Subject
         @OptionGroup var new: NewPasswordOptions
@@ -186,7 +211,12 @@ struct UserCommand: ParsableCommand {
 
     struct Token: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a user's HTTP Bearer token, replacing the last one.")
+            abstract: "Make a user's HTTP Bearer token, replacing the last one.",
+            discussion: """
+                Examples:
+                  coterie user token shop
+                  coterie user token shop --revoke
+                """)
 
         @OptionGroup var subject: Subject
         @Flag(help: "End the token, and make no new one.") var revoke = false
@@ -195,7 +225,12 @@ struct UserCommand: ParsableCommand {
     }
 
     struct Remove: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Remove a user, and end its logins.")
+        static let configuration = CommandConfiguration(
+            abstract: "Remove a user, and end its logins.",
+            discussion: """
+                Examples:
+                  coterie user remove shop
+                """)
 
         @OptionGroup var subject: Subject
 
