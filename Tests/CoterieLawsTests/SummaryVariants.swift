@@ -76,7 +76,7 @@ enum RestatesOffers: Variant {
 /// Deletes at an owner that a fold has not waited for.
 enum IgnoresExclusions: Variant {
     typealias Base = DistinctCount
-    typealias Operation = ElementList
+    typealias Operation = DistinctAddition
     typealias Value = UInt64
     static let name = "ignores-exclusions"
 

@@ -113,7 +113,7 @@ import Testing
             case 0: .update("f", ReplicatedCounter.self, .add(number))
             case 1: .update("f", ReplicatedSet.self, draws.chance(1, in: 2) ? .add(text) : .remove(text))
             case 2: .update("f", GrowOnlySet.self, ElementList(text))
-            case 3: .update("f", DistinctCount.self, ElementList(text))
+            case 3: .update("f", DistinctCount.self, DistinctAddition(text))
             case 4: .update("f", ReplicatedRegister.self, text)
             case 5: .update("f", ReplicatedFlag.self, draws.chance(1, in: 2))
             case 6: .update("f", ReplicatedMaximum.self, number)

@@ -39,8 +39,8 @@ private func pfcount(_ object: CausalObject, at time: Int64 = 0) throws -> UInt6
     @Test(arguments: [false, true]) func anOfferBringsNothingBackThatADeleteSaw(folds: Bool) throws {
         #expect(try survivor(ReplicatedMaximum.self, old: [9, 8, 7, 6], new: 1, folds: folds) == 1)
         #expect(try survivor(ReplicatedMinimum.self, old: [1, 2, 3, 4], new: 9, folds: folds) == 9)
-        let old = (["a", "b", "c", "d"] as [ByteBuffer]).map { ElementList($0) }
-        #expect(try survivor(DistinctCount.self, old: old, new: ElementList("e"), folds: folds) == 1)
+        let old = (["a", "b", "c", "d"] as [ByteBuffer]).map { DistinctAddition($0) }
+        #expect(try survivor(DistinctCount.self, old: old, new: DistinctAddition("e"), folds: folds) == 1)
     }
 
     @Test func anOfferBringsNothingBackToARemovedField() throws {

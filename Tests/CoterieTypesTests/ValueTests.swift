@@ -160,7 +160,7 @@ import Testing
         #expect(try payloads(ReplicatedFlag.self, true) == ["01"])
         #expect(try payloads(ReplicatedMaximum.self, 7) == ["010e"])
         #expect(try payloads(ReplicatedRegister.self, "x") == ["01000000000001000078"])
-        let sketch = try payloads(DistinctCount.self, ElementList("x"))
+        let sketch = try payloads(DistinctCount.self, DistinctAddition("x"))
         #expect(sketch == ["0101018a02"])
         #expect(try payloads(BoundedCounter.self, .add(2)) == ["01040000"])
         #expect(

@@ -83,7 +83,7 @@ extension TypedKey where T == DistinctCount {
     public func add<Element: ByteConvertible>(
         _ elements: Element..., id: OperationID? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> TypedUpdate<UInt64> {
-        try await update(ElementList(elements.map(\.storedBytes)), id: id, options: options)
+        try await update(DistinctAddition(ElementList(elements.map(\.storedBytes))), id: id, options: options)
     }
 }
 

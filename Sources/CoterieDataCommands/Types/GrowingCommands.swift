@@ -89,7 +89,8 @@ struct DistinctCountCommand: AsyncParsableCommand {
         func run() async throws {
             let done = elements.count == 1 ? "counted 1 element" : "counted \(elements.count) elements"
             try await DistinctCountCommand.request(arguments).update(updating, done: done) {
-                try await $0.update(ElementList(elements.map { ByteBuffer(string: $0) }), id: $1, options: $2)
+                try await $0.update(
+                    DistinctAddition(ElementList(elements.map { ByteBuffer(string: $0) })), id: $1, options: $2)
             }
         }
     }

@@ -75,14 +75,14 @@ extension ReplicatedMinimum: Lawful {
 extension DistinctCount: Lawful {
     public static func randomOperation(
         using random: inout SeededGenerator, among replicas: [ReplicaID]
-    ) -> ElementList {
-        ElementList((0 ..< random.below(4)).map { _ in ByteBuffer(string: "e\(random.below(12))") })
+    ) -> DistinctAddition {
+        DistinctAddition(ElementList((0 ..< random.below(4)).map { _ in ByteBuffer(string: "e\(random.below(12))") }))
     }
 
     /// The sketch of all elements that are left. (That a sketch counts well is another test's matter.)
-    public static func expected(after past: Past<ElementList>) throws -> UInt64? {
+    public static func expected(after past: Past<DistinctAddition>) throws -> UInt64? {
         var sketch = DistinctSketch()
-        for element in past.undeleted.flatMap(\.elements) { sketch.insert(element) }
+        for element in past.undeleted.flatMap(\.elements.elements) { sketch.insert(element) }
         return sketch.estimate
     }
 }

@@ -30,7 +30,11 @@ extension GrowOnlySet {
 }
 
 extension DistinctCount {
-    public static func combined(_ lists: [ElementList]) -> ElementList? { GrowOnlySet.combined(lists) }
+    public static func combined(_ additions: [DistinctAddition]) -> DistinctAddition? {
+        DistinctAddition(
+            ElementList(additions.flatMap(\.elements.elements)),
+            sketch: additions.reduce(into: DistinctSketch()) { $0.merge($1.sketch) })
+    }
 }
 
 extension ReplicatedRegister {

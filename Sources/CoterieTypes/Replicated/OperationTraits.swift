@@ -81,7 +81,7 @@ extension ReplicatedMinimum {
 }
 
 extension DistinctCount {
-    public static func mayRepeat(_ elements: ElementList) -> Bool { true }
+    public static func mayRepeat(_ addition: DistinctAddition) -> Bool { true }
 }
 
 extension BoundedCounter {
