@@ -176,7 +176,7 @@ let package = Package(
         module(
             "Credentials", uses: ["Transport"],
             [nioCore, nioSSL, x509, crypto, .product(name: "SwiftASN1", package: "swift-asn1")]),
-        module("Access", uses: ["Primitives", "Ring", "Wire", "Transport"], [nioCore, logging, crypto, cryptoExtras]),
+        module("Access", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"], [nioCore, logging, crypto, cryptoExtras]),
         module(
             "Gateway", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access"],
             [nioCore, logging, deque]),
@@ -185,7 +185,7 @@ let package = Package(
             "HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Access", "Gateway",
-                "RiakConventions",
+                "RiakConventions", "Protobuf",
             ],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -309,7 +309,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Ring", "Wire", "NodeBase", "Control", "Replica", "Coordinator",
                 "NodeTestSupport",
-            ], [nioCore]),
+            ], [nioCore, deque]),
         tests("Ordering", uses: ["Primitives", "Types", "Wire", "NodeBase", "Ordering"], [nioCore]),
         tests(
             "Repair",

@@ -1,6 +1,8 @@
 // The users of a cluster: one value, stored as JSON under a key that no client can reach.
 
+import CoterieCausality
 import CoteriePrimitives
+import CoterieTypes
 import CoterieWire
 import Foundation
 import NIOCore
@@ -52,6 +54,15 @@ public struct Accounts: Codable, Hashable, Sendable {
             return nil
         }
         self = accounts
+    }
+
+    /// What the users' key holds; nil if a value cannot be read. There are siblings only after a majority of its owners was lost.
+    public init?(newestOf object: CausalObject) {
+        let values = object.siblings.map { sibling in
+            (try? Content(decoding: sibling.payload)).flatMap { Accounts(json: $0.value.readableBytesView) }
+        }
+        guard !values.contains(nil) else { return nil }
+        self = values.compactMap { $0 }.max { $0.version < $1.version } ?? Accounts()
     }
 
     public func json() throws -> [UInt8] {

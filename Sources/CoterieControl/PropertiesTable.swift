@@ -38,7 +38,7 @@ package struct PropertiesTable {
     package var isEmpty: Bool { byBucket.isEmpty }
 
     /// All overrides, in order of their buckets.
-    var updates: [PropertiesUpdate] { byBucket.values.sorted { $0.bucket.isOrderedBefore($1.bucket) } }
+    package var updates: [PropertiesUpdate] { byBucket.values.sorted { $0.bucket.isOrderedBefore($1.bucket) } }
 
     package subscript(bucket: ByteBuffer) -> PropertiesUpdate? { byBucket[bucket] }
 

@@ -470,6 +470,8 @@ package final class Coordinator: NodePart {
     /// How many writes have begun to be ranked.
     package var rankedWrites: UInt64 { ranker.begun }
     package var latencies: Latencies { requests.latencies }
+    package var slowLog: SlowLog { requests.slowLog }
+    package var hotKeys: HotKeys { requests.hotKeys }
     package var messageTimes: MessageTimes { peers.messageTimes }
 
     /// What nine of ten requests took in the last window and take when all is calm, in microseconds.

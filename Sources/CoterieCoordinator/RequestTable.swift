@@ -27,6 +27,8 @@ final class RequestTable: NodePart {
     var forwards: [RequestID: UInt64] = [:]
     private var lastForward: UInt64 = 0
     private(set) var latencies = Latencies()
+    private(set) var slowLog = SlowLog()
+    private(set) var hotKeys = HotKeys()
     var foreground: ForegroundWatch
     var lateness = Lateness()
     /// Members that have not answered requests which timed out, until control is told.
@@ -194,6 +196,12 @@ final class RequestTable: NodePart {
         // The node's own requests are background work, which must not yield to itself.
         if coordination.target != .none {
             measure(result.failure, of: coordination.request.operation, after: receipt.duration)
+        }
+        if coordination.target.isClient {
+            hotKeys.count(coordination.key, at: coordination.started + receipt.duration)
+            if receipt.duration >= settings.slowRequest {
+                slowLog.add(coordination.request, began: coordination.started, result.failure?.code, receipt)
+            }
         }
         let reply = ClientReply(result: result, receipt: receipt)
         if coordination.isWrite, let id = coordination.target.requestID { deduplication.finish(id, with: reply) }

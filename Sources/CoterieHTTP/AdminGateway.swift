@@ -6,6 +6,7 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieTransport
 import CoterieWire
+import NIOCore
 
 /// The node as an operator sees it. Any thread: HTTP serves each request in a task.
 public protocol AdminGateway: NodeGateway {
@@ -36,6 +37,17 @@ public protocol AdminGateway: NodeGateway {
     func setBackgroundRate(_ change: BackgroundRateDescription) async -> BackgroundRateDescription
 
     func status() async -> NodeStatus
+
+    func measurements() async -> Measurements
+
+    func requestReport() async -> RequestReport
+
+    /// The next records of a group. The first page of hints also waits until this node has applied the ordered writes that it had
+    /// accepted, so that its replica has them afterwards.
+    func records(of source: RecordSource, in group: Group, from start: ByteBuffer) async throws(Failure) -> RecordPage
+
+    /// What operators have set for buckets and bucket types.
+    func propertyOverrides() async -> [PropertiesUpdate]
 
     /// What this node predicts of keys with `n` replicas; nil where it predicts nothing.
     func freshness(n: Int) async -> FreshnessReport?

@@ -31,6 +31,8 @@ public enum Input: Equatable, Sendable {
     indirect case setProperties(ReplyToken, PropertiesChange)
     /// A listener of this process asks for the local replica of a key, without a quorum.
     indirect case inspect(ReplyToken, ObjectKey)
+    /// The same for the merge of the key's hints.
+    indirect case inspectHints(ReplyToken, ObjectKey, Group)
     /// An operator proposes the next version of the layout.
     case propose(ReplyToken, Layout)
     /// An operator declares members lost for ever, a majority of the voters among them, and accepts what may be lost with them.

@@ -6,6 +6,16 @@ import CoterieWire
 import NIOCore
 
 extension Operation {
+    /// As spans and the slow log show it.
+    package var name: String {
+        switch self {
+        case .get: "get"
+        case .put: "put"
+        case .update: "update"
+        case .delete: "delete"
+        }
+    }
+
     /// What a write's client has seen, where it says so.
     package var context: VersionVector? {
         switch self {

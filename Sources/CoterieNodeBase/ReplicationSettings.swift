@@ -84,6 +84,8 @@ public struct ReplicationSettings: Hashable, Sendable {
     /// is longer. On an idle node the hedge may wait until the next multiple of `hintInterval`. With zero, a read asks all owners at once;
     /// so does a read whose timeout is at most two such intervals.
     public var hedgeAfter = TimeSpan.milliseconds(10)
+    /// A request that takes this long enters the slow log.
+    public var slowRequest = TimeSpan.milliseconds(100)
     /// If an owner has not acknowledged a write after this time, a fallback keeps a hint for it. No writes are forwarded to an owner that
     /// has been silent this long, while others can take them. After a restart, writes wait this long for all owners to connect.
     public var hintAfter = TimeSpan.milliseconds(500)

@@ -3,6 +3,7 @@
 // Peers' messages come through `handle`. The coordinator and repair lie above the replica, and call its parts directly. An
 // acknowledgement exists only behind a durability barrier that has completed.
 
+import CoterieCausality
 import CoterieControl
 import CoterieNodeBase
 import CoteriePrimitives
@@ -63,6 +64,10 @@ package final class Replica: NodePart {
         case .held(let store): state.lag.miss(store)
         case .unsent(let reply, let member): reader.unsent(reply, to: member, &effects)
         case .inspect(let token, let key): reader.inspect(key, for: token, &effects)
+        case .inspectHints(let token, let key, let group):
+            if let found = hints.collect(group, key, for: .inspect(token), &effects) {
+                answer(.inspect(token, found), &effects)
+            }
         case .disk(let completion): store.engine.complete(completion, into: &storageEvents)
         case .acknowledge:
             disk.logFullness(&effects)
@@ -174,8 +179,8 @@ package final class Replica: NodePart {
             if let (entry, current) = store.loaded(result, ticket) {
                 resume(entry, with: current, now, &effects)
                 events.append(.loadEnded(entry.group))
-            } else if case .fetch(let fetch, let member, let found)? = hints.loaded(result, ticket, now, &effects) {
-                reader.answer(fetch, with: found, member, &effects)
+            } else if let collected = hints.loaded(result, ticket, now, &effects) {
+                answer(collected, &effects)
             }
         case .writableChanged(.writable):
             disk.setReadOnly(false, now)
@@ -190,6 +195,13 @@ package final class Replica: NodePart {
             guard fault.extent == .unknownKeys else { return }
             hints.recount()
             events.append(.unknownRecordsLost)
+        }
+    }
+
+    private func answer(_ collected: HintStore.Collected, _ effects: inout Effects) {
+        switch collected {
+        case .fetch(let fetch, let member, let found): reader.answer(fetch, with: found, member, &effects)
+        case .inspect(let token, let found): reader.reply(.object(found.object ?? CausalObject()), to: token, &effects)
         }
     }
 

@@ -24,6 +24,7 @@ package enum ReplicaInput {
     case unsent(FetchReply, to: MemberNumber)
     /// A listener asks for the own replica of a key as it is.
     case inspect(ReplyToken, ObjectKey)
+    case inspectHints(ReplyToken, ObjectKey, Group)
     /// Finished disk work. `resume` then goes through what has waited for it.
     case disk(DiskCompletion)
     /// The steps at the end of a tick, in this order. Between them the coordinator mints the writes of the tick.

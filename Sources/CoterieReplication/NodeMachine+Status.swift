@@ -161,6 +161,8 @@ extension NodeMachine {
 
     /// How long the requests took that did not fail, by kind.
     public var latencies: Latencies { coordinator.latencies }
+    public var slowLog: SlowLog { coordinator.slowLog }
+    public var hotKeys: HotKeys { coordinator.hotKeys }
 
     /// How long other owners take to answer.
     public var messageTimes: MessageTimes { coordinator.messageTimes }

@@ -74,6 +74,8 @@ public final class NodeMachine {
         case .recover(let token, let lost): tell(control: .recover(token, lost: lost), now, &effects)
         case .stage(let token, let change): tell(control: .stage(token, change), now, &effects)
         case .inspect(let token, let key): tell(replica: .inspect(token, key), now, &effects)
+        case .inspectHints(let token, let key, let group):
+            tell(replica: .inspectHints(token, key, group), now, &effects)
         case .writeOff(let token, let key): tell(repair: .writeOff(token, key), now, &effects)
         case .setBackgroundRate(let rate): tell(repair: .setRate(rate), now, &effects)
         case .list(let token, let page): tell(repair: .list(token, page), now, &effects)

@@ -10,6 +10,7 @@
 // disk it is there when the tick is over, three times of four: so it is looked for once more before a thread is woken to wait for it.
 
 import CCoterieSystem
+import CoterieHTTP
 import CoteriePrimitives
 import CoterieStorage
 import NIOCore
@@ -37,6 +38,8 @@ final class DiskLanes: @unchecked Sendable {
     private var pace = CheckpointPace()
     private var readAround: ReadAround
     private let memory: FreeMemory
+    /// Of work with an fsync, and so with the append before it where there is one.
+    private(set) var fsyncs = DurationHistogram()
 
     init(
         disk: any Disk, eventLoop: any EventLoop, readers: Int, readAroundBytes: Int, memory: FreeMemory = FreeMemory()
@@ -50,6 +53,8 @@ final class DiskLanes: @unchecked Sendable {
         // Writes wait for these, and each time they need a processor for microseconds.
         for pool in [write, sync] { pool.submit { if $0 == .active { coterie_thread_takes_short_turns() } } }
     }
+
+    func freeBytes() -> Int? { disk.freeBytes() }
 
     /// Performs what surely does not block; nil, and nothing done, where it might.
     func performNow(_ work: DiskWork) -> DiskCompletion? {
@@ -99,8 +104,11 @@ final class DiskLanes: @unchecked Sendable {
         pace.note(work, at: began)
         pool(of: work.lane).submit { state in
             guard state == .active else { return }
+            let started = NIODeadline.now()
             let completion = work.perform(on: disk)
+            let duration = TimeSpan(nanoseconds: (NIODeadline.now() - started).nanoseconds)
             eventLoop.execute {
+                if work.syncs { self.fsyncs.record(duration) }
                 if writes { self.count(lane, -1) }
                 guard lane == .background, writes, let pause = self.pace.pause(afterPieceFrom: began, to: eventLoop.now)
                 else {
@@ -137,6 +145,8 @@ final class DiskLanes: @unchecked Sendable {
 extension DiskWork {
     /// Of more bytes than this an append takes longer than a thread takes to wake.
     static let shortAppendBytes = 64 << 10
+
+    var syncs: Bool { steps.contains { if case .fsync = $0 { true } else { false } } }
 
     /// Whether it reads, and does nothing else.
     var onlyReads: Bool { !steps.isEmpty && steps.allSatisfy { if case .read = $0 { true } else { false } } }

@@ -5,6 +5,7 @@
 // one of nothing but writes may be ended later (`CommitDelay`). Nothing here decides what is done, only when.
 
 import CCoterieSystem
+import CoterieHTTP
 import CoterieMembership
 import CoteriePrimitives
 import CoterieReplication
@@ -20,12 +21,19 @@ import Tracing
 
 /// A machine on its event loop. Everything but `layout` and `clock` is called there.
 final class NodeCore: NetworkReceiver, @unchecked Sendable {
+    private struct Asker {
+        let done: @Sendable (ClientReply) -> Void
+        let client: ClientFlow?
+        /// Nil for the node's own questions.
+        let speaking: ClientProtocol?
+    }
+
     let eventLoop: any EventLoop
     /// This node, as the layout named it at the start.
     let member: Member
     let clock = SharedClock()
     private let network: Network
-    private let lanes: DiskLanes
+    let lanes: DiskLanes
     /// What goes on without waiting for anybody: pages of a listing of the own store, batches that members have asked for.
     private let longWork: YieldQueue
     /// Nil where nobody traces.
@@ -48,7 +56,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// What was to be sent while writes were gathered, in its order.
     private var held: [(message: Message, member: MemberNumber, patiently: Bool)] = []
     /// Who waits for an answer, and who for a part of a listing, by token. Tokens do not outlive the process.
-    private var waiting = SlotTable<(done: @Sendable (ClientReply) -> Void, client: ClientFlow?)>(life: 0)
+    private var waiting = SlotTable<Asker>(life: 0)
     private var listing = SlotTable<@Sendable (ListedPage.Status) -> Void>(life: 0)
     /// The time of day, and when it was read.
     private var wall = WallTime(milliseconds: 0)
@@ -72,6 +80,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// The layout that the machine acts on, for whoever asks from another thread.
     private let currentLayout: Mutex<Layout>
     private(set) var transitions = TransitionMeter()
+    private(set) var requestCounts = RequestCounts()
 
     init(
         eventLoop: any EventLoop, member: Member, machine: NodeMachine, network: Network, lanes: DiskLanes,
@@ -118,11 +127,13 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     /// Asks for a door; calls back on the event loop.
     /// - Parameter client: nil for one that has a single request at a time.
+    /// - Parameter speaking: nil for a request of the node itself.
     /// - Parameter context: of whoever asks, for the request's span.
     /// - Returns: whether it is a write that this node makes as an owner, before all that it is asked of the key from now on.
     @discardableResult
     func ask(
-        _ request: consuming ClientRequest, from client: ClientFlow? = nil, in context: ServiceContext? = nil,
+        _ request: consuming ClientRequest, from client: ClientFlow?, speaking: ClientProtocol?,
+        in context: ServiceContext? = nil,
         _ done: @escaping @Sendable (ClientReply) -> Void
     ) -> Bool {
         endLongTick()
@@ -134,9 +145,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
                 spans.end(span, reply)
                 done(reply)
             }
-            feed(.client(token(whenAnswered, of: client), request))
+            feed(.client(token(whenAnswered, of: client, speaking), request))
         } else {
-            feed(.client(token(done, of: client), request))
+            feed(.client(token(done, of: client, speaking), request))
         }
         network.touch()
         return machine.acceptedWrites != accepted
@@ -196,6 +207,19 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         network.touch()
     }
 
+    /// The merge of the hints of a key; calls back on the event loop.
+    func inspectHints(_ key: ObjectKey, in group: Group, _ done: @escaping @Sendable (ClientReply) -> Void) {
+        feed(.inspectHints(token(done), key, group))
+        network.touch()
+    }
+
+    /// Asks the machine a question that changes nothing, behind the requests that wait. Safe from any thread.
+    func look<Result: Sendable>(_ question: @escaping @Sendable (NodeMachine) -> Result) async -> Result {
+        await withCheckedContinuation { done in
+            eventLoop.execute { [self] in longWork.run { [self] in done.resume(returning: question(machine)) } }
+        }
+    }
+
     /// A part of a listing; calls back on the event loop. What cannot be listed now is tried again until the deadline.
     func list(
         _ page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void
@@ -223,8 +247,11 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     var latencies: Latencies { machine.latencies }
     var messageTimes: MessageTimes { machine.messageTimes }
 
-    private func token(_ done: @escaping @Sendable (ClientReply) -> Void, of client: ClientFlow? = nil) -> ReplyToken {
-        ReplyToken(rawValue: waiting.insert((done, client)))
+    private func token(
+        _ done: @escaping @Sendable (ClientReply) -> Void, of client: ClientFlow? = nil,
+        _ speaking: ClientProtocol? = nil
+    ) -> ReplyToken {
+        ReplyToken(rawValue: waiting.insert(Asker(done: done, client: client, speaking: speaking)))
     }
 
     // MARK: Large requests
@@ -459,12 +486,15 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
             let client = ConnectionID(rawValue: connection.rawValue)
             if case .response(let response) = message {
                 spans?.answered(response, to: client)
+                requestCounts.count(response.reply, of: .native)
                 answered(.connection(connection, response.id), with: response.reply)
             }
             _ = network.send(message, to: client)
         case .reply(let token, let reply):
             answered(.listener(token), with: reply)
-            if let asker = waiting.remove(token.rawValue) { outbox.add(.reply(reply, to: asker.done)) }
+            guard let asker = waiting.remove(token.rawValue) else { return }
+            if let speaking = asker.speaking { requestCounts.count(reply, of: speaking) }
+            outbox.add(.reply(reply, to: asker.done))
         case .deferred(let request): enqueue(request)
         case .listed(let token, let status):
             if let done = listing.remove(token.rawValue) { outbox.add(.listed(status, to: done)) }

@@ -3,6 +3,7 @@
 // `ClientRequest.trace`. What other nodes do for a request is told by its receipt.
 
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 import CoterieTransport
 import CoterieTypes
@@ -27,13 +28,7 @@ final class RequestSpans: @unchecked Sendable {
     func begin(_ request: ClientRequest, in context: ServiceContext?) -> any Span {
         var context = context ?? .topLevel
         if !request.trace.isEmpty { tracer.extract(request.trace, into: &context, using: TraceReader()) }
-        let operation =
-            switch request.operation {
-            case .get: "get"
-            case .put: "put"
-            case .update: "update"
-            case .delete: "delete"
-            }
+        let operation = request.operation.name
         let span = tracer.startSpan("coterie \(operation)", context: context, ofKind: .server)
         if span.isRecording {
             span.attributes["db.system.name"] = "coterie"

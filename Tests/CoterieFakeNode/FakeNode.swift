@@ -38,6 +38,7 @@ package final class FakeNode: AdminGateway {
         package var gate: Gate?
         /// What the node predicts.
         package var freshness: FreshnessReport?
+        package var measurements = Measurements()
 
         package init() {}
     }
@@ -253,6 +254,16 @@ package final class FakeNode: AdminGateway {
             latencies: ["get": LatencySummary(count: 3, p50: 100, p90: 200, p99: 300, p999: 400, max: 500)],
             storage: ["keys": 1])
     }
+
+    package func measurements() async -> Measurements { state.withLock { $0.measurements } }
+
+    package func requestReport() async -> RequestReport { RequestReport() }
+
+    package func records(of source: RecordSource, in group: Group, from start: ByteBuffer) async -> RecordPage {
+        RecordPage(epoch: layout.epoch)
+    }
+
+    package func propertyOverrides() async -> [PropertiesUpdate] { [] }
 
     package func freshness(n: Int) async -> FreshnessReport? { state.withLock { $0.freshness } }
 

@@ -61,6 +61,19 @@ public actor AccountsKeeper {
         try await update(within: .seconds(10)) { (accounts) throws(Failure) in try accounts.apply(change, to: user) }
     }
 
+    /// Adds those of a backup's users whose names are free, and returns their names.
+    public func add(_ users: [String: User]) async throws(Failure) -> Set<String> {
+        var added: Set<String> = []
+        _ = try await update(within: .seconds(10)) { (accounts) throws(Failure) in
+            added = Set(users.keys).subtracting(accounts.users.keys)
+            for (name, user) in users where added.contains(name) {
+                try accounts.apply(.add(user.password, user.grants), to: name)
+                try accounts.apply(.token(user.token), to: name)
+            }
+        }
+        return added
+    }
+
     private func update(within timeout: TimeSpan, _ edit: (inout Accounts) throws(Failure) -> Void)
         async throws(Failure) -> Accounts
     {
@@ -97,12 +110,8 @@ public actor AccountsKeeper {
         let result = await ask(.get, timeout)
         guard case .object(let object) = result else { throw result.failure ?? Self.unreadable }
         if let lastRead, lastRead.context == object.context { return lastRead }
-        let values = object.siblings.map { sibling in
-            (try? Content(decoding: sibling.payload)).flatMap { Accounts(json: $0.value.readableBytesView) }
-        }
-        guard !values.contains(nil) else { throw Self.unreadable }
-        // There are siblings only after a majority of the owners was lost.
-        let read = (object.context, values.compactMap { $0 }.max { $0.version < $1.version } ?? Accounts())
+        guard let accounts = Accounts(newestOf: object) else { throw Self.unreadable }
+        let read = (object.context, accounts)
         lastRead = read
         return read
     }

@@ -21,6 +21,8 @@ public struct NodeStatus: Codable, Hashable, Sendable {
     /// `full`, `read-only`, `stalled` or `backlogged`; absent where the disk is well.
     public var disk: String?
     public var peers: [Peer]
+    /// Partitions of which the node reaches no majority of the owners.
+    public var partitionsWithoutQuorum: Int?
     /// The membership's counters since the start (`probes`, `failed_probes`, `relayed`, `suspicions`, `deaths`, `refutations`,
     /// `absences`, `exchanges`) and its state: `health_multiplier` (1 is healthy), `refutation`, `pending_news`.
     public var membership: [String: Int] = [:]

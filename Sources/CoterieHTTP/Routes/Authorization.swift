@@ -66,7 +66,7 @@ extension Resource {
         let reads = method == .get || method == .head
         func scope(_ path: BucketPath) -> Scope { Scope(type: path.type, bucket: path.bucket) }
         switch self {
-        case .ping: return .greet
+        case .ping, .live, .ready: return .greet
         // The key of /admin/explain, and a generated one, is not known yet.
         case .root, .cart, .adminLayout, .adminRing, .adminExplain, .preferenceList: return .connect
         case .keys(let path), .datatypes(let path): return .browse(scope(path))
@@ -80,10 +80,11 @@ extension Resource {
             return reads ? .browse(scope(path)) : .configure(scope(path))
         case .typeProperties(let type):
             return reads ? .browse(Scope(type: type, bucket: nil)) : .configure(Scope(type: type, bucket: nil))
-        case .stats, .adminStatus, .adminStaged, .adminPlan, .adminBackground, .adminFaults:
+        case .stats, .metrics, .adminStatus, .adminStaged, .adminPlan, .adminBackground, .adminFaults:
             return reads ? .monitor : .administer
-        // The list of lost records names keys.
-        case .adminCommit, .adminAbort, .adminTypes, .adminRecover, .adminLost, .adminUsers: return .administer
+        case .adminCommit, .adminAbort, .adminTypes, .adminRecover, .adminUsers: return .administer
+        // These name keys and buckets.
+        case .adminLost, .adminRequests, .adminRecords, .adminCatalog: return .administer
         case .adminUser(let name, let part): return part == .password ? .changePassword(of: name) : .administer
         }
     }

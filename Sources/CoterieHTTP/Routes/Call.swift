@@ -53,7 +53,7 @@ enum RouteSet: Hashable, Sendable {
     case all
     /// `/admin` is on that other port.
     case data(adminPort: Int)
-    /// `/admin`, and `/ping`.
+    /// `/admin`, and what `Resource.isOnEveryPort` names.
     case admin
 }
 
@@ -138,8 +138,10 @@ struct Routes: Sendable {
             throw Problem(
                 .misdirectedRequest, "admin_port", "this node serves /admin on port \(port) (http.adminPort)",
                 headers: [.adminPort: "\(port)"])
-        case .admin where !isAdmin && resource != .ping:
-            throw Problem(.notFound, "unknown_path", "this port serves only /admin and /ping (http.adminPort)")
+        case .admin where !isAdmin && !resource.isOnEveryPort:
+            throw Problem(
+                .notFound, "unknown_path",
+                "this port serves only /admin, /ping, /live, /ready and /metrics (http.adminPort)")
         default: break
         }
         if resource == .adminFaults, gateway.faults == nil { throw Resource.unknown }
@@ -155,6 +157,13 @@ struct Routes: Sendable {
         case .root: return ResourceList.answer(Accept(call.headers[.accept]), hasCart: servesCart)
         case .ping: return Answer(.ok, text: "OK", contentType: "text/html")
         case .stats: return Answer(.ok, json: await stats())
+        case .live: return Answer(.ok, text: "live\n")
+        case .ready:
+            guard let reason = await gateway.status().unreadiness else { return Answer(.ok, text: "ready\n") }
+            return Answer(.serviceUnavailable, text: "not ready: \(reason)\n")
+        case .metrics:
+            let metrics = MetricsText(await gateway.status(), await gateway.measurements())
+            return Answer(.ok, text: metrics.text, contentType: MetricsText.contentType)
         case .cart: return CartPage.answer
         case .adminStatus: return Answer(.ok, json: await gateway.status())
         case .adminLayout: return Answer(.ok, json: LayoutDescription(gateway.layout))
@@ -171,6 +180,9 @@ struct Routes: Sendable {
         case .adminRecover: return try await recover(call)
         case .adminLost: return try await lost(call, target.query)
         case .adminBackground: return try await backgroundRate(call)
+        case .adminRequests: return Answer(.ok, json: await gateway.requestReport())
+        case .adminRecords: return try await records(target.query)
+        case .adminCatalog: return reads ? await catalog() : try await changeCatalog(call)
         case .adminUsers: return try await listUsers()
         case .adminUser(let name, let part): return try await changeUser(call, name, part)
         case .object(let path, let key):

@@ -36,6 +36,7 @@ struct BucketPath: Hashable, Sendable {
 /// What a path names.
 enum Resource: Hashable, Sendable {
     case root, ping, stats
+    case live, ready, metrics
     /// The page of `CartPage`.
     case cart
     case object(BucketPath, key: ByteBuffer)
@@ -65,6 +66,10 @@ enum Resource: Hashable, Sendable {
     case adminBackground
     /// Only where faults are allowed.
     case adminFaults
+    /// Slow requests and busy keys.
+    case adminRequests
+    /// For backups.
+    case adminRecords, adminCatalog
     case adminUsers
     case adminUser(String, UserPart)
 
@@ -75,7 +80,8 @@ enum Resource: Hashable, Sendable {
         + "/types/T/buckets/B/index/NAME/TERM, /types/T/buckets/B/datatypes/K, /types/T/buckets/B/datatypes, /buckets/B/counters/K, "
         + "/types/T/buckets/B/props, /types/T/props, /ping, /stats, /cart, /admin/status, /admin/ring, /admin/layout, "
         + "/admin/explain, /admin/staged, /admin/plan, /admin/commit, /admin/abort, /admin/types, "
-        + "/admin/recover, /admin/lost, /admin/background, /admin/users"
+        + "/admin/recover, /admin/lost, /admin/background, /admin/users, /admin/requests, /admin/records, "
+        + "/admin/catalog, /live, /ready, /metrics"
 
     init(_ segments: [[UInt8]]) throws(Problem) {
         let words = segments.map { String(decoding: $0, as: UTF8.self) }
@@ -88,6 +94,9 @@ enum Resource: Hashable, Sendable {
         case nil: self = .root
         case "ping" where words.count == 1: self = .ping
         case "stats" where words.count == 1: self = .stats
+        case "live" where words.count == 1: self = .live
+        case "ready" where words.count == 1: self = .ready
+        case "metrics" where words.count == 1: self = .metrics
         case "cart" where words.count == 1: self = .cart
         case "admin" where words == ["admin", "status"]: self = .adminStatus
         case "admin" where words == ["admin", "ring"]: self = .adminRing
@@ -102,6 +111,9 @@ enum Resource: Hashable, Sendable {
         case "admin" where words == ["admin", "lost"]: self = .adminLost
         case "admin" where words == ["admin", "background"]: self = .adminBackground
         case "admin" where words == ["admin", "faults"]: self = .adminFaults
+        case "admin" where words == ["admin", "requests"]: self = .adminRequests
+        case "admin" where words == ["admin", "records"]: self = .adminRecords
+        case "admin" where words == ["admin", "catalog"]: self = .adminCatalog
         case "admin" where words == ["admin", "users"]: self = .adminUsers
         case "admin" where words.starts(with: ["admin", "users"]) && words.count <= 4:
             guard let part = UserPart(rawValue: words.dropFirst(3).joined()) else { throw Self.unknown }
@@ -161,16 +173,19 @@ enum Resource: Hashable, Sendable {
             "there is nothing at this path; a slash within a bucket or a key is %2F. Paths are \(known)")
     }
 
+    /// Whether both ports of a node with `http.adminPort` serve it.
+    var isOnEveryPort: Bool { [.ping, .live, .ready, .metrics].contains(self) }
+
     /// Its methods, as an `Allow` header lists them.
     var methods: [HTTPRequest.Method] {
         switch self {
         case .root, .ping, .stats, .cart, .adminStatus, .adminRing, .adminLayout, .adminExplain, .adminPlan,
-            .adminUsers:
+            .adminUsers, .live, .ready, .metrics, .adminRequests, .adminRecords:
             [.get, .head]
         case .adminStaged: [.get, .head, .post, .delete]
         case .adminCommit, .adminAbort, .adminTypes, .adminRecover: [.post]
         case .adminLost: [.get, .head, .delete]
-        case .adminBackground: [.get, .head, .put]
+        case .adminBackground, .adminCatalog: [.get, .head, .put]
         case .adminFaults: [.get, .head, .put, .delete]
         case .adminUser(_, let part): part.methods
         case .object: [.get, .head, .put, .post, .delete]

@@ -16,7 +16,8 @@ struct ClusterCommand: ParsableCommand {
               coterie cluster watch                   see how far it is
             """,
         subcommands: [
-            ClusterStatusCommand.self, ClusterJoinCommand.self, ClusterLeaveCommand.self, ClusterReplaceCommand.self,
+            ClusterStatusCommand.self, ClusterSlowCommand.self, ClusterHotCommand.self, ClusterJoinCommand.self,
+            ClusterLeaveCommand.self, ClusterReplaceCommand.self,
             ClusterWeightCommand.self, ClusterZoneCommand.self, ClusterClearCommand.self, ClusterPlanCommand.self,
             ClusterCommitCommand.self, ClusterWatchCommand.self, ClusterThrottleCommand.self, ClusterAbortCommand.self,
             ClusterRecoverCommand.self, ClusterWriteOffCommand.self,

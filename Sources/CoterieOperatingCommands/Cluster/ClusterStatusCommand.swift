@@ -11,7 +11,8 @@ struct ClusterStatusCommand: AsyncParsableCommand {
         commandName: "status", abstract: "Show each member's state, replication lag and pending work.",
         discussion: """
             One node reports which members are alive, and since when. Each member that responds reports the writes it \
-            is missing. IN SYNC is how long ago a node last had every write that its peers had announced.
+            is missing. IN SYNC is how long ago a node last had every write that its peers had announced. \
+            The exit code is 5 while any partition lacks a quorum.
 
             Examples:
               coterie cluster status
@@ -34,8 +35,11 @@ struct ClusterStatusCommand: AsyncParsableCommand {
         let report = ClusterReport(layout: layout, status: view, others: others)
         if json {
             Output.standard.line(try JSONText.of(report))
-            return
+        } else {
+            for line in ClusterStatusText(report: report, output: .standard).lines { Output.standard.line(line) }
         }
-        for line in ClusterStatusText(report: report, output: .standard).lines { Output.standard.line(line) }
+        guard let count = view.partitionsWithoutQuorum, count > 0 else { return }
+        throw CommandFailure(
+            .quorumNotMet, "\(count) of \(layout.partitions) partitions lack a quorum, as \(view.node) sees it")
     }
 }

@@ -29,6 +29,7 @@ struct HintCollection {
         /// A read or a write that this node coordinates.
         case token(WaitToken)
         case fetch(Fetch, from: MemberNumber)
+        case inspect(ReplyToken)
     }
 
     let reader: Reader

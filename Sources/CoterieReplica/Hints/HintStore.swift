@@ -18,9 +18,10 @@ import NIOCore
 
 /// Owns the hints, their reads from the disk, and the fallback's identities.
 package final class HintStore: NodePart {
-    /// A fetch whose hints have all come from the disk.
+    /// A question whose hints have all come from the disk.
     enum Collected {
         case fetch(Fetch, from: MemberNumber, HintContent)
+        case inspect(ReplyToken, HintContent)
     }
 
     package let view: ClusterView
@@ -280,6 +281,7 @@ package final class HintStore: NodePart {
             switch collection.reader {
             case .token(let token): events.append(.hintsCollected(token, found))
             case .fetch(let fetch, let member): return .fetch(fetch, from: member, found)
+            case .inspect(let token): return .inspect(token, found)
             }
         }
         return nil

@@ -2,6 +2,7 @@
 
 import CoterieAccess
 import CoterieGateway
+import CoterieHTTP
 import CoterieRESP
 import CoterieRiak
 import CoterieTransport
@@ -31,19 +32,21 @@ struct BinaryListeners: Sendable {
     /// Opens those that have a port.
     func open(host: String) async throws(NodeStartError) {
         do throws(ListenError) {
-            if settings.riak.port > 0 { try await riak.listen(host: host, on: loops) { gateway(on: $0) } }
+            if settings.riak.port > 0 { try await riak.listen(host: host, on: loops) { gateway(.riak, on: $0) } }
         } catch {
             throw .riakPort(error)
         }
         do throws(ListenError) {
-            if settings.resp.port > 0 { try await resp.listen(host: host, on: loops) { gateway(on: $0) } }
+            if settings.resp.port > 0 { try await resp.listen(host: host, on: loops) { gateway(.redis, on: $0) } }
         } catch {
             throw .respPort(error)
         }
     }
 
-    private func gateway(on loop: any EventLoop) -> any NodeGateway {
-        ownLoops == nil ? DirectGateway(core, settings: settings) : RelayedGateway(core, settings: settings, on: loop)
+    private func gateway(_ speaking: ClientProtocol, on loop: any EventLoop) -> any NodeGateway {
+        ownLoops == nil
+            ? DirectGateway(core, settings: settings, speaking: speaking)
+            : RelayedGateway(core, settings: settings, speaking: speaking, on: loop)
     }
 
     /// Answers what is under way, and closes all connections. Nothing is asked of the machine afterwards.

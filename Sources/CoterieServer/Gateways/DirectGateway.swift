@@ -1,6 +1,7 @@
 // The node as a listener sees it on the machine's event loop: a request goes there and back without leaving its thread.
 
 import CoterieGateway
+import CoterieHTTP
 import CoteriePrimitives
 import CoterieReplication
 import CoterieRing
@@ -12,8 +13,10 @@ import NIOCore
 final class DirectGateway: NodeGateway {
     let info: NodeInfo
     private let core: NodeCore
+    let speaking: ClientProtocol
 
-    init(_ core: NodeCore, settings: NodeSettings) {
+    init(_ core: NodeCore, settings: NodeSettings, speaking: ClientProtocol = .native) {
+        self.speaking = speaking
         self.core = core
         info = NodeInfo(
             member: core.member.number, name: settings.node, version: CoterieVersion.current, limits: settings.limits,
@@ -27,7 +30,7 @@ final class DirectGateway: NodeGateway {
     func perform(
         _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
     ) -> Bool {
-        core.ask(request, from: client, done)
+        core.ask(request, from: client, speaking: speaking, done)
     }
 
     func expect(_ key: UnsafeRawBufferPointer, isWrite: Bool) { core.expect(key, isWrite: isWrite) }

@@ -1,5 +1,6 @@
 // The node as HTTP's tasks see it: each call hops to the machine's event loop, and calls back there.
 
+import CoterieAccess
 import CoterieCausality
 import CoterieGateway
 import CoterieHTTP
@@ -44,7 +45,11 @@ final class HTTPGateway: AdminGateway {
         _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
     ) -> Bool {
         let context = ServiceContext.current
-        core.eventLoop.execute { [core, request] in core.ask(request, from: client, in: context, done) }
+        // The node reads its users through this gateway too.
+        let speaking: ClientProtocol? = request.key == Accounts.key ? nil : .http
+        core.eventLoop.execute { [core, request] in
+            core.ask(request, from: client, speaking: speaking, in: context, done)
+        }
         return false
     }
 
@@ -74,6 +79,16 @@ final class HTTPGateway: AdminGateway {
         }
     }
 
+    func measurements() async -> Measurements { await Measurements(of: core) }
+
+    func requestReport() async -> RequestReport { await core.look { [core] in RequestReport(of: $0, core) } }
+
+    func records(of source: RecordSource, in group: Group, from start: ByteBuffer) async throws(Failure) -> RecordPage {
+        try await RecordReader(core: core, source: source, group: group).page(from: start)
+    }
+
+    func propertyOverrides() async -> [PropertiesUpdate] { await core.look { $0.propertyOverrides } }
+
     func freshness(n: Int) async -> FreshnessReport? {
         await forecaster.report(n: n, me: info.member, spansZones: layout.spansZones) {
             await withCheckedContinuation { done in
@@ -90,6 +105,7 @@ final class HTTPGateway: AdminGateway {
             durability: "\(settings.replication.durability)", engine: settings.engine.rawValue,
             requestsInFlight: status.requestsUnderWay)
         described.describe(status, names: name(of:))
+        described.countPartitionsWithoutQuorum(in: layout)
         described.transition = core.transitions.describe(
             status.transition.takeovers, bytes: status.counters.bytesTakenOver, at: core.now.monotonic, names: name(of:)
         )

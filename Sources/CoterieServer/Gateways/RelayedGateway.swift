@@ -2,6 +2,7 @@
 // that loop's work, and only requests and replies go to the machine's loop and back.
 
 import CoterieGateway
+import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
 import CoterieTransport
@@ -17,7 +18,8 @@ final class RelayedGateway: NodeGateway {
         let gateway: RelayedGateway
 
         func deliver() {
-            gateway.core.ask(request, from: client) { [answers = gateway.answers, done] in
+            gateway.core.ask(request, from: client, speaking: gateway.direct.speaking) {
+                [answers = gateway.answers, done] in
                 answers.add(.reply($0, to: done))
             }
         }
@@ -30,10 +32,10 @@ final class RelayedGateway: NodeGateway {
     private let questions: Relay<Question>
     private let answers: Relay<Answer>
 
-    init(_ core: NodeCore, settings: NodeSettings, on eventLoop: any EventLoop) {
+    init(_ core: NodeCore, settings: NodeSettings, speaking: ClientProtocol, on eventLoop: any EventLoop) {
         self.core = core
         self.eventLoop = eventLoop
-        direct = DirectGateway(core, settings: settings)
+        direct = DirectGateway(core, settings: settings, speaking: speaking)
         questions = Relay(from: eventLoop, to: core.eventLoop)
         answers = Relay(from: core.eventLoop, to: eventLoop)
     }

@@ -202,6 +202,9 @@ public enum SettingsTable {
             "replication.hedgeAfter", \.replication.hedgeAfter, .zero ... .seconds(60),
             "A read asks the remaining owners after this long without a quorum; 0s: it asks all at once."),
         .span(
+            "replication.slowRequest", \.replication.slowRequest, .zero ... .seconds(3_600),
+            "A request that takes this long enters the slow log of coterie cluster slow."),
+        .span(
             "replication.hintAfter", \.replication.hintAfter, .milliseconds(1) ... .seconds(86_400),
             "How long an owner may be silent before a fallback stores a hint and writes are forwarded to other owners."),
         .span(

@@ -1,0 +1,47 @@
+// What the machine, the disk and the system say of a node, in the words of `/metrics` and `/admin/requests`.
+
+import CoterieAccess
+import CoterieHTTP
+import CoteriePrimitives
+import CoterieReplication
+import CoterieRing
+import CoterieWire
+import DequeModule
+import Foundation
+
+extension Measurements {
+    init(of core: NodeCore) async {
+        self = await core.look { machine in
+            var measured = Measurements()
+            (measured.requests, measured.slowRequests) = (core.requestCounts, machine.slowLog.count)
+            (measured.fsyncs, measured.freeDiskBytes) = (core.lanes.fsyncs, core.lanes.freeBytes())
+            return measured
+        }
+        // proc_pid_statm(5): the second number is the resident pages.
+        let pages = FileManager.default.contents(atPath: "/proc/self/statm").flatMap {
+            String(decoding: $0, as: UTF8.self).split(separator: " ").dropFirst().first.flatMap { Int($0) }
+        }
+        residentBytes = pages.map { $0 * Int(getpagesize()) }
+        var used = timespec()
+        if clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used) == 0 {
+            processorSeconds = Double(used.tv_sec) + Double(used.tv_nsec) / 1e9
+        }
+    }
+}
+
+extension RequestReport {
+    /// On the node's event loop.
+    init(of machine: NodeMachine, _ core: NodeCore) {
+        let (now, layout) = (core.instant, machine.layout)
+        self.init(
+            slow: machine.slowLog.entries.filter { $0.key != Accounts.key }.map {
+                Slow(
+                    node: core.member.name, key: Key($0.key), operation: $0.operation,
+                    agoMilliseconds: (now - $0.began).milliseconds, microseconds: $0.duration.microseconds,
+                    outcome: $0.failure?.description ?? "ok", replicas: $0.responders.map(layout.name(of:)))
+            },
+            hot: machine.hotKeys.rates(at: now).filter { $0.key != Accounts.key }.map {
+                Hot(key: Key($0.key), requestsPerSecond: $0.perSecond)
+            })
+    }
+}
