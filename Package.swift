@@ -176,7 +176,9 @@ let package = Package(
         module(
             "Credentials", uses: ["Transport"],
             [nioCore, nioSSL, x509, crypto, .product(name: "SwiftASN1", package: "swift-asn1")]),
-        module("Access", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"], [nioCore, logging, crypto, cryptoExtras]),
+        module(
+            "Access", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
+            [nioCore, logging, crypto, cryptoExtras]),
         module(
             "Gateway", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access"],
             [nioCore, logging, deque]),
@@ -234,8 +236,16 @@ let package = Package(
             ],
             [nioCore, argumentParser]),
         module(
+            "Backup",
+            uses: [
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "FileDisk", "Transport", "Access",
+                "HTTP", "Server",
+                "Client", "CommandSupport",
+            ], [nioCore, http1, crypto]),
+        module(
             "OperatingCommands",
             uses: [
+                "Backup",
                 "Primitives", "Types", "RedisTypes", "Ring", "Wire", "Latency", "FileDisk", "Transport", "Credentials",
                 "Access", "HTTP", "Server",
                 "Client",
@@ -404,6 +414,13 @@ let package = Package(
             [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
         tests(
             "History", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "History"], [nioCore]),
+        tests(
+            "Backup",
+            uses: [
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "HTTP", "Server", "CommandSupport",
+                "Backup",
+            ],
+            [nioCore]),
         tests("Lab", uses: ["Primitives", "Ring", "Latency", "Lab"]),
         tests(
             "Simulation",

@@ -7,7 +7,10 @@ package enum OperatingCommands {
         name: "Run a cluster", subcommands: [LocalCommand.self, serve, CredentialsCommand.self])
     package static let operating = CommandGroup(
         name: "Operate",
-        subcommands: [ClusterCommand.self, UserCommand.self, TypeCommand.self, RingCommand.self, ExplainCommand.self])
+        subcommands: [
+            ClusterCommand.self, BackupCommand.self, UserCommand.self, TypeCommand.self, RingCommand.self,
+            ExplainCommand.self,
+        ])
 
     /// A `LocalCluster` starts its nodes with this command of the running executable.
     package static var serve: any ParsableCommand.Type { ServeCommand.self }

@@ -30,7 +30,7 @@ package struct HTTPAnswer: Sendable {
     }
 
     /// The first header of this name, whatever its case.
-    func header(_ name: String) -> String? {
+    package func header(_ name: String) -> String? {
         headers.first { $0.name.lowercased() == name.lowercased() }?.value
     }
 }
@@ -80,7 +80,7 @@ package struct HTTPCall: Sendable {
     }
 
     /// The longest body that is taken.
-    static let maxBodyBytes = 64 << 20
+    package var maxBodyBytes = 64 << 20
 
     /// Follows a node that serves `/admin` on another port of the same host.
     package func perform() async throws(HTTPCallError) -> HTTPAnswer {
@@ -137,7 +137,8 @@ package struct HTTPCall: Sendable {
                     channel.eventLoop.makeCompletedFuture {
                         try security.tls?.secure(channel, host: endpoint.host)
                         try channel.pipeline.syncOperations.addHTTPClientHandlers()
-                        try channel.pipeline.syncOperations.addHandler(AnswerHandler(answer, endpoint))
+                        try channel.pipeline.syncOperations.addHandler(
+                            AnswerHandler(answer, endpoint, limit: maxBodyBytes))
                     }
                 }
                 .connect(host: endpoint.host, port: endpoint.port).get()
@@ -177,10 +178,12 @@ private final class AnswerHandler: ChannelInboundHandler {
 
     private let promise: EventLoopPromise<HTTPAnswer>
     private let endpoint: Endpoint
+    private let limit: Int
     private var answer: HTTPAnswer?
     private var hasShakenHands = false
 
-    init(_ promise: EventLoopPromise<HTTPAnswer>, _ endpoint: Endpoint) {
+    init(_ promise: EventLoopPromise<HTTPAnswer>, _ endpoint: Endpoint, limit: Int) {
+        self.limit = limit
         self.promise = promise
         self.endpoint = endpoint
     }
@@ -193,8 +196,8 @@ private final class AnswerHandler: ChannelInboundHandler {
             answer = HTTPAnswer(status: Int(head.status.code), headers: head.headers.map { ($0.name, $0.value) })
         case .body(var part):
             answer?.body.writeBuffer(&part)
-            if let size = answer?.body.readableBytes, size > HTTPCall.maxBodyBytes {
-                promise.fail(HTTPCallError.tooLarge(endpoint, limit: HTTPCall.maxBodyBytes))
+            if let size = answer?.body.readableBytes, size > limit {
+                promise.fail(HTTPCallError.tooLarge(endpoint, limit: limit))
                 context.close(promise: nil)
             }
         case .end:

@@ -14,7 +14,7 @@ package struct DataSession {
     package let cluster: KnownCluster
     package let client: CoterieClient
 
-    init(_ cluster: KnownCluster) throws {
+    package init(_ cluster: KnownCluster) throws {
         self.cluster = cluster
         var configuration = CoterieClient.Configuration(seeds: cluster.nodes.compactMap(\.peerToTry))
         configuration.types = .standard

@@ -1,0 +1,124 @@
+"""Five nodes under load, one of them killed, are saved, destroyed and restored into three. Every key is compared."""
+
+import argparse
+import itertools
+import json
+import os
+import socket
+import subprocess
+import tempfile
+import threading
+import time
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from local import Cluster, cluster, expect, http, wait
+
+JSON = ("Content-Type", "application/json")
+
+
+def redis(port: int, commands: Iterable[str]) -> Iterator[str | None]:
+    """The answers to inline commands that are sent in a pipeline. None of them may be an array or an error."""
+    commands = iter(commands)
+    with socket.create_connection(("127.0.0.1", port)) as connection, connection.makefile("r", newline="\r\n") as lines:
+        while batch := list(itertools.islice(commands, 500)):
+            connection.sendall("".join(f"{command}\r\n" for command in batch).encode())
+            for command in batch:
+                line = lines.readline().strip()
+                assert line[:1] in ("+", ":", "$"), f"{command}: {line}"
+                yield None if line == "$-1" else lines.readline().strip() if line[0] == "$" else line[1:]
+
+
+def value(number: int) -> str:
+    return f"{hash((number, 1)) & (1 << 64) - 1:020d}".ljust(100, "v")
+
+
+class Load(threading.Thread):
+    """Plain and ordered writes of new keys, one after the other."""
+
+    def __init__(self, port: int) -> None:
+        super().__init__(daemon=True)
+        self.port, self.acknowledged, self.is_wanted = port, 0, True
+
+    def run(self) -> None:
+        while self.is_wanted:
+            numbers = range(self.acknowledged, self.acknowledged + 20)
+            try:
+                list(redis(self.port, (f"SET load:{n} {n} {'GET' * (n % 2)}" for n in numbers)))
+            except AssertionError:
+                continue
+            self.acknowledged = numbers.stop
+
+
+def timed(nodes: Cluster, line: str) -> None:
+    began = time.monotonic()
+    process = subprocess.Popen([nodes.coterie, *line.split()], cwd=nodes.folder)
+    _, status, used = os.wait4(process.pid, 0)
+    assert status == 0, f"coterie {line} failed"
+    print(f"ok  {' '.join(line.split()[:2])}: {time.monotonic() - began:.1f} s, {used.ru_maxrss >> 10} MiB", flush=True)
+
+
+def write_other_kinds(nodes: Cluster) -> None:
+    port = nodes.ports("http")[0]
+    for text in ("milk", "tea"):
+        assert http(port, "/buckets/carts/keys/ann", "PUT", text, ("x-riak-index-town_bin", "oslo"))[0] == 204
+    assert http(port, "/buckets/carts/props", "PUT", '{"props":{"r":1}}', JSON)[0] == 204
+    update = '{"update":{"visits_counter":3,"name_register":"ann"}}'
+    assert http(port, "/types/maps/buckets/people/datatypes/ann", "POST", update, JSON)[0] == 204
+    list(redis(nodes.ports("redis")[0], ["ZADD board 1.5 ann", "PEXPIREAT board 4102444800000", "PFADD seen a b c"]))
+
+
+def check_other_kinds(nodes: Cluster) -> None:
+    port = nodes.ports("http")[0]
+    expect("siblings", nodes.run("get carts ann"), "milk", "tea")
+    expect("index terms", http(port, "/buckets/carts/index/town_bin/oslo")[1], '"ann"')
+    assert json.loads(http(port, "/buckets/carts/props")[1])["props"]["r"] == 1
+    expect("a map", http(port, "/types/maps/buckets/people/datatypes/ann")[1], '"visits_counter":3', '"ann"')
+    asked = ["ZSCORE board ann", "PEXPIRETIME board", "PFADD seen a", "PFCOUNT seen"]
+    assert list(redis(nodes.ports("redis")[0], asked)) == ["1.5", "4102444800000", "0", "3"]
+
+
+def save(coterie: Path, folder: str, keys: int, is_calm: bool) -> int:
+    """Returns how many writes of the load the last backup must have."""
+    with cluster(coterie, 3 if is_calm else 5) as source:
+        port = source.ports("redis")[0]
+        write_other_kinds(source)
+        assert all(redis(port, (f"SET key:{n} {value(n)}" for n in range(keys))))
+        load = Load(port)
+        if not is_calm:
+            load.start()
+            source.run("local kill n5")
+            enough = load.acknowledged + 500
+            wait("writes go on without n5", lambda: load.acknowledged > enough)
+        timed(source, f"backup create {folder}/full")
+        list(redis(port, (f"DEL key:{n}" for n in range(0, keys, 100))))
+        acknowledged = load.acknowledged
+        timed(source, f"backup create {folder}/later --base {folder}/full")
+        load.is_wanted = False
+        if load.is_alive():
+            load.join()
+        return acknowledged
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("coterie", type=Path)
+    parser.add_argument("--keys", type=int, default=20_000)
+    parser.add_argument("--calm", action="store_true", help="three nodes and no load, for the times")
+    options = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="coterie-backup-") as folder:
+        acknowledged = save(options.coterie, folder, options.keys, options.calm)
+        subprocess.run(["sha256sum", "--check", "--quiet", "SHA256SUMS"], cwd=f"{folder}/full", check=True)
+        with cluster(options.coterie, 3, "" if options.calm else "--partitions 64") as target:
+            timed(target, f"backup restore {folder}/later")
+            port = target.ports("redis")[1]
+            for n, found in enumerate(redis(port, (f"GET key:{n}" for n in range(options.keys)))):
+                assert found == (value(n) if n % 100 else None), f"key:{n} is {found}"
+            for n, found in enumerate(redis(port, (f"GET load:{n}" for n in range(acknowledged)))):
+                assert found == str(n), f"load:{n} is {found}"
+            print(f"ok  {options.keys:,} keys, and {acknowledged:,} that were written under load")
+            check_other_kinds(target)
+
+
+if __name__ == "__main__":
+    main()
