@@ -183,7 +183,8 @@ enum Resource: Hashable, Sendable {
             .adminUsers, .live, .ready, .metrics, .adminRequests, .adminRecords:
             [.get, .head]
         case .adminStaged: [.get, .head, .post, .delete]
-        case .adminCommit, .adminAbort, .adminTypes, .adminRecover: [.post]
+        case .adminCommit, .adminAbort, .adminRecover: [.post]
+        case .adminTypes: [.post, .delete]
         case .adminLost: [.get, .head, .delete]
         case .adminBackground, .adminCatalog: [.get, .head, .put]
         case .adminFaults: [.get, .head, .put, .delete]
