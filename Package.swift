@@ -37,6 +37,11 @@ let isBuiltOnce = Context.environment["COTERIE_OPTIMISE_FOR_TESTS"] != nil
 /// `make fuzz` has our own modules instrumented for libFuzzer, and not the libraries.
 let isFuzzed = Context.environment["COTERIE_FUZZ"] != nil
 
+/// For `coterie --version`; empty in a tree without git. SwiftPM caches this file's result whatever git says, so it is current only
+/// under `--manifest-cache none --disable-build-manifest-caching`.
+let commit =
+    Context.gitInformation.map { $0.currentCommit.prefix(12) + ($0.hasUncommittedChanges ? "-dirty" : "") } ?? ""
+
 /// From tools version 6.2 on, SwiftPM lets other packages depend by version on one that has unsafe flags.
 func optimisation(of name: String) -> [SwiftSetting] {
     guard footing.contains(name) || isBuiltOnce && simulated.contains(name) else { return [] }
@@ -105,6 +110,8 @@ let package = Package(
         .systemLibrary(name: "CCoteriePrefetch"),
         .target(name: "CCoterieSystem"),
         .target(name: "CCoterieChecksum", dependencies: ["CZlib"]),
+        // A target of its own, so that a new commit compiles one line.
+        .target(name: "CCoterieCommit", cSettings: [.define("COTERIE_COMMIT", to: "\"\(commit)\"")]),
 
         // Pure: no IO, no clock, no randomness, no Foundation.
         module("Primitives", uses: ["C_CZlib", "C_CCoterieChecksum", "C_CCoteriePrefetch"], [nioCore]),
@@ -266,7 +273,10 @@ let package = Package(
             ]),
         module(
             "CommandLine",
-            uses: ["Server", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands"],
+            uses: [
+                "Server", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands",
+                "C_CCoterieCommit",
+            ],
             [argumentParser]),
         .executableTarget(
             name: "coterie", dependencies: ["CoterieCommandSupport", "CoterieCommandLine", argumentParser],

@@ -1,6 +1,7 @@
 // The one command of the one binary.
 
 import ArgumentParser
+import CCoterieCommit
 import CoterieDataCommands
 import CoterieExperimentCommands
 import CoterieOperatingCommands
@@ -27,11 +28,16 @@ public struct CoterieCommand: AsyncParsableCommand {
             malformed data, 67 no longer a member, 69 not reachable, 73 cannot create, 74 io error, 75 in use, 77 not \
             permitted, 78 bad configuration, 130 interrupted.
             """,
-        version: CoterieVersion.current,
+        version: version(commit: String(cString: coterie_commit())),
         subcommands: [ReferenceCommand.self],
         groupedSubcommands: [
             OperatingCommands.running, DataCommands.group, OperatingCommands.operating, ExperimentCommands.group,
         ])
 
     public init() {}
+
+    /// What `--version` prints.
+    static func version(commit: String) -> String {
+        "\(CoterieVersion.current) (commit \(commit.isEmpty ? "unknown" : commit))"
+    }
 }
