@@ -6,6 +6,7 @@ import CoterieRing
 import CoterieStorage
 import CoterieTypes
 import CoterieWire
+import NIOCore
 
 /// Publishes `ClusterView.properties`.
 final class BucketOverrides: NodePart {
@@ -37,6 +38,20 @@ final class BucketOverrides: NodePart {
         log.whenDurable(.change(token))
         for member in view.otherMembers where view.isConnected(member) {
             effects.append(.send(.properties(update), to: member))
+        }
+    }
+
+    /// A type that is created again begins without the overrides of the dropped one. Every member makes the same updates, so none is sent.
+    func resetDroppedTypes(_ effects: inout Effects) {
+        for type in layout.droppedTypes {
+            let prefix = ObjectKey.typePrefix(ByteBuffer(string: type.name)).readableBytesView
+            for old in view.properties.updates
+            where old.bucket.readableBytesView.starts(with: prefix) && old.properties != BucketProperties() {
+                learn(
+                    PropertiesUpdate(
+                        bucket: old.bucket, properties: BucketProperties(), time: old.time &+ 1, author: old.author),
+                    &effects)
+            }
         }
     }
 

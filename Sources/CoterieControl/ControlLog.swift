@@ -22,7 +22,8 @@ package protocol ControlStore: AnyObject {
     var hasUnrecordedMark: Bool { get }
     var hintCount: Int { get }
 
-    /// The oldest round of any hint that is kept here, or that a crash could bring back.
+    /// The oldest round of any hint that is kept here, or that a crash could bring back. Values of dropped bucket types count as
+    /// older than every round.
     var oldestHintRound: UInt64? { get }
 
     /// Something is left of partitions that this node has lost.

@@ -19,6 +19,8 @@ package final class ControlMachine: NodePart {
     private let voter: LayoutVoter
     private let staging: Staging
     private let recovery: LayoutRecovery
+    private let relocation: Relocation
+    private let droppedTypes: DroppedTypes
     private let succession: Succession
     private let rounds: RoundKeeper
     private let introductions: Introductions
@@ -27,15 +29,18 @@ package final class ControlMachine: NodePart {
     /// The replica has not reported its first `Service` yet.
     private var isStarting = true
 
-    package init(_ view: ClusterView, store: any ControlStore) {
+    /// - Parameter addresses: where this node listens; nil: where the layout says.
+    package init(_ view: ClusterView, store: any ControlStore, at addresses: Member.Addresses? = nil) {
         self.view = view
         log = ControlLog(store)
         detector = FailureDetector(view, events)
-        layouts = LayoutKeeper(view, log)
+        layouts = LayoutKeeper(view, log, listeningAt: addresses?.peer)
         voter = LayoutVoter(view, log, layouts)
         staging = Staging(view, log)
         recovery = LayoutRecovery(view, log, layouts, voter, staging)
-        succession = Succession(view, store, voter)
+        relocation = Relocation(view, at: addresses)
+        droppedTypes = DroppedTypes(view, store)
+        succession = Succession(view, store, voter, relocation, droppedTypes)
         rounds = RoundKeeper(view, log, events, voter)
         introductions = Introductions(view, log, events, voter, rounds)
         transitions = TransitionReports(view, log, events, layouts, succession)
@@ -61,6 +66,9 @@ package final class ControlMachine: NodePart {
         case .tick:
             layouts.tick(now, &effects)
             rounds.tick(now, &effects)
+            relocation.tick(now, &effects)
+            properties.resetDroppedTypes(&effects)
+            if let round = droppedTypes.tick(now) { rounds.want(round, &effects) }
             succession.tick(now, &effects)
             recovery.tick(now, &effects)
         case .retry: introductions.retry(&effects)
@@ -73,6 +81,7 @@ package final class ControlMachine: NodePart {
         case .disconnected(let member):
             detector.disconnected(member, now, &effects)
             layouts.forget(member)
+            relocation.forget(member)
         // A node says nothing more after its last barrier.
         case .setProperties(let token, _) where view.isStopping, .propose(let token, _) where view.isStopping,
             .recover(let token, _) where view.isStopping, .stage(let token, _) where view.isStopping:
@@ -133,6 +142,7 @@ package final class ControlMachine: NodePart {
         case .prepare, .promised, .accept, .accepted: voter.receive(message, from: member, now, &effects)
         case .properties(let update): properties.learn(update, &effects)
         case .stagedUpdate(let update): staging.receive(update, &effects)
+        case .joinRequest(let request): relocation.receive(request, from: member)
         case .introduce(let introduce): introductions.receive(introduce, from: member, &effects)
         case .introduceReply(let reply): introductions.receive(reply, from: member, now, &effects)
         case .roundReport(let report): rounds.receive(report, from: member, now, &effects)
@@ -161,6 +171,7 @@ package final class ControlMachine: NodePart {
         transitions.connected(member, now, &effects)
         properties.tellAll(to: member, &effects)
         staging.tellAll(to: member, &effects)
+        relocation.tell(member, &effects)
     }
 
     private func adopt(_ newer: Layout, _ now: Now, _ effects: inout Effects) {
@@ -168,6 +179,7 @@ package final class ControlMachine: NodePart {
         layouts.adopt(newer, &effects)
         detector.followLayout(now, &effects)
         view.rounds.forgetAll()
+        properties.resetDroppedTypes(&effects)
         transitions.begin(after: older, now, &effects)
     }
 
@@ -237,6 +249,9 @@ package final class ControlMachine: NodePart {
     /// What keeps the replica from serving, as far as introductions do.
     package var introductionObstacle: String? { introductions.obstacle }
 
-    package func waiting(at now: Instant) -> [Waiting] { voter.waiting(at: now) }
+    package func waiting(at now: Instant) -> [Waiting] {
+        voter.waiting(at: now) + relocation.waiting(at: now) + droppedTypes.waiting(at: now)
+    }
+
     package func checkInvariants() { detector.checkInvariants() }
 }

@@ -15,6 +15,7 @@ import CoterieReplica
 import CoterieRing
 import CoterieTypes
 import CoterieWire
+import NIOCore
 
 /// The coordinator of one node.
 package final class Coordinator: NodePart {
@@ -360,6 +361,12 @@ package final class Coordinator: NodePart {
 
     /// Begins anew a request of which nothing was applied.
     private func restart(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
+        let key = coordination.request.key
+        guard layout.typeIndex(of: key) != nil else {
+            coordination.phase = .arrived
+            let failure = Failure(.unknownBucketType, "the bucket type '\(String(buffer: key.type))' was dropped")
+            return requests.reject(coordination, failure, now, &effects)
+        }
         requests.renumber(coordination, from: now.monotonic)
         (coordination.phase, coordination.preparation, coordination.ranking) = (.arrived, WritePreparation(), Ranking())
         dispatch(coordination, now, &effects)

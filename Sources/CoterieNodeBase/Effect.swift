@@ -69,6 +69,10 @@ public enum Note: Equatable, Sendable {
     case proposalEnded(String)
     /// A process asks to join under that name and address. The request is staged.
     case joinOffered(String, Endpoint)
+    /// The layout cannot take this node's addresses, for that reason.
+    case addressesRefused(String)
+    /// No value of these dropped bucket types is left here.
+    case typesEmptied([String], keys: Int)
     /// The layout of that epoch no longer names this member, so its process must end.
     case dismissed(Epoch)
     /// A member's liveness has changed.

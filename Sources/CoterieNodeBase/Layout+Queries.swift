@@ -31,8 +31,8 @@ extension Layout {
         group.n > 0 && Int(group.n) <= replicas && Int(group.partition.rawValue) < partitionCount
     }
 
-    /// The key's group; nil if its bucket type is unknown.
-    package func group(of key: ObjectKey) -> Group? { typeIndex(of: key).map { group(for: key, n: bucketTypes[$0].n) } }
+    /// The key's group, also if its bucket type is dropped; nil if that is unknown.
+    package func group(of key: ObjectKey) -> Group? { replicaCount(of: key).map { group(for: key, n: $0) } }
 
     /// The key of the `OperationLedger` that has the same bucket type and partition as this key. O(partitions).
     package func ledgerKey(for key: ObjectKey) -> ObjectKey {

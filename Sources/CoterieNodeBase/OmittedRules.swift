@@ -92,6 +92,13 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
 
     /// A lost record is replaced under the same identity, although the other owners have lost records too.
     public static let renewalAfterSharedLoss = OmittedRules(rawValue: 1 << 61)
+
+    /// Section 11, rule 2: a value of a dropped bucket type that arrives late is stored.
+    public static let emptyingArrivals = OmittedRules(rawValue: 1 << 100)
+    /// Section 11, rule 4: the name of a dropped bucket type is freed at once.
+    public static let restOfDroppedTypes = OmittedRules(rawValue: 1 << 101)
+    /// Section 11, rule 3: a member advances its round although it has values of a dropped bucket type.
+    public static let roundsAwaitPurge = OmittedRules(rawValue: 1 << 102)
 }
 
 extension ExpiryRules {

@@ -22,6 +22,7 @@ enum RepairLoad {
     case tombstone(Tombstone)
     case handedBack
     case walk
+    case purge
     case listing(ListingWalk)
 }
 

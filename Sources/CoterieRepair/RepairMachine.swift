@@ -269,6 +269,7 @@ package final class RepairMachine: NodePart {
         case .handedBack:
             reclaimer.folder.loaded(
                 replica.store.interpret(result, key, &effects), of: KeptKey(group: group, key: key), &effects)
+        case .purge: reclaimer.purge.loaded(result, of: key, group, isOvertaken: isOvertaken, &effects)
         case .walk: reclaimer.walkLoaded(result, of: key, group, now, &effects)
         }
     }
@@ -312,7 +313,7 @@ package final class RepairMachine: NodePart {
 
     package func waiting(at now: Instant) -> [Waiting] {
         reclaimer.restorer.waiting(at: now) + rebuilder.waiting(at: now) + antiEntropy.waiting(at: now)
-            + reclaimer.waiting(at: now)
+            + reclaimer.purge.waiting(at: now) + reclaimer.waiting(at: now)
             + scrubber.waiting(at: now) + questions.waiting(at: now) + TransitionStatus.waiting(of: handover, at: now)
     }
 

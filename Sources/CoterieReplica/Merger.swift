@@ -223,6 +223,11 @@ package final class Merger: NodePart {
         _ member: MemberNumber,
         _ now: Now, _ effects: inout Effects
     ) -> MergeOutcome {
+        if store.isDropped(incoming.key), !object.siblings.isEmpty {
+            return merge(
+                object.keeping([]), into: own, incoming, also: dots + object.liveDots, isOwed: isOwed, member, now,
+                &effects)
+        }
         let group = incoming.group
         let regressed = object.siblings.firstDot { hasRegressed(own, by: $0, in: group) }
         // In a group with lost records the event may have been written off at all owners. No rebuild would bring it, so it is taken,
@@ -326,6 +331,8 @@ package final class Merger: NodePart {
             answers.refuseFaulty(incoming, member, "its event cannot be read", &effects)
             return .handled
         }
+        // The event's base may be emptied already.
+        if store.isDropped(incoming.key) { return askForWhole(early, &effects) }
         let regressed = event.payloads.isEmpty ? nil : event.run.dots.first { hasRegressed(own, by: $0, in: group) }
         // What was written off is found again as a whole object.
         if regressed != nil, store.clocks.hasLosses(in: group) { return askForWhole(early, &effects) }

@@ -221,6 +221,6 @@ extension FetchReply {
 extension ClusterView {
     /// The group of a key whose partition a message names.
     package func group(of key: ObjectKey, in partition: PartitionIndex) -> Group {
-        Group(partition: partition, n: UInt8(layout.typeIndex(of: key).map { layout.bucketTypes[$0].n } ?? 1))
+        Group(partition: partition, n: UInt8(layout.replicaCount(of: key) ?? 1))
     }
 }

@@ -258,7 +258,8 @@ extension Replica: ControlStore {
     package var hasUnrecordedMark: Bool { state.hasUnrecordedMark }
     package var hintCount: Int { hints.table.count }
     package var oldestHintRound: UInt64? {
-        [hints.table.oldestRound, acceptors.oldestUnappliedRound].compactMap(\.self).min()
+        if store.mayHoldDroppedValues, !omits(.roundsAwaitPurge) { return 0 }
+        return [hints.table.oldestRound, acceptors.oldestUnappliedRound].compactMap(\.self).min()
     }
     package var hasLeftovers: Bool { state.incoming.hasLeftovers }
     package var awaitsNextLayout: Bool { state.incoming.awaitsNextLayout }
@@ -273,8 +274,8 @@ extension ClusterView {
     func objection(to group: Group, _ key: ObjectKey, epoch: Epoch, asFallback: Bool = false) -> ErrorCode? {
         guard epoch == layout.epoch else { return .wrongEpoch }
         guard layout.has(group) else { return .badRequest }
-        guard let type = layout.typeIndex(of: key) else { return .unknownBucketType }
-        guard layout.bucketTypes[type].n == Int(group.n) else { return .nMismatch }
+        guard let n = layout.replicaCount(of: key) else { return .unknownBucketType }
+        guard n == Int(group.n) else { return .nMismatch }
         return owns(group) != asFallback ? nil : .notOwner
     }
 }

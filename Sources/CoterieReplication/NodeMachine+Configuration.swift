@@ -28,11 +28,14 @@ extension NodeMachine {
         public var phase: Int
         /// How long the shell lets a patient message wait. The fsync of an update that does not count on this node waits half as long.
         public var linger: TimeSpan
+        /// Where the node listens. If the layout has other addresses for it, the node has them changed. Nil: where the layout says.
+        public var addresses: Member.Addresses?
 
         public init(
             member: MemberNumber, nonce: UInt64, layout: Layout, settings: ReplicationSettings = ReplicationSettings(),
             limits: Limits = Limits(), types: TypeRegistry = .builtIn, storeIsDoubtful: Bool = false,
-            clocks: ReplicaClocks = ReplicaClocks(), phase: Int = 0, linger: TimeSpan = .zero
+            clocks: ReplicaClocks = ReplicaClocks(), phase: Int = 0, linger: TimeSpan = .zero,
+            addresses: Member.Addresses? = nil
         ) {
             self.member = member
             self.nonce = nonce
@@ -44,6 +47,7 @@ extension NodeMachine {
             self.clocks = clocks
             self.phase = phase
             self.linger = linger
+            self.addresses = addresses
         }
 
         /// A phase far from those of members with nearby numbers, however many there are: multiples of the golden ratio (Knuth, The Art

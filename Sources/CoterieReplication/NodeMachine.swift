@@ -43,7 +43,7 @@ public final class NodeMachine {
         replica = Replica(
             view, engine: engine, clocks: configuration.clocks, isDoubtful: configuration.storeIsDoubtful,
             fsyncLinger: TimeSpan(nanoseconds: configuration.linger.nanoseconds / 2))
-        control = ControlMachine(view, store: replica)
+        control = ControlMachine(view, store: replica, at: configuration.addresses)
         coordinator = Coordinator(view, replica)
         ordering = OrderingMachine(view, replica)
         repair = RepairMachine(view, replica)
@@ -191,11 +191,10 @@ public final class NodeMachine {
         case .scan, .scanReply, .adverts, .pull, .offer, .compare, .comparison, .listPage, .listedPage:
             tell(repair: .message(message, from: member), now, &effects)
         case .gossip, .layoutRequest, .layoutReply, .prepare, .promised, .accept, .accepted, .properties, .stagedUpdate,
-            .introduce, .introduceReply,
+            .introduce, .introduceReply, .joinRequest,
             .roundReport, .handoverDone, .transitionReport:
             tell(control: .message(message, from: member), now, &effects)
-        // The first three are the transport's matter, and a member has joined already.
-        case .hello, .refused, .heartbeat, .joinRequest: break
+        case .hello, .refused, .heartbeat: break  // They are the transport's matter.
         }
     }
 

@@ -39,6 +39,10 @@ public struct TypeKind: RawRepresentable, Hashable, Sendable, CustomStringConver
     /// A string, a hash, a set, a sorted set or a HyperLogLog, as Redis' clients have them.
     public static let redis = TypeKind(rawValue: "redis")
 
+    /// Marks the entry that a dropped bucket type leaves in the layout (`Layout.droppedTypes`). It is a well-formed name, so
+    /// that older clients read such a layout.
+    package static let dropped = TypeKind(rawValue: "coterie-dropped-bucket-type")
+
     /// Whether a key of this type holds values that clients put and get as they are, and no operations.
     public var holdsContents: Bool { self == .siblings || self == .lww }
 

@@ -12,6 +12,9 @@ extension Layout {
         @usableFromInline let lists: [PreferenceList]
         /// Each partition's move that is under way; empty where the layout has no moves.
         @usableFromInline let underWay: [SlotMove?]
+        /// The content's bucket types that are in use, and those that are dropped.
+        @usableFromInline let bucketTypes: [BucketType]
+        @usableFromInline let droppedTypes: [BucketType]
         let typeIndex: NameTable
         let voters: [MemberNumber]
         let presentCount: Int
@@ -26,7 +29,9 @@ extension Layout {
                 owners: content.owners, partitions: content.partitionCount, replicas: content.replicas,
                 members: content.members)
             underWay = content.movesInTurn
-            typeIndex = NameTable(content.bucketTypes.map(\.name))
+            bucketTypes = content.bucketTypes.filter { $0.kind != .dropped }
+            droppedTypes = content.bucketTypes.filter { $0.kind == .dropped }
+            typeIndex = NameTable(bucketTypes.map(\.name))
             let present = content.members.filter { $0.standing != .lost }
             voters = Layout.voters(among: present)
             presentCount = present.count

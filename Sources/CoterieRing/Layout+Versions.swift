@@ -110,8 +110,21 @@ extension Layout {
                 throw .bucketTypeChanged(old.name, n: old.n, kind: old.kind.rawValue)
             }
         }
+        for dropped in droppedTypes where bucketTypes.contains(where: { $0.name == dropped.name }) {
+            throw .bucketTypeBeingDropped(dropped.name)
+        }
         var next = following()
-        next.bucketTypes = bucketTypes.sorted { $0.name < $1.name }
+        next.bucketTypes = (bucketTypes + droppedTypes).sorted { $0.name < $1.name }
+        return try Layout(next)
+    }
+
+    /// The next version, in which these members have other addresses. Nothing else changes, and a transition goes on.
+    /// - Throws: where an address is malformed, or another member's.
+    public func relocating(_ addresses: [MemberNumber: Member.Addresses]) throws(LayoutError) -> Layout {
+        var next = following()
+        for (index, member) in members.enumerated() {
+            next.members[index].addresses = addresses[member.number] ?? member.addresses
+        }
         return try Layout(next)
     }
 
@@ -125,7 +138,7 @@ extension Layout {
     }
 
     /// This content under the next epoch.
-    private func following() -> Content {
+    func following() -> Content {
         var next = parts.content
         next.epoch = Epoch(epoch.rawValue + 1)
         next.dropped = []

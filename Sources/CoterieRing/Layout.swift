@@ -46,8 +46,8 @@ public struct Layout: Sendable {
     @inlinable public var members: [Member] { parts.content.members }
     /// Whether they are in several zones. O(members).
     public var spansZones: Bool { members.contains { $0.zone != members[0].zone } }
-    /// Sorted by name.
-    @inlinable public var bucketTypes: [BucketType] { parts.content.bucketTypes }
+    /// Sorted by name, and without `droppedTypes`.
+    @inlinable public var bucketTypes: [BucketType] { parts.bucketTypes }
     /// Every slot's owner: slot s of partition p at `p * replicas + s`.
     @inlinable public var owners: [MemberNumber] { parts.content.owners }
     /// A hash of all fields: layouts with equal digests are equal, but for a chance of 2^-64.

@@ -45,6 +45,11 @@ public enum LayoutError: Error, Hashable, Sendable {
     case memberMissing(name: String)
     case bucketTypeMissing(String)
     case bucketTypeChanged(String, n: Int, kind: String)
+    /// The name is not free yet.
+    case bucketTypeBeingDropped(String)
+    case defaultTypeDropped
+    /// No other bucket type has this n.
+    case lastTypeDropped(String, n: Int)
     /// The bytes are in a format that this release does not read.
     case unsupportedFormat(found: UInt64, supported: UInt64)
     /// The bytes are no message of `layout.proto`; `place` is the part of it, such as "members[2].peer".
@@ -66,7 +71,7 @@ extension LayoutError: CustomStringConvertible {
             .duplicateEndpoint:
             memberDescription
         case .tooManyBucketTypes, .duplicateBucketType, .badKind, .replicasOfBucketTypeOutOfRange, .badBucketProperty,
-            .bucketTypeMissing, .bucketTypeChanged:
+            .bucketTypeMissing, .bucketTypeChanged, .bucketTypeBeingDropped, .defaultTypeDropped, .lastTypeDropped:
             bucketTypeDescription
         case .noSuchSlot, .slotMovedTwice, .badSuccessor, .badDroppedSlot, .nextMemberTooLow, .badPartitionsAtOnce,
             .transitionUnderWay, .memberNumberUsed, .memberMissing, .tooFewStay, .memberNumberOutOfRange:
@@ -112,7 +117,13 @@ extension LayoutError: CustomStringConvertible {
         case .badBucketProperty(let type, let property, let n):
             "the bucket type \"\(type)\" (n=\(n)) has \(property.name)=\(property.value); allowed is \(property.allowed)"
         case .bucketTypeMissing(let name):
-            "the bucket type \"\(name)\" is left out; types can be added and their properties changed, not removed"
+            "the bucket type \"\(name)\" is left out; a type stays until it is dropped"
+        case .bucketTypeBeingDropped(let name):
+            "the bucket type \"\(name)\" is being dropped; its name is free once every member has emptied it"
+        case .defaultTypeDropped:
+            "the bucket type \"\(BucketType.defaultName)\" cannot be dropped; its buckets can"
+        case .lastTypeDropped(let name, let n):
+            "the bucket type \"\(name)\" is the last one with n=\(n); create another with n=\(n) first, or drop its buckets"
         case .bucketTypeChanged(let name, let n, let kind):
             "the bucket type \"\(name)\" has n=\(n) and the type \(kind), which are fixed at its creation; "
                 + "create another type"

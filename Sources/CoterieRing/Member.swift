@@ -17,6 +17,19 @@ public struct Member: Hashable, Sendable, CustomStringConvertible {
         case lost = 2
     }
 
+    /// Where a member listens.
+    public struct Addresses: Hashable, Sendable, CustomStringConvertible {
+        public var peer: Endpoint
+        public var http: Endpoint
+
+        public init(peer: Endpoint, http: Endpoint) {
+            self.peer = peer
+            self.http = http
+        }
+
+        public var description: String { "peer \(peer), http \(http)" }
+    }
+
     /// Given once, never reused.
     public let number: MemberNumber
     /// What operators call it; unique in the layout.
@@ -45,8 +58,13 @@ public struct Member: Hashable, Sendable, CustomStringConvertible {
         self.standing = standing
     }
 
+    public var addresses: Addresses {
+        get { Addresses(peer: peer, http: http) }
+        set { (peer, http) = (newValue.peer, newValue.http) }
+    }
+
     public var description: String {
-        "\(name) (\(number), zone \(zone), weight \(weight), peer \(peer), http \(http)"
+        "\(name) (\(number), zone \(zone), weight \(weight), \(addresses)"
             + (standing == .staying ? ")" : ", \(standing))")
     }
 }

@@ -130,5 +130,10 @@ extension Layout {
     }
 
     /// Whether nothing is left to do for a change. False for one that cannot be planned.
-    public func hasDone(_ change: StagedChange) -> Bool { (try? members(after: [change])) == members }
+    public func hasDone(_ change: StagedChange) -> Bool {
+        var change = change
+        // A process that has asked to join may have moved since it became a member.
+        if change.joining?.process ?? 0 != 0, member(named: change.node) != nil { change.joining = nil }
+        return (try? members(after: [change])) == members
+    }
 }

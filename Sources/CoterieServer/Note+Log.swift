@@ -63,6 +63,12 @@ extension Note {
         case .proposalEnded(let text): logger.notice("\(text)")
         case .joinOffered(let name, let endpoint):
             logger.notice("a node asks to join; it is staged", metadata: ["name": "\(name)", "peer": "\(endpoint)"])
+        case .addressesRefused(let reason):
+            logger.warning("the layout cannot take this node's new addresses", metadata: ["reason": "\(reason)"])
+        case .typesEmptied(let types, let keys):
+            logger.info(
+                "emptied dropped bucket types",
+                metadata: ["types": "\(types.joined(separator: ","))", "keys": "\(keys)"])
         case .dismissed(let epoch):
             logger.notice("this node has left the cluster, and stops", metadata: ["epoch": "\(epoch)"])
         case .memberChanged(let change):

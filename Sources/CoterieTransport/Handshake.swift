@@ -16,6 +16,7 @@ public struct LocalMember: Hashable, Sendable {
     public let nonce: UInt64
     /// See `Hello.clusterID`.
     var clusterID: UInt64 = 0
+    public var ports = ProtocolPorts()
 
     public init(number: MemberNumber, name: String, nonce: UInt64) {
         self.number = number
@@ -31,7 +32,7 @@ public struct LocalMember: Hashable, Sendable {
         var hello = Hello(
             clusterName: layout.clusterName, speaker: .member(number: number, name: name, nonce: nonce),
             epoch: layout.epoch, layoutDigest: layout.digest)
-        hello.clusterID = clusterID
+        (hello.clusterID, hello.ports) = (clusterID, ports)
         return hello
     }
 }

@@ -18,7 +18,8 @@ extension Network {
             return scheduleRetry(peer)
         }
         peer.state = .dialling
-        connect(to: peer.member.peer, on: eventLoop, settings: settings) {
+        let address = peer.nextAddress(configured: settings.configuredPeers[peer.member.name])
+        connect(to: address, on: eventLoop, settings: settings) {
             let connection = Connection(side: .dialled, owner: self, tick: self.tick, settings: self.settings)
             connection.identity = .greeting(peer)
             return connection
@@ -26,8 +27,17 @@ extension Network {
         .assumeIsolated()
         .whenFailure { error in
             guard case .dialling = peer.state else { return }
-            self.dialEnded(peer, .notConnected("\(peer.member.peer): \(DialFailure.text(error))"))
+            self.dialEnded(peer, .notConnected("\(address): \(DialFailure.text(error))"))
         }
+    }
+
+    /// A member that is not connected may be at another address than the layout's. This grants nothing: whoever answers there has
+    /// to pass the handshake as that member.
+    public func suggest(_ address: Endpoint, for member: MemberNumber) {
+        eventLoop.preconditionInEventLoop()
+        guard let peer = peers[member], peer.weDial, !peer.isConnected, address != peer.member.peer else { return }
+        peer.suggested = address
+        dial(peer)
     }
 
     /// The dialled end has accepted the connection: we say hello.
@@ -59,6 +69,8 @@ extension Network {
     /// An attempt has failed, or a dialled connection has ended before it was one.
     func dialEnded(_ peer: Peer, _ end: ConnectionEnd) {
         peer.state = .absent
+        // A failure at the other address would make every failure at the layout's address news.
+        guard peer.dialled == peer.member.peer else { return scheduleRetry(peer) }
         let isNews = exchange(&peer.lastEnd, with: end) != end
         switch end {
         case .refused(let refusal): report(refusal, of: peer, byUs: false)

@@ -44,6 +44,11 @@ extension Network: ConnectionOwner {
         switch message {
         case .request, .layoutRequest, .layoutReply, .joinRequest, .listPage:
             guard connection.permit?.passes(message) != false else { return }
+            if case .joinRequest(let request) = message, let member = layout.member(named: request.change.node),
+                let addresses = request.addresses
+            {
+                suggest(addresses.peer, for: member.number)
+            }
             tick.touch()
             receiver?.received(message, from: .client(client))
         case .heartbeat(let heartbeat): if !heartbeat.isReply { answer(heartbeat, connection) }
@@ -80,7 +85,7 @@ extension Network: ConnectionOwner {
         peer.state = .connected(connection, nonce: nonce)
         peer.connections += 1
         peer.backoff.reset()
-        peer.toldRefusal = nil
+        (peer.toldRefusal, peer.suggested) = (nil, nil)
         logger.debug("member connected", metadata: ["member": "\(peer.member.name)", "number": "\(peer.number)"])
         receiver?.memberConnected(peer.number, hello: hello)
         tick.touch()

@@ -42,6 +42,10 @@ final class Peer {
     /// The one that messages pass on; as the state has it.
     private(set) var connection: Connection?
     var candidate: Candidate?
+    /// Where it was said to be. It is tried once: a member that has moved says so until it is connected.
+    var suggested: Endpoint?
+    /// Where the present attempt goes, or the last one went.
+    private(set) var dialled: Endpoint?
     var backoff: Backoff
     var retry: Scheduled<Void>?
     /// Of earlier connections.
@@ -56,6 +60,13 @@ final class Peer {
         self.member = member
         self.weDial = weDial
         self.backoff = backoff
+    }
+
+    /// The address for the next attempt. The configured one takes turns with the layout's, since either may be the older.
+    func nextAddress(configured: Endpoint?) -> Endpoint {
+        let address = suggested.take() ?? (configured == dialled ? nil : configured) ?? member.peer
+        dialled = address
+        return address
     }
 
     var isConnected: Bool { connection != nil }

@@ -8,6 +8,8 @@ import NIOCore
 public struct TransportSettings: Sendable {
     /// Where to listen instead of the member's own peer endpoint: all interfaces, another port behind a forwarding.
     public var listen: Endpoint?
+    /// Peer addresses by member name, from the node's configuration. They are dialled beside those of the layout.
+    public var configuredPeers: [String: Endpoint] = [:]
     /// The pause before the first attempt to reach a peer again; it doubles with each failure.
     public var reconnectInitial = TimeSpan.milliseconds(10)
     /// The longest such pause.

@@ -83,6 +83,8 @@ public struct Hello: Hashable, Sendable {
     public var clusterID: UInt64 = 0
     /// From a client of a cluster that has credentials.
     public var login: Login?
+    /// From a member, for the nodes that join through it.
+    public var ports = ProtocolPorts()
 
     /// What this program speaks with clients, whose messages are the same in both versions.
     public static let versions: ClosedRange<UInt32> = 3 ... 4

@@ -16,6 +16,8 @@ import NIOCore
 final class LayoutKeeper: NodePart {
     let view: ClusterView
     private let log: ControlLog
+    /// This node's peer address; nil: that of the layout.
+    private let address: Endpoint?
     /// The newest epoch whose layout is on its way to the disk.
     private(set) var learning = Epoch(0)
     /// A version that this node has decided, and so tells everybody.
@@ -33,7 +35,8 @@ final class LayoutKeeper: NodePart {
     /// In a large cluster nearly all members speak under a new epoch at once, and each would send the whole layout.
     private static let mostAsked = 3
 
-    init(_ view: ClusterView, _ log: ControlLog) {
+    init(_ view: ClusterView, _ log: ControlLog, listeningAt address: Endpoint?) {
+        self.address = address
         self.view = view
         self.log = log
     }
@@ -116,10 +119,10 @@ final class LayoutKeeper: NodePart {
     }
 
     /// A member that this node does not know yet tells its layout on a client's connection. The layout counts if it is newer, and
-    /// gives this node the same name and address.
+    /// gives this node the same name, and the same address or the one that it has moved to.
     func learn(announced bytes: ByteBuffer, _ effects: inout Effects) {
         guard let newer = decode(bytes), newer.epoch > max(layout.epoch, learning), let own = layout.member(me),
-            let named = newer.member(me), (named.name, named.peer) == (own.name, own.peer)
+            let named = newer.member(me), named.name == own.name, named.peer == own.peer || named.peer == address
         else { return }
         learn(bytes, from: me, &effects)
     }

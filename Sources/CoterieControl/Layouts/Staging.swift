@@ -48,7 +48,9 @@ final class Staging: NodePart {
     func receive(_ request: JoinRequest, from connection: ConnectionToken, _ now: Now, _ effects: inout Effects) {
         effects.append(.answer(.layoutReply(LayoutReply(layout: layout.encoded())), to: connection))
         let name = request.change.node
-        guard let joining = request.change.joining, request.change.objection == nil, layout.member(named: name) == nil,
+        // Without a process it is the announcement of a member that has moved, and that may have left since.
+        guard let joining = request.change.joining, joining.process != 0, request.change.objection == nil,
+            layout.member(named: name) == nil,
             table.hasRoom(for: name), !table.hasHeard(joining, as: name)
         else { return }
         let outdated = table.changes.filter { $0.node != name && $0.joining?.peer == joining.peer }

@@ -1,5 +1,6 @@
-// Versions that need no operator: when the moves of a version are done, the next version says so. Any member may propose it, and
-// nearly always all would propose the same. Members with lower numbers go first, so that usually one member proposes.
+// Versions that need no operator: when the moves of a version are done, a member has new addresses, or a dropped bucket type is
+// empty, the next version says so. Nearly always all that may propose it would propose the same. Members with lower numbers go first,
+// so that usually one member proposes.
 
 import CoterieNodeBase
 import CoteriePrimitives
@@ -10,10 +11,17 @@ final class Succession: NodePart {
     let view: ClusterView
     private let store: any ControlStore
     private let voter: LayoutVoter
+    private let relocation: Relocation
+    private let droppedTypes: DroppedTypes
     /// For how many ticks the next version could have been proposed.
     private var ticksSinceReady = 0
 
-    init(_ view: ClusterView, _ store: any ControlStore, _ voter: LayoutVoter) {
+    init(
+        _ view: ClusterView, _ store: any ControlStore, _ voter: LayoutVoter, _ relocation: Relocation,
+        _ droppedTypes: DroppedTypes
+    ) {
+        self.relocation = relocation
+        self.droppedTypes = droppedTypes
         self.view = view
         self.store = store
         self.voter = voter
@@ -42,7 +50,9 @@ final class Succession: NodePart {
     }
 
     /// Nil if nothing is left to do, or not by this node.
-    private var nextVersion: Layout? {
+    private var nextVersion: Layout? { relocation.nextVersion ?? stepOfTransition ?? droppedTypes.nextVersion }
+
+    private var stepOfTransition: Layout? {
         guard layout.moves.isEmpty else {
             // Only the successor knows that it waits for another version.
             if store.awaitsNextLayout { return layout.goingOn() }

@@ -12,6 +12,9 @@ import CoteriePrimitives
 
 /// What one member knows of all members' rounds.
 package struct Rounds: Equatable {
+    /// After so many rounds nothing arrives any more that was on its way. Two are proved unsafe; four suffice if no store is rolled back.
+    package static let rest: UInt64 = 5
+
     /// This member's durable round. 0: the store is new or was lost, and takes no object until the peers have reported their rounds.
     package internal(set) var current: UInt64 = 0
     /// The round that is being made durable.

@@ -104,7 +104,7 @@ final class QuorumReads: NodePart {
     func readAllOwners(
         _ group: Group, _ key: ObjectKey, _ purpose: OwnersReadPurpose, _ now: Now, _ effects: inout Effects
     ) {
-        guard layout.bucketType(of: key) != nil, requests.underWay < limits.maxRequestsInFlight else {
+        guard layout.replicaCount(of: key) != nil, requests.underWay < limits.maxRequestsInFlight else {
             return events.append(.readEnded(key, purpose, nil))
         }
         let options = ResolvedOptions(

@@ -221,6 +221,12 @@ package nonisolated struct ProtoHello: Sendable {
   /// random, shared by the members of one cluster; 0: not known
   package var clusterID: UInt64 = 0
 
+  /// where a member serves Redis' protocol; 0: nowhere
+  package var respPort: UInt64 = 0
+
+  /// where a member serves Riak's protocol buffers; 0: nowhere
+  package var riakPort: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Speaker: Equatable, Sendable {
@@ -1485,7 +1491,7 @@ nonisolated extension ProtoErrorCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Hello"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_name\0\u{1}client\0\u{1}member\0\u{3}min_version\0\u{3}max_version\0\u{1}epoch\0\u{3}layout_digest\0\u{3}cluster_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_name\0\u{1}client\0\u{1}member\0\u{3}min_version\0\u{3}max_version\0\u{1}epoch\0\u{3}layout_digest\0\u{3}cluster_id\0\u{3}resp_port\0\u{3}riak_port\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1525,6 +1531,8 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 7: try { try decoder.decodeSingularFixed64Field(value: &self.layoutDigest) }()
       case 8: try { try decoder.decodeSingularFixed64Field(value: &self.clusterID) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.respPort) }()
+      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.riakPort) }()
       default: break
       }
     }
@@ -1564,6 +1572,12 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.clusterID != 0 {
       try visitor.visitSingularFixed64Field(value: self.clusterID, fieldNumber: 8)
     }
+    if self.respPort != 0 {
+      try visitor.visitSingularUInt64Field(value: self.respPort, fieldNumber: 9)
+    }
+    if self.riakPort != 0 {
+      try visitor.visitSingularUInt64Field(value: self.riakPort, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1575,6 +1589,8 @@ nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.epoch != rhs.epoch {return false}
     if lhs.layoutDigest != rhs.layoutDigest {return false}
     if lhs.clusterID != rhs.clusterID {return false}
+    if lhs.respPort != rhs.respPort {return false}
+    if lhs.riakPort != rhs.riakPort {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -132,8 +132,13 @@ final class HintDeliverer: RepairPart {
         guard let result, view.isReachable(target) || !layout.isFirst,
             let hint = replica.hints.content(of: result, at: place, &effects)
         else { return }
-        guard let type = layout.bucketType(of: name.key) else { return setAside(place, .unknownBucketType, now) }
-        let group = Group(partition: place.partition, n: UInt8(type.n))
+        guard let n = layout.replicaCount(of: name.key) else {
+            // Only an old copy outlives the mark of a dropped type. Its hint would hold up the rounds for ever.
+            let isOfDroppedType = replica.hints.isFromOldCopy(name) && service == .serving
+            return isOfDroppedType
+                ? replica.hints.remove(place, endsIdentity: true) : setAside(place, .unknownBucketType, now)
+        }
+        let group = Group(partition: place.partition, n: UInt8(n))
         let recipients = recipients(of: name, keptAt: hint.epoch, in: group)
         guard !recipients.isEmpty,
             recipients.allSatisfy({

@@ -1,5 +1,5 @@
 // Collects tombstones: it looks whether all owners have their events, and removes those that have rested (design, section 4, rules 9
-// and 10; INV 13, 14). Expiry, folding and the restoring of lost records share its steps and its walk over the store.
+// and 10; INV 13, 14). Expiry, folding, the restoring of lost records and the purge of dropped types share its steps.
 //
 // What must hold: **a tombstone is removed only when nothing that could contradict it can arrive any more.** All owners have handled
 // the last event of each entry of its context, so each of them holds or has held what covers all that the tombstone covers. What left
@@ -23,6 +23,7 @@ final class Reclaimer: RepairPart {
     let expiry: Expiry
     let folder: Folder
     let restorer: Restorer
+    let purge: Purge
     private var tombstones: Tombstones
     private var isTimerSet = false
     /// Since when deletes wait for owners, and the next round for members, as of the ticks.
@@ -41,6 +42,7 @@ final class Reclaimer: RepairPart {
         expiry = Expiry(context)
         folder = Folder(context)
         restorer = Restorer(context)
+        purge = Purge(context)
         tombstones = Tombstones(limit: context.view.node.settings.markersRemembered)
         // From an empty store on, each tombstone is met when it is stored.
         if store.groups.isEmpty { tombstones.walk = nil }
@@ -126,6 +128,7 @@ final class Reclaimer: RepairPart {
         guard !isTimerSet, service == .serving, !view.hasStopped else { return }
         let removes =
             tombstones.isRested(at: view.rounds.current, rest: rest) || expiry.hasWork || folder.handedBackBacklog > 0
+            || purge.hasWork
         let folds = folder.backlog > 0
         isTimerSet = removes || folds || restorer.hasWork || tombstones.hasLooksLeft || tombstones.canWalk
         if isTimerSet {
@@ -159,6 +162,7 @@ final class Reclaimer: RepairPart {
         // Nobody knows how many expired keys a walk will find.
         expiry.step(
             atMost: tombstones.walk == nil ? Self.step(for: expiry.backlog, over: 256) : Self.step, now, &effects)
+        purge.step(atMost: Self.step, now, &effects)
         folder.discharge(atMost: Self.step(for: folder.handedBackBacklog, over: 256), &effects)
         folder.fold(atMost: Self.step(for: folder.backlog, over: 32), &effects)
         guard service == .serving else { return }
@@ -340,7 +344,7 @@ final class Reclaimer: RepairPart {
                     what, why: view.obstacle(member) ?? "it has not told that it has reached round \(status.round)",
                     since: since, at: now, member: member))
         }
-        if hintsHoldTheRound {
+        if hintsHoldTheRound, !purge.hasWork {
             waiting.append(
                 Waiting(what, why: "hints are kept here from before round \(status.round)", since: since, at: now))
         }

@@ -3,6 +3,7 @@
 // A tombstone waits until every owner has all events of its key, rests for five rounds, and is removed (design, section 4, rule 9). The
 // queue is bounded. A walk over the store finds the tombstones that had no room, and those of earlier incarnations.
 
+import CoterieControl
 import CoteriePrimitives
 import CoterieReplica
 import CoterieRing
@@ -25,8 +26,8 @@ struct TombstoneWalk: Equatable {
 
 /// The queue of one replica.
 struct Tombstones {
-    /// How many rounds a tombstone rests. Two are proved unsafe; four suffice if no store is rolled back.
-    static let rest: UInt64 = 5
+    /// How many rounds a tombstone rests.
+    static let rest = Rounds.rest
 
     /// Tombstones of which some owner may lack an event.
     private(set) var waiting = TombstoneQueue()

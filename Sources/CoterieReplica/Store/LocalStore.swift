@@ -42,6 +42,8 @@ package final class LocalStore: NodePart {
     /// What the next inputs will look at, until it is prefetched.
     private var expected: [Access] = []
     private var expectedKeys: [UInt8] = []
+    /// The layout under which all keys of dropped bucket types were found empty (`Purge`).
+    package var purgedEpoch: Epoch?
 
     init(_ view: ClusterView, _ events: EventQueue<ReplicaEvent>, engine: any StorageEngine, clocks: ReplicaClocks) {
         let node = view.node
@@ -207,6 +209,9 @@ package final class LocalStore: NodePart {
         _ object: CausalObject, encoded: ByteBuffer? = nil, by event: CausalEvent? = nil, _ fresh: [Dot],
         _ group: Group, _ key: ObjectKey
     ) throws(StorageFailure) {
+        if isDropped(key), !object.siblings.isEmpty || encoded != nil || event != nil {
+            return try apply(object.keeping([]), fresh, group, key)
+        }
         if lost.contains(key) { try record(clocks.losses(in: group)) }
         guard fresh.count <= ClockAnnotation.maxDots else {
             try apply(object, encoded: encoded, by: event, Array(fresh[..<ClockAnnotation.maxDots]), group, key)
@@ -298,6 +303,19 @@ package final class LocalStore: NodePart {
 
     /// In a new epoch the owners may be others, and tell anew what they have.
     func followLayout() { clocks.forgetHeard() }
+
+    // MARK: Dropped bucket types
+
+    /// Whether only the context of this key's objects is kept (design, section 11, rule 2).
+    @inline(__always)
+    func isDropped(_ key: ObjectKey) -> Bool { layout.droppedType(of: key) != nil && !omits(.emptyingArrivals) }
+
+    package var mayHoldDroppedValues: Bool { !layout.droppedTypes.isEmpty && purgedEpoch != layout.epoch }
+
+    /// Makes the stored object a tombstone. That takes no dot, because every replica does the same.
+    package func empty(_ object: CausalObject, of key: ObjectKey, _ group: Group) throws(StorageFailure) {
+        try apply(object.keeping([]), [], group, key)
+    }
 
     // MARK: Lost records
 

@@ -102,7 +102,7 @@ extension ProbeCounts {
         case .dismissed: reach(.memberLeft)
         case .serving, .rebuildProgress, .lossEnded, .layoutLearnt, .layoutRefused, .malformedGossip, .hintsDropped,
             .hintRefused,
-            .proposalEnded, .joinOffered, .clockIsRight, .partitionEmptied:
+            .proposalEnded, .joinOffered, .clockIsRight, .partitionEmptied, .addressesRefused, .typesEmptied:
             break
         }
     }

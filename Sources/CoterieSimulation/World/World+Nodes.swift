@@ -300,7 +300,8 @@ extension World {
         case .identityRenewed, .recordCorrupt, .lossEnded, .digestDisagrees, .writesAccepted, .manySiblings,
             .causalityFault,
             .layoutRefused, .memberChanged, .malformedGossip, .hintsDropped,
-            .hintRefused, .proposalEnded, .joinOffered, .clockIsWrong, .clockIsRight, .writtenOff:
+            .hintRefused, .proposalEnded, .joinOffered, .addressesRefused, .typesEmptied, .clockIsWrong, .clockIsRight,
+            .writtenOff:
             break
         }
     }

@@ -16,6 +16,7 @@ extension Hello: ProtobufConvertible {
             maxVersion: narrow(proto.maxVersion, "max_version"), epoch: Epoch(proto.epoch),
             layoutDigest: proto.layoutDigest)
         clusterID = proto.clusterID
+        ports = try ProtocolPorts(resp: narrow(proto.respPort, "resp_port"), riak: narrow(proto.riakPort, "riak_port"))
         if !proto.client.user.isEmpty { login = Login(user: proto.client.user, password: proto.client.password) }
     }
 
@@ -29,6 +30,7 @@ extension Hello: ProtobufConvertible {
             (proto.member.number, proto.member.name, proto.member.nonce) = (number.proto, name, nonce)
         }
         (proto.clusterName, proto.clusterID) = (clusterName, clusterID)
+        (proto.respPort, proto.riakPort) = (UInt64(ports.resp), UInt64(ports.riak))
         (proto.minVersion, proto.maxVersion) = (UInt64(minVersion), UInt64(maxVersion))
         (proto.epoch, proto.layoutDigest) = (epoch.rawValue, layoutDigest)
     }

@@ -71,6 +71,8 @@ final class TestCluster {
     private var tokens: UInt64 = 0
     /// How far wall clocks are off.
     var skews: [MemberNumber: TimeSpan] = [:]
+    /// Where members listen from their next start on; without an entry, where the layout says.
+    var addresses: [MemberNumber: Member.Addresses] = [:]
     /// The test decides on layouts: the chain's messages get lost.
     var decidesByHand = false
     /// Each message arrives in a buffer of at least so many bytes, as it would from a socket.
@@ -116,7 +118,7 @@ final class TestCluster {
                 member: member, nonce: UInt64(member.rawValue) << 32 | life, layout: stored ?? firstLayout,
                 settings: settings,
                 limits: limits, types: registry, storeIsDoubtful: engine.isDoubtful, clocks: clocks,
-                linger: patience),
+                linger: patience, addresses: addresses[member]),
             engine: engine)
     }
 
@@ -215,6 +217,12 @@ final class TestCluster {
         return ClientReply(
             result: .failed(Failure(.internalError, "never answered")),
             receipt: Receipt(coordinator: MemberNumber(0), epoch: Epoch(0)))
+    }
+
+    /// For an operator's request.
+    func newToken() -> ReplyToken {
+        tokens += 1
+        return ReplyToken(rawValue: tokens)
     }
 
     func reply(_ token: UInt64) -> ClientReply? { replies[token] }
