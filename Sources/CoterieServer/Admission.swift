@@ -1,6 +1,6 @@
-// A process that is no member yet asks the nodes that it knows to be taken in, and waits until a layout names it. It opens no
-// door meanwhile: there is nothing that it could answer. A member from the creation on whose store is empty only asks for the
-// newest layout, and not for ever.
+// A process that is no member yet asks the nodes that it knows to be taken in, and waits until a layout names it. Meanwhile it
+// answers only health checks (`WaitingListener`). A member from the creation on whose store is empty only asks for the newest
+// layout, and not for ever.
 
 import CoteriePrimitives
 import CoterieRing
@@ -11,6 +11,12 @@ import NIOCore
 
 /// One request for admission. Confined to its event loop.
 final class Admission: @unchecked Sendable {
+    /// What a node of the cluster has answered.
+    struct Answer {
+        let layout: Layout
+        let ports: ProtocolPorts
+    }
+
     private let eventLoop: any EventLoop
     private let joining: NodeSettings.Joining
     /// Tells this process from others that come under the same name.
@@ -20,7 +26,9 @@ final class Admission: @unchecked Sendable {
     private let transport: TransportSettings
     private let logger: Logger
     private let tick: EndOfTick
-    private let promise: EventLoopPromise<Layout?>
+    private let promise: EventLoopPromise<Answer?>
+    /// Of the node that is asked now.
+    private var ports = ProtocolPorts()
     private var connection: NativeConnection?
     private var attempts = 0
     private var isOver = false
@@ -42,18 +50,23 @@ final class Admission: @unchecked Sendable {
         self.clusterName = clusterName
         self.logger = logger
         tick = EndOfTick(eventLoop: eventLoop)
-        promise = eventLoop.makePromise(of: Layout?.self)
+        promise = eventLoop.makePromise(of: Answer?.self)
     }
 
     private var isMember: Bool { clusterName != nil }
 
+    /// For the log, and for health checks.
+    static func purpose(isMember: Bool) -> String {
+        isMember
+            ? "the store is empty: requesting the newest layout"
+            : "waiting to join: run coterie cluster plan, then coterie cluster commit"
+    }
+
     /// Asks; returns the first layout that names this node; of a member any layout, nil where nobody answers in time. Throws
     /// `NodeStartError.nameTaken`, or a cancellation after `cancel`.
-    func ask() async throws -> Layout? {
+    func ask() async throws -> Answer? {
         logger.notice(
-            isMember
-                ? "the store is empty: requesting the newest layout"
-                : "waiting to join: run coterie cluster plan, then coterie cluster commit",
+            "\(Self.purpose(isMember: isMember))",
             metadata: ["seeds": "\(joining.seeds.map(\.description).joined(separator: ","))"])
         return try await eventLoop.flatSubmit {
             self.connect()
@@ -99,7 +112,7 @@ final class Admission: @unchecked Sendable {
         eventLoop.assumeIsolated().scheduleTask(in: Self.pause, body)
     }
 
-    private func end(_ result: Result<Layout?, any Error>) {
+    private func end(_ result: Result<Answer?, any Error>) {
         guard !isOver else { return }
         isOver = true
         connection?.close()
@@ -110,7 +123,7 @@ final class Admission: @unchecked Sendable {
 
 extension Admission: NativeConnectionOwner {
     func connected(_ connection: NativeConnection, _ hello: Hello) {
-        lastEnd = nil
+        (lastEnd, ports) = (nil, hello.ports)
         request(on: connection)
     }
 
@@ -118,12 +131,13 @@ extension Admission: NativeConnectionOwner {
         guard case .layoutReply(let reply) = message else { return }
         do throws(LayoutError) {
             let layout = try Layout(decoding: reply.layout)
-            if isMember { return end(.success(layout)) }
+            let answer = Answer(layout: layout, ports: ports)
+            if isMember { return end(.success(answer)) }
             if let member = layout.member(named: joining.member.name) {
                 guard member.peer == joining.member.peer else {
                     return end(.failure(NodeStartError.nameTaken(name: member.name, at: member.peer)))
                 }
-                return end(.success(layout))
+                return end(.success(answer))
             }
         } catch {
             return end(.failure(NodeStartError.layout(error)))

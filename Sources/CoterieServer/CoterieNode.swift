@@ -22,17 +22,37 @@ import Synchronization
 /// try await node.run()  // until `stop()` or cancellation
 /// ```
 public final class CoterieNode: Sendable {
+    /// How far a running node is.
+    public enum Phase: Hashable, Sendable {
+        /// It answers health checks, and waits for other nodes or an operator, for however long.
+        case waiting(reason: String)
+        case serving
+    }
+
+    /// Who this node is, and under which layout.
+    private struct Place {
+        let layout: Layout
+        /// At the addresses where it listens.
+        let member: Member
+        let ports: ProtocolPorts
+    }
+
     public let settings: NodeSettings
     private let logger: Logger
     /// That of the cluster's creation; nil for a node that came later.
     private let first: Layout?
     private let admission = Mutex<Admission?>(nil)
+    private let credentials = Mutex<NodeCredentials?>(nil)
+    private let entered: @Sendable (Phase) -> Void
     private let stopping: AsyncStream<Void>
     private let stopRequest: AsyncStream<Void>.Continuation
 
     /// A node that has not touched its disk or the network yet.
+    /// - Parameter entered: is told each phase, on any thread.
     /// - Throws: what is wrong with the settings.
-    public init(settings: NodeSettings, logger: Logger) throws(NodeStartError) {
+    public init(settings: NodeSettings, logger: Logger, entered: @escaping @Sendable (Phase) -> Void = { _ in })
+        throws(NodeStartError)
+    {
         guard settings.mayBeAMember else {
             throw .unknownNode(name: settings.node, known: settings.cluster.members.map(\.name))
         }
@@ -49,6 +69,7 @@ public final class CoterieNode: Sendable {
         if let first, let objection = settings.types.objection(to: first) { throw .unknownType(objection) }
         self.settings = settings
         self.logger = logger
+        self.entered = entered
         (stopping, stopRequest) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
@@ -58,25 +79,28 @@ public final class CoterieNode: Sendable {
         admission.withLock { $0 }?.cancel()
     }
 
+    /// Reads the certificate again now; a serving node also does so every second. If it is unusable, the old one stays.
+    public func reloadCredentials() async { await credentials.withLock { $0 }?.reloadNow() }
+
     /// Opens the store, joins the peers, serves; returns when it has stopped. A node that is not in the cluster yet asks to be
     /// taken in first.
     /// - Throws: `NodeStartError`.
     public func run() async throws {
         let nonce = UInt64.random(in: 1 ... .max)
         let security = try await NodeSecurity(settings: settings, logger: logger)
+        credentials.withLock { $0 = security.credentials }
         let store = try OpenedStore(settings: settings, logger: logger)
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let eventLoop = group.next()
-        let layout: Layout
-        let member: Member
+        let place: Place
         do {
-            (layout, member) = try await findPlace(
-                try storedLayout(in: store.engine), nonce: nonce, security.transport, on: eventLoop)
-            try security.check(member, in: layout)
+            place = try await findPlace(try storedLayout(in: store.engine), nonce: nonce, security, on: eventLoop)
+            try security.check(place.member, in: place.layout)
         } catch {
             try? await group.shutdownGracefully()
             throw error
         }
+        let (layout, member, settings) = (place.layout, place.member, self.settings.inheriting(place.ports))
         // While slots move the weights are not met yet.
         for note in layout.moves.isEmpty ? layout.placementNotes : [] {
             logger.warning("placement", metadata: ["note": "\(note)"])
@@ -89,7 +113,7 @@ public final class CoterieNode: Sendable {
                 limits: settings.limits, types: settings.types,
                 storeIsDoubtful: store.isDoubtful || settings.isRestored,
                 clocks: store.knowledge, phase: phase,
-                linger: settings.transport.patience),
+                linger: settings.transport.patience, addresses: member.addresses),
             engine: store.engine)
         if let owner = machine.foreignStoreOwner {
             try? await group.shutdownGracefully()
@@ -99,9 +123,11 @@ public final class CoterieNode: Sendable {
             disk: store.disk, eventLoop: eventLoop, readers: settings.readThreads,
             readAroundBytes: settings.readAroundBytes)
         var transport = security.transport
-        if let host = settings.listenHost { transport.listen = Endpoint(host: host, port: member.peer.port) }
+        transport.listen = listening(at: member.peer)
+        var local = LocalMember(member, nonce: nonce)
+        local.ports = settings.protocolPorts
         let network = Network(
-            eventLoop: eventLoop, local: LocalMember(member, nonce: nonce), layout: layout, limits: settings.limits,
+            eventLoop: eventLoop, local: local, layout: layout, limits: settings.limits,
             settings: transport, logger: logger)
         network.clusterID = { [weak machine] in machine?.clusterID ?? 0 }
         let core = NodeCore(
@@ -122,49 +148,73 @@ public final class CoterieNode: Sendable {
         await shutDown(core, network, listeners, lanes, group)
     }
 
+    private func listening(at address: Endpoint) -> Endpoint {
+        Endpoint(host: settings.listenHost ?? address.host, port: address.port)
+    }
+
     /// The newest layout that is known here, and this node in it.
     private func findPlace(
-        _ stored: Layout?, nonce: UInt64, _ transport: TransportSettings, on eventLoop: any EventLoop
-    ) async throws -> (Layout, Member) {
-        var layout = stored
-        if layout == nil, let joining = settings.joining {
-            if first == nil { try await checkAddresses(of: joining.member, on: eventLoop) }
-            let admission = Admission(
-                joining, process: nonce, memberOf: first?.clusterName, on: eventLoop, transport: transport,
-                logger: logger)
-            self.admission.withLock { $0 = admission }
-            layout = try await admission.ask()
-            self.admission.withLock { $0 = nil }
+        _ stored: Layout?, nonce: UInt64, _ security: NodeSecurity, on eventLoop: any EventLoop
+    ) async throws -> Place {
+        var answer: Admission.Answer?
+        if stored == nil, let joining = settings.joining {
+            answer = try await ask(joining, nonce: nonce, security, on: eventLoop)
         }
-        guard let layout = layout ?? first else {
+        guard let layout = stored ?? answer?.layout ?? first else {
             throw NodeStartError.notAdmitted(name: settings.node, directory: settings.dataDirectory)
         }
-        guard let member = layout.member(named: settings.node) else {
+        guard let known = layout.member(named: settings.node) else {
             // Where only the command line has the name, it may be mistyped.
             throw first == nil && settings.joining == nil
                 ? NodeStartError.unknownNode(name: settings.node, known: layout.members.map(\.name))
                 : NodeStartError.left(name: settings.node, epoch: layout.epoch, directory: settings.dataDirectory)
         }
-        if let wanted = settings.joining?.member, (wanted.peer, wanted.http) != (member.peer, member.http) {
-            logger.warning(
-                "a member keeps the addresses with which it joined; to move it, replace it by a new node",
-                metadata: ["peer": "\(member.peer)", "http": "\(member.http)"])
-        }
         if let objection = settings.types.objection(to: layout) { throw NodeStartError.unknownType(objection) }
-        return (layout, member)
+        let member = settings.placed(known)
+        if member != known {
+            if let objection = StagedChange(joining: member).objection {
+                throw NodeStartError.configuration("\(objection)")
+            }
+            logger.notice(
+                "this node has moved, and asks the others to change the layout",
+                metadata: ["from": "\(known.addresses)", "to": "\(member.addresses)"])
+        }
+        let inherited = InheritedPorts(settings: settings, logger: logger)
+        guard let answer else { return Place(layout: layout, member: member, ports: inherited.remembered) }
+        let ports = await inherited.take(answer.ports, for: member, in: layout, on: eventLoop)
+        return Place(layout: layout, member: member, ports: ports)
     }
 
-    /// Who is taken in is a member from then on: what would keep it from serving is found before.
-    private func checkAddresses(of member: Member, on eventLoop: any EventLoop) async throws {
-        for endpoint in [member.peer, member.http] {
-            let host = settings.listenHost ?? endpoint.host
-            do {
-                let listener = ServerBootstrap(group: eventLoop).serverChannelOption(
-                    .socketOption(.so_reuseaddr), value: 1)
-                try await listener.bind(host: host, port: endpoint.port).get().close()
-            } catch {
-                throw NodeStartError.peerPort(ListenError(host: host, port: endpoint.port, error))
-            }
+    /// Asks the cluster for a layout that names this node, and answers health checks meanwhile.
+    private func ask(
+        _ joining: NodeSettings.Joining, nonce: UInt64, _ security: NodeSecurity, on eventLoop: any EventLoop
+    ) async throws -> Admission.Answer? {
+        let joining = NodeSettings.Joining(seeds: joining.seeds, member: settings.placed(joining.member))
+        // Who is taken in is a member from then on: what would keep it from serving is found before.
+        if let error = await ListenError.trying(listening(at: joining.member.peer), on: eventLoop) {
+            throw NodeStartError.peerPort(error)
+        }
+        let listener = WaitingListener()
+        let reason = Admission.purpose(isMember: first != nil)
+        do throws(ListenError) {
+            try await listener.listen(
+                at: listening(at: joining.member.http), reason: reason, control: security.control, on: eventLoop)
+        } catch {
+            throw NodeStartError.peerPort(error)
+        }
+        let admission = Admission(
+            joining, process: nonce, memberOf: first?.clusterName, on: eventLoop, transport: security.transport,
+            logger: logger)
+        self.admission.withLock { $0 = admission }
+        defer { self.admission.withLock { $0 = nil } }
+        entered(.waiting(reason: reason))
+        do {
+            let answer = try await admission.ask()
+            await listener.stop()
+            return answer
+        } catch {
+            await listener.stop()
+            throw error
         }
     }
 
@@ -181,9 +231,18 @@ public final class CoterieNode: Sendable {
         let users = security.keeper(for: gateway)
         let host = settings.listenHost ?? member.http.host
         try await listeners.open(host: host)
-        let announcer = LayoutAnnouncer(network)
-        network.eventLoop.execute { announcer.begin() }
-        defer { network.eventLoop.execute { announcer.end() } }
+        let layouts = LayoutAnnouncer(network)
+        let addresses = AddressAnnouncer(network, of: member, seeds: settings.joining?.seeds ?? [])
+        network.eventLoop.execute {
+            layouts.begin()
+            addresses.begin()
+        }
+        defer {
+            network.eventLoop.execute {
+                layouts.end()
+                addresses.end()
+            }
+        }
         let ports = [member.http.port] + (settings.http.adminPort > 0 ? [settings.http.adminPort] : [])
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             let (listening, isListening) = AsyncStream<Void>.makeStream()
@@ -202,6 +261,7 @@ public final class CoterieNode: Sendable {
             tasks.addTask { [self] in
                 for await _ in listening.prefix(ports.count) {}
                 try Task.checkCancellation()
+                entered(.waiting(reason: "waiting for other members: see coterie cluster status"))
                 core.eventLoop.execute { [self] in
                     core.start { [self] in announce(core) }
                 }
@@ -233,6 +293,7 @@ public final class CoterieNode: Sendable {
                 "node": "\(member.name)", "cluster": "\(core.layout.clusterName)", "epoch": "\(core.layout.epoch)",
                 "peer": "\(member.peer)", "http": "\(member.http)", "durability": "\(settings.replication.durability)",
             ])
+        entered(.serving)
     }
 
     private func shutDown(
@@ -262,7 +323,7 @@ public final class CoterieNode: Sendable {
         if let difference = stored.difference(from: first, member: member) {
             throw .otherCluster(directory: settings.dataDirectory, difference: difference)
         }
-        if stored.epoch == first.epoch, stored.digest != first.digest {
+        if stored.epoch == first.epoch, stored.bucketTypes != first.bucketTypes || stored.hashKey != first.hashKey {
             logger.warning("the cluster was created with other bucket types or another hash key; those count")
         }
         return stored
@@ -281,7 +342,10 @@ extension Layout {
             return "it has \(partitionCount) partitions, not \(other.partitionCount)"
         }
         if replicas != other.replicas { return "it has \(replicas) replicas of each key, not \(other.replicas)" }
-        if members != other.members {
+        // Addresses may differ: members move.
+        if !members.elementsEqual(
+            other.members, by: { ($0.number, $0.name, $0.zone, $0.weight) == ($1.number, $1.name, $1.zone, $1.weight) })
+        {
             let (here, there) = (other.members.map(\.description), members.map(\.description))
             return "its members are \(there.joined(separator: ", ")), not \(here.joined(separator: ", "))"
         }

@@ -56,8 +56,8 @@ public enum NodeStartError: Error, Sendable, CustomStringConvertible {
             "\(name) has left the cluster: layout \(epoch.rawValue) does not name it. To take it in again as a new member, "
                 + "start it with --join and another data directory than \(directory)"
         case .nameTaken(let name, let endpoint):
-            "the cluster has a node '\(name)' already, at \(endpoint): start it at that address, or give this one "
-                + "another name. If that one is gone for ever, coterie cluster leave \(name) --lost and commit free its name"
+            "the cluster has a node '\(name)' already, at \(endpoint): to move it, start it on its own data directory; "
+                + "to rebuild it, start it at that address; or give this one another name. If that one is gone for ever, coterie cluster leave \(name) --lost and commit free its name"
         case .notAdmitted(let name, let directory):
             "\(directory) does not show that \(name) was taken into a cluster: start it with --join, --peer and --http"
         case .exposed(let name, let host):

@@ -1,5 +1,6 @@
 // One HTTP/1.1 request on a connection of its own: enough for `/admin` and for probing. Not for the data path.
 
+import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
 import CoterieServer
@@ -85,6 +86,9 @@ package struct HTTPCall: Sendable {
     /// Follows a node that serves `/admin` on another port of the same host.
     package func perform() async throws(HTTPCallError) -> HTTPAnswer {
         let answer = try await performOnce()
+        if answer.header("X-Coterie-Error") == WaitingListener.errorCode {
+            throw .unreachable(endpoint, "the node there is no member yet")
+        }
         guard answer.status == 421, let port = answer.header("X-Coterie-Admin-Port").flatMap({ UInt16($0) }) else {
             return answer
         }
@@ -93,7 +97,7 @@ package struct HTTPCall: Sendable {
         return try await again.performOnce()
     }
 
-    private func performOnce() async throws(HTTPCallError) -> HTTPAnswer {
+    func performOnce() async throws(HTTPCallError) -> HTTPAnswer {
         do {
             return try await exchange()
         } catch let error as HTTPCallError {

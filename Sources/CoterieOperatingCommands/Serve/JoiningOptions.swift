@@ -1,4 +1,5 @@
-// The options of a node that is none of the cluster's creation: whom it asks to be taken in, and as what.
+// The options of a node that is none of the cluster's creation: whom it asks to be taken in, and as what. A member moves with
+// the same ones.
 
 import ArgumentParser
 import CoteriePrimitives
@@ -13,10 +14,11 @@ struct JoiningOptions: ParsableArguments {
             valueName: "host:port,…"))
     var join: String?
 
-    @Option(name: .long, help: ArgumentHelp("With --join: where it listens for peers.", valueName: "host:port"))
+    @Option(
+        name: .long, help: ArgumentHelp("Where it listens for peers; a member moves there.", valueName: "host:port"))
     var peer: String?
 
-    @Option(name: .long, help: ArgumentHelp("With --join: where it listens for HTTP.", valueName: "host:port"))
+    @Option(name: .long, help: ArgumentHelp("Where it listens for HTTP; a member moves there.", valueName: "host:port"))
     var http: String?
 
     @Option(name: .long, help: "With --join: its zone.")
@@ -34,18 +36,27 @@ struct JoiningOptions: ParsableArguments {
         return seeds
     }
 
+    /// Those that are given.
+    func addresses() throws(SettingsError) -> (peer: Endpoint?, http: Endpoint?) {
+        let given = (
+            peer: try peer.map { (text) throws(SettingsError) in try Self.endpoint(text, "--peer") },
+            http: try http.map { (text) throws(SettingsError) in try Self.endpoint(text, "--http") }
+        )
+        if let peer = given.peer, peer == given.http {
+            throw SettingsError("--peer and --http need an address each, not both \(peer)", origin: .flag("--http"))
+        }
+        return given
+    }
+
     /// As the node wants to be.
     func member(named name: String) throws(SettingsError) -> Member {
-        guard let peer, let http else {
+        guard case (let peer?, let http?) = try addresses() else {
             throw SettingsError(
                 "is missing: a node that joins says where it listens, by --peer and --http", setting: "--peer")
         }
         let member = Member(
             number: MemberNumber(0), name: name, zone: zone ?? Member.defaultZone, weight: weight ?? 1,
-            peer: try Self.endpoint(peer, "--peer"), http: try Self.endpoint(http, "--http"))
-        if member.peer == member.http {
-            throw SettingsError("--peer and --http need an address each, not both \(peer)", origin: .flag("--http"))
-        }
+            peer: peer, http: http)
         if let objection = StagedChange(joining: member).objection { throw SettingsError("\(objection)") }
         return member
     }

@@ -5,12 +5,22 @@ import CoteriePrimitives
 import CoterieServer
 import Foundation
 import Logging
+import Synchronization
 
 /// A swift-log handler that writes `text`, `logfmt` or `json` lines.
 struct LineLogHandler: LogHandler {
+    /// Loggers are values, and a node has many copies of its own.
+    private final class SharedLevel: Sendable {
+        let level: Mutex<Logger.Level>
+
+        init(_ level: Logger.Level) { self.level = Mutex(level) }
+    }
+
     var metadata: Logger.Metadata = [:]
     var metadataProvider: Logger.MetadataProvider?
-    var logLevel: Logger.Level
+    private let shared: SharedLevel
+    /// Of a copy that was given a level of its own.
+    private var ownLevel: Logger.Level?
     private let format: NodeSettings.LogFormat
     private let output: Output
     private let now: @Sendable () -> Date
@@ -20,11 +30,19 @@ struct LineLogHandler: LogHandler {
         level: Logger.Level, format: NodeSettings.LogFormat, output: Output = .error,
         now: @escaping @Sendable () -> Date = { Date() }
     ) {
-        logLevel = level
+        shared = SharedLevel(level)
         self.format = format == .auto ? (output.isTerminal ? .text : .logfmt) : format
         self.output = output
         self.now = now
     }
+
+    var logLevel: Logger.Level {
+        get { ownLevel ?? shared.level.withLock { $0 } }
+        set { ownLevel = newValue }
+    }
+
+    /// Changes the level of all copies that have none of their own.
+    func setSharedLevel(_ level: Logger.Level) { shared.level.withLock { $0 = level } }
 
     subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }

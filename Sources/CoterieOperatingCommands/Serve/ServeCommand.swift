@@ -16,7 +16,8 @@ struct ServeCommand: AsyncParsableCommand {
         discussion: """
             The cluster's definition comes from a YAML file, the same for every node. Every setting can be given in \
             that file, as an environment variable COTERIE_…, or as a flag; flags are the strongest. SIGTERM or Ctrl-C \
-            stops the node gracefully: requests in flight are finished. A second signal stops it immediately.
+            stops the node gracefully: requests in flight are finished. A second signal stops it immediately. \
+            SIGHUP reloads the log level and the certificate. A member that is started at new addresses moves there.
 
             Examples:
               coterie serve --config cluster.yaml --node n1 --data /var/lib/coterie
@@ -75,9 +76,8 @@ struct ServeCommand: AsyncParsableCommand {
         }
         var settings = loaded.settings
         settings.isRestored = restored
-        var logger = Logger(label: "coterie") { _ in
-            LineLogHandler(level: settings.logLevel, format: settings.logFormat)
-        }
+        let handler = LineLogHandler(level: settings.logLevel, format: settings.logFormat)
+        var logger = Logger(label: "coterie") { _ in handler }
         logger[metadataKey: "node"] = "\(settings.node)"
         for warning in loaded.warnings { logger.warning("\(warning)") }
         // Each connection takes one; many systems begin with 1,024.
@@ -94,7 +94,23 @@ struct ServeCommand: AsyncParsableCommand {
                 "connection limits are lowered to fit the open file limit (ulimit -n)",
                 metadata: ["files": "\(files)"])
         }
-        try await NodeRun(settings: settings, logger: logger).run()
+        let notifier = ServiceNotifier(socket: ProcessInfo.processInfo.environment["NOTIFY_SOCKET"], logger: logger)
+        try await NodeRun(settings: settings, logger: logger, notifier: notifier) { [logger] in
+            reloadLogLevel(of: handler, logger)
+        }.run()
+    }
+
+    /// Of the settings' sources only the file can have changed.
+    private func reloadLogLevel(of handler: LineLogHandler, _ logger: Logger) {
+        do {
+            let level = try load(environment: ProcessInfo.processInfo.environment).settings.logLevel
+            handler.setSharedLevel(level)
+            logger.notice("reloaded the log level", metadata: ["logLevel": "\(level)"])
+        } catch {
+            logger.error(
+                "the settings cannot be reloaded, and the log level stays",
+                metadata: ["reason": "\((error as? CommandFailure)?.message ?? "\(error)")"])
+        }
     }
 
     /// The settings from all their sources.
@@ -125,6 +141,7 @@ struct ServeCommand: AsyncParsableCommand {
             if let asking, listed == nil { file.joined.append(asking) }
             var loaded = try NodeSettings.load(file: file, environment: environment, flags: flags)
             if let asking { loaded.settings.joining = NodeSettings.Joining(seeds: seeds, member: asking) }
+            (loaded.settings.peerAddress, loaded.settings.httpAddress) = try joining.addresses()
             return loaded
         } catch let error as SettingsError {
             throw CommandFailure(error)

@@ -70,11 +70,7 @@ package final class NodeCredentials: Sendable {
             } catch {
                 repeats = exchange(&failure, with: error) == error ? repeats + 1 : 0
                 // Not the first time: the files may be caught between the copy of one and of the next.
-                if repeats == 1 {
-                    logger.error(
-                        "the credentials cannot be reloaded, and the old ones stay in use",
-                        metadata: ["directory": "\(directory)", "reason": "\(error)"])
-                }
+                if repeats == 1 { report(error) }
             }
             let end = current.withLock { $0.certificate.lastValidMoment }
             guard end.timeIntervalSinceNow < Self.warningTime, warned.timeIntervalSinceNow < -86_400 else { continue }
@@ -83,6 +79,17 @@ package final class NodeCredentials: Sendable {
                 "the certificate or its authority expires: coterie credentials renew makes a new certificate",
                 metadata: ["at": "\(end.ISO8601Format())"])
         }
+    }
+
+    /// Reads the files without waiting for `watch`, and logs what is wrong with them.
+    func reloadNow() async {
+        do throws(TLSFailure) { try await reload() } catch { report(error) }
+    }
+
+    private func report(_ failure: TLSFailure) {
+        logger.error(
+            "the credentials cannot be reloaded, and the old ones stay in use",
+            metadata: ["directory": "\(directory)", "reason": "\(failure)"])
     }
 
     private func reload() async throws(TLSFailure) {

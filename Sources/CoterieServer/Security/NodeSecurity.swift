@@ -30,7 +30,7 @@ struct NodeSecurity: Sendable {
         }
         control = AccessControl(policy: credentials.map { _ in settings.logins }, tls: credentials?.tls, logger: logger)
         // Again once the layout is known: a node that has joined may have nothing but its data directory.
-        if let member = settings.member ?? settings.joining?.member { try checkExposure(of: member) }
+        if let member = settings.member ?? settings.joining?.member { try checkExposure(of: settings.placed(member)) }
         if !settings.cluster.name.isEmpty { try credentials?.check(cluster: settings.cluster.name) }
     }
 

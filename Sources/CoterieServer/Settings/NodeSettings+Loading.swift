@@ -43,6 +43,10 @@ extension NodeSettings {
             let seeds = file.nodes.filter { $0.name != name }.map(\.peer)
             loaded.settings.joining = NodeSettings.Joining(seeds: seeds, member: member)
         }
+        for node in file.nodes { loaded.settings.transport.configuredPeers[node.name] = node.peer }
+        if loaded.settings.member == nil {
+            loaded.settings.inheritsPort = (loaded.origins["resp.port"] == nil, loaded.origins["riak.port"] == nil)
+        }
         loaded.deriveObjectLimits()
         try loaded.checkIdentity()
         try loaded.checkRelations()

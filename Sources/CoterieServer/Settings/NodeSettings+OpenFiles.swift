@@ -16,13 +16,13 @@ extension NodeSettings {
     private static let leastStoreFiles = 8
     private static let leastConnections = 16
 
-    /// The limits of the listeners that are open. The peer port has its limit twice: for clients, and for connections before their hello.
+    /// The limits of the listeners that may be open. The peer port has its limit twice: for clients, and for connections before their hello.
     private var connectionLimits: [(limit: WritableKeyPath<NodeSettings, Int>, times: Int)] {
         var all: [(WritableKeyPath<NodeSettings, Int>, Int)] = [
             (\.http.maxConnections, 1), (\.transport.maxInboundConnections, 2),
         ]
-        if riak.port > 0 { all.append((\.riak.maxConnections, 1)) }
-        if resp.port > 0 { all.append((\.resp.maxConnections, 1)) }
+        if riak.port > 0 || inheritsPort.riak { all.append((\.riak.maxConnections, 1)) }
+        if resp.port > 0 || inheritsPort.resp { all.append((\.resp.maxConnections, 1)) }
         return all
     }
 

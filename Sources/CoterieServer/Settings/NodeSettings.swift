@@ -29,6 +29,12 @@ public struct NodeSettings: Sendable {
     public var cluster: ClusterDefinition
     /// Set for a node that is none of the cluster's creation.
     public var joining: Joining?
+    /// Where this node listens for peers and for HTTP, whatever `cluster`, `joining` and its store say. A member that is started
+    /// at other addresses than the layout's has the layout changed.
+    public var peerAddress: Endpoint?
+    public var httpAddress: Endpoint?
+    /// The ports that were not set, and that a node which joins takes from the cluster.
+    var inheritsPort = (resp: false, riak: false)
     public var limits = Limits()
     /// The types that keys may have. A program that embeds a node adds its own; all nodes of a cluster need them. `redis` is
     /// always among them.
@@ -113,7 +119,9 @@ public struct NodeSettings: Sendable {
     /// What contradicts itself outside of the sections; nil if nothing does.
     var problem: String? {
         if credentials != nil, isInsecure { return "credentials and insecure exclude each other: give one of them" }
-        guard http.adminPort > 0, http.adminPort == (member ?? joining?.member)?.http.port else { return nil }
+        guard http.adminPort > 0, http.adminPort == (httpAddress ?? (member ?? joining?.member)?.http)?.port else {
+            return nil
+        }
         return "http.adminPort is the node's HTTP port, \(http.adminPort): give another"
     }
 
