@@ -8,6 +8,6 @@ package enum DataCommands {
         subcommands: [
             PutCommand.self, GetCommand.self, DeleteCommand.self, CounterCommand.self, SetCommand.self,
             MapCommand.self, FlagCommand.self, RegisterCommand.self, MaxCommand.self, MinCommand.self,
-            GrowOnlySetCommand.self, DistinctCountCommand.self, BoundedCounterCommand.self,
+            GrowOnlySetCommand.self, DistinctCountCommand.self, BoundedCounterCommand.self, BucketCommand.self,
         ])
 }

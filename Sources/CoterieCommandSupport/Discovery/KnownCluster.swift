@@ -125,6 +125,13 @@ extension KnownCluster {
         return try await members()
     }
 
+    /// That member, and no other in its place.
+    package func only(_ member: Member) -> KnownCluster {
+        var one = self
+        (one.nodes, one.isChosen) = ([KnownNode(name: member.name, peer: member.peer, http: member.http)], true)
+        return one
+    }
+
     /// Every member by itself.
     package func members() async throws -> [(name: String, node: KnownCluster)] {
         try await layout().members.map { member in

@@ -17,6 +17,8 @@ public struct LayoutDescription: Codable, Hashable, Sendable {
     public var moves: Int?
     public var members: [Member]
     public var bucketTypes: [BucketType]
+    /// The names of bucket types that are dropped, and not yet emptied by all members; absent: there are none.
+    public var droppedTypes: [String]?
     public var balance: Balance
 
     public struct Member: Codable, Hashable, Sendable {
@@ -66,6 +68,7 @@ public struct LayoutDescription: Codable, Hashable, Sendable {
                 arriving: arriving[member.number])
         }
         bucketTypes = layout.bucketTypes.map { BucketType(name: $0.name, n: $0.n, type: $0.kind.rawValue) }
+        droppedTypes = layout.droppedTypes.isEmpty ? nil : layout.droppedTypes.map(\.name)
         let loads = members.map(\.slotsPerWeight)
         let weights = members.map(\.weight).reduce(0, +)
         balance = Balance(

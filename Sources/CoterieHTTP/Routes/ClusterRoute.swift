@@ -123,7 +123,27 @@ extension Routes {
         do throws(LayoutError) {
             next = try layout.changing(bucketTypes: layout.bucketTypes + [type])
         } catch {
-            throw Problem.bad("\(error)")
+            guard case .bucketTypeBeingDropped = error else { throw Problem.bad("\(error)") }
+            throw Problem(.conflict, "transition_under_way", "\(error)")
+        }
+        return try await propose(next)
+    }
+
+    /// `?type=NAME`. Answers when the drop is decided; the members then empty the type's keys.
+    func dropType(_ query: Query) async throws -> Answer {
+        guard let name = query.bytes("type") else {
+            throw Problem.bad("say which bucket type is to be dropped, as in ?type=wishes")
+        }
+        let layout = gateway.layout
+        if layout.droppedType(named: String(buffer: name)) != nil {
+            return Answer(.ok, json: DecidedDescription(version: layout.epoch.rawValue))
+        }
+        guard let type = layout.bucketType(named: name) else { throw Problem.unknownBucketType(name) }
+        let next: Layout
+        do throws(LayoutError) {
+            next = try layout.dropping(type)
+        } catch {
+            throw Self.conflict("\(error)")
         }
         return try await propose(next)
     }

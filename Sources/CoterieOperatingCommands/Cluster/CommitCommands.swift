@@ -121,13 +121,15 @@ struct Deciding {
     var indent = ""
 
     /// The layout's version after it. Waits where another change must end first, and says so once for each reason.
-    func decide(_ path: String, _ body: (any Encodable & Sendable)? = nil) async throws -> UInt64 {
+    func decide(_ path: String, _ body: (any Encodable & Sendable)? = nil, method: HTTPMethod = .POST) async throws
+        -> UInt64
+    {
         // Longer than a node waits for the decision (`proposalTimeout`).
         let client = AdminClient(cluster: cluster, timeout: .seconds(30))
         var told = ""
         while true {
             do {
-                let decided = try await client.send(.POST, path, body, as: DecidedDescription.self)
+                let decided = try await client.send(method, path, body, as: DecidedDescription.self)
                 for warning in decided.warnings ?? [] { Output.error.line("\(indent)warning: \(warning)") }
                 return decided.version
             } catch let refused as RefusedChange {

@@ -10,13 +10,13 @@ import CoterieTypes
 
 struct TypeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "type", abstract: "List, show and create bucket types.",
+        commandName: "type", abstract: "List, show, create and drop bucket types.",
         discussion: """
             Examples:
               coterie type list
               coterie type show sets
             """,
-        subcommands: [List.self, Show.self, Create.self])
+        subcommands: [List.self, Show.self, Create.self, DropTypeCommand.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -160,7 +160,7 @@ struct TypeCommand: AsyncParsableCommand {
         }
     }
 
-    private static func unknown(_ name: String, _ types: [LayoutDescription.BucketType]) -> CommandFailure {
+    static func unknown(_ name: String, _ types: [LayoutDescription.BucketType]) -> CommandFailure {
         let names = types.map(\.name)
         return CommandFailure(
             .notFound,
