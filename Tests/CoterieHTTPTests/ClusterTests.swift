@@ -188,6 +188,25 @@ import Testing
         }
     }
 
+    @Test func aBucketTypeIsDroppedOnceAndItsNameIsNotFreeAtOnce() async throws {
+        let wishes = #"{"name":"wishes","type":"map"}"#
+        #expect(try await node.answer(.post, "/admin/types", body: wishes).status == .ok)
+        for _ in 1 ... 2 { #expect(try await node.answer(.delete, "/admin/types?type=wishes").status == .ok) }
+        #expect(node.layout.epoch == Epoch(3) && LayoutDescription(node.layout).droppedTypes == ["wishes"])
+        #expect(try Layout(decoding: node.layout.encoded()).droppedTypes == node.layout.droppedTypes)
+        #expect(try await node.answer(.get, "/types/wishes/props").status == .notFound)
+        let again = try await node.answer(.post, "/admin/types", body: wishes)
+        #expect(again.status == .conflict && String(buffer: again.body).contains("is being dropped"))
+        #expect(try await node.answer(.delete, "/admin/types?type=n1").status == .ok)
+        for (query, status, text) in [
+            ("", 400, "say which bucket type"), ("?type=wihses", 404, "Unknown bucket type"),
+            ("?type=default", 409, "cannot be dropped"), ("?type=lww_n1", 409, "the last one with n=1"),
+        ] {
+            let answer = try await node.answer(.delete, "/admin/types" + query)
+            #expect(answer.status.code == status && String(buffer: answer.body).contains(text), "\(query)")
+        }
+    }
+
     @Test func nothingIsLostWithoutSayingSo() async throws {
         let asked = try await node.answer(.post, "/admin/recover", body: #"{"lost":["n2","n3"],"acceptLoss":false}"#)
         #expect(

@@ -176,7 +176,7 @@ struct Routes: Sendable {
         case .adminPlan: return try await plan(target.query)
         case .adminCommit: return try await commit(target.query)
         case .adminAbort: return try await abort()
-        case .adminTypes: return try await createType(call)
+        case .adminTypes: return try await call.method == .delete ? dropType(target.query) : createType(call)
         case .adminRecover: return try await recover(call)
         case .adminLost: return try await lost(call, target.query)
         case .adminBackground: return try await backgroundRate(call)
