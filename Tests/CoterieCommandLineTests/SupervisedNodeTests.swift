@@ -7,29 +7,35 @@ import CoterieServer
 import Foundation
 import NIOCore
 import NIOPosix
-import Synchronization
 import Testing
 
 @testable import CoterieCommandLine
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
-/// The socket of a service manager.
-private final class Notifications: ChannelInboundHandler, Sendable {
-    typealias InboundIn = AddressedEnvelope<ByteBuffer>
+/// The socket of a service manager. It is no channel, because SwiftNIO takes no datagram from a sender without an address.
+private final class Notifications {
+    #if canImport(Glibc)
+        private let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue), 0)
+    #else
+        private let descriptor = socket(AF_UNIX, SOCK_DGRAM, 0)
+    #endif
+    private var received: [String] = []
 
-    private let received = Mutex<[String]>([])
-
-    var lines: [String] { received.withLock { $0 } }
-
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        let text = String(buffer: unwrapInboundIn(data).data)
-        received.withLock { $0 += text.split(separator: "\n").map(String.init) }
+    init(at path: String) throws {
+        let result = try SocketAddress(unixDomainSocketPath: path).withSockAddr { bind(descriptor, $0, socklen_t($1)) }
+        try #require(result == 0)
     }
 
-    func listen(at path: String) async throws -> any Channel {
-        try await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .channelInitializer { $0.pipeline.addHandler(self) }.bind(unixDomainSocketPath: path).get()
+    deinit { close(descriptor) }
+
+    /// All that have arrived.
+    var lines: [String] {
+        var bytes = [UInt8](repeating: 0, count: 1_024)
+        while case let count = recv(descriptor, &bytes, 1_024, Int32(MSG_DONTWAIT)), count > 0 {
+            received += String(decoding: bytes[..<count], as: UTF8.self).split(separator: "\n").map(String.init)
+        }
+        return received
     }
 }
 
@@ -63,9 +69,9 @@ struct SupervisedNodeTests {
     }
 
     @Test func aNodeWithoutPeersIsReadyForItsManagerAndSaysWhatItWaitsFor() async throws {
-        let (cluster, manager) = (try ServedCluster(), Notifications())
+        let cluster = try ServedCluster()
         let path = cluster.scratch.path + "/notify"
-        let socket = try await manager.listen(at: path)
+        let manager = try Notifications(at: path)
         try cluster.serve("n1", environment: ["NOTIFY_SOCKET": path])
         #expect(await eventually { manager.lines.contains("READY=1") })
         #expect(manager.lines.last?.hasPrefix("STATUS=waiting for other members") == true)
@@ -76,7 +82,6 @@ struct SupervisedNodeTests {
         #expect(manager.lines.suffix(3).map { $0.prefix(10) } == ["RELOADING=", "MONOTONIC_", "READY=1"])
         await cluster.stop("n1")
         #expect(await eventually { manager.lines.suffix(2) == ["STOPPING=1", "STATUS=stopping"] })
-        try await socket.close()
     }
 
     @Test func aHangupReloadsTheLogLevelAndSurvivesABrokenFile() async throws {
