@@ -40,7 +40,7 @@ final class DroppedTypes: NodePart {
     func waiting(at now: Instant) -> [Waiting] {
         guard let rest, rest.epoch == layout.epoch, view.rounds.current < rest.until else { return [] }
         let names = layout.droppedTypes.map(\.name).joined(separator: ", ")
-        let why = "all members have to advance \(rest.until - view.rounds.current) more rounds"
+        let why = "all members have to reach round \(rest.until), and this is round \(view.rounds.current)"
         return [Waiting("the drop of \(names)", why: why, since: rest.since, at: now)]
     }
 }
