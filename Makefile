@@ -1,8 +1,10 @@
-# make run          five nodes in the foreground, until Ctrl-C; installs what the build needs
+# make run          five nodes and their dashboard, until Ctrl-C; installs what the build needs
 # make test         all tests, then make sim; installs what they need
 # make deps         installs what the build needs (WITH="valgrind …" adds tools that other targets ask for)
 # make release      the optimised binary, .build/release/coterie
-# make dist         the same with profile-guided optimisation, .build/dist/coterie (two more builds)
+# make install      that binary, completions, a systemd unit and a sample configuration (PREFIX=/usr/local, DESTDIR)
+# make package      the same as a tarball and a Debian package, in .build/packages (Linux)
+# make dist         those packages with profile-guided optimisation (two more builds)
 # make build        the debug build
 # make demo         two tours on real clusters, every claim checked
 # make lab          quorums measured on five real nodes: lab-results/report.html (LAB_FLAGS)
@@ -24,6 +26,8 @@
 # make riak-client  the integration tests of Riak's Python client, also while a node is killed
 # make redis-tools  redis-benchmark and redis-cli against three nodes (REDIS_REQUESTS=n)
 # make secure-hosts three hosts with TLS and passwords, and those clients (network namespaces need root)
+# make check-package   the Debian package, unpacked outside the checkout, runs the demo
+# make upgrade      data written by commit 6e9d7128 goes through docs/operating/upgrade.md (builds it, or OLD_COTERIE=path)
 # make fuzz         coverage-guided fuzzers on the parsers, side by side (FUZZ_MINUTES=n, FUZZ_TARGETS="resp json"; Linux)
 # make races        real nodes under the thread sanitizer (a build of its own)
 # make connections  10,000 idle connections to one node (CONNECTIONS=n)
@@ -115,8 +119,9 @@ dev: release
 	$(COMPILE) --scratch-path $(PRODUCTS) $(RELEASE) --product coterie-dev
 
 dist: toolchain $(ALLOCATOR)
-	@$(NEED) redis-tools redis-server python3
+	@$(NEED) redis-tools redis-server python3 binutils
 	$(SCRIPTS)/dist $(PRODUCTS)/dist $(TOOLCHAIN)llvm-profdata $(COMPILE) $(RELEASE) --product coterie
+	@$(MAKE) --no-print-directory package BINARY=$(PRODUCTS)/dist/coterie
 
 # By product, since SwiftPM otherwise also compiles the protoc that comes with swift-protobuf, for ten minutes.
 build: toolchain
@@ -129,6 +134,22 @@ test-build: toolchain
 
 clean:
 	rm -rf $(PRODUCTS)
+
+# Installing
+
+PREFIX ?= /usr/local
+PACKAGES := $(PRODUCTS)/packages
+# BINARY=path takes that binary, and builds nothing.
+BINARY := $(COTERIE)
+BUILT := $(if $(filter $(COTERIE),$(BINARY)),release)
+
+# Under sudo, Swift is seldom on the path, and a build would leave files of root's in the checkout.
+install: $(if $(SUDO_USER),,$(BUILT))
+	Sources/Packaging/install "$(BINARY)" "$(PREFIX)" "$(DESTDIR)"
+
+package: $(BUILT)
+	@$(NEED) binutils
+	@Sources/Packaging/package "$(BINARY)" $(PACKAGES)
 
 # Trying it
 
@@ -235,6 +256,18 @@ redis-tools: release
 secure-hosts: release
 	@$(NEED) redis-tools curl openssl python3-venv iproute2
 	@$(SCRIPTS)/secure-hosts $(COTERIE) $(PRODUCTS)/riak-client
+
+check-package: package
+	@$(NEED) dpkg-dev
+	@$(SCRIPTS)/check-package $(PACKAGES)
+
+OLD_COTERIE ?= $(PRODUCTS)/6e9d7128/coterie
+$(PRODUCTS)/6e9d7128/coterie:
+	$(SCRIPTS)/build-commit 6e9d7128 $(@D) $(COMPILE)
+
+upgrade: $(BUILT) $(OLD_COTERIE)
+	@$(NEED) python3
+	@python3 Tests/StoredData/upgrade.py $(OLD_COTERIE) $(BINARY)
 
 FUZZ_MINUTES ?= 10
 FUZZ_TARGETS ?= resp protobuf frames json log
