@@ -10,7 +10,7 @@ import Testing
 @testable import CoterieOperatingCommands
 
 /// Two nodes, and room for a third.
-private final class SecureCluster {
+final class SecureCluster {
     let scratch: Scratch
     let base: Int
     private(set) var nodes: [String: RunningCommand] = [:]
@@ -49,9 +49,10 @@ private final class SecureCluster {
         nodes[name] = try Binary.start(line.split(separator: " ").map(String.init), in: scratch)
     }
 
-    func start() async throws {
+    /// - Parameter flags: those of the node with that number.
+    func start(flags: (Int) -> String = { _ in "--config cluster.yaml" }) async throws {
         try await succeed("credentials init creds --config cluster.yaml --password-cost 4")
-        for name in ["n1", "n2"] { try serve(name) }
+        for number in 1 ... 2 { try serve("n\(number)", flags(number)) }
         try #require(await eventually { (try? await run("user list --data ."))?.status == 0 }, "\(logs)")
     }
 

@@ -63,7 +63,10 @@ final class Browser: Sendable {
             return answer?.status == 200
         }
         guard isReady else { throw BrowserError(description: "the driver does not answer: \(driver.text("err"))") }
-        let capabilities = ["alwaysMatch": ["browserName": "chrome", "goog:chromeOptions": options]]
+        // A secured cluster's authority is one that the test has just made.
+        let capabilities = [
+            "alwaysMatch": ["browserName": "chrome", "acceptInsecureCerts": true, "goog:chromeOptions": options]
+        ]
         let opened = try await Self.call(endpoint, "/session", ["capabilities": capabilities]) as? [String: Any]
         guard let id = opened?["sessionId"] as? String else {
             throw BrowserError(description: "no session: \(opened ?? [:])")

@@ -54,6 +54,7 @@ import Testing
         ("http://127.0.0.1:8102", "127.0.0.1:8101"), ("http://localhost:8102", "127.0.0.1:8101"),
         ("https://app.example.com", "db.example.com"), ("https://db.example.com", "db.example.com"),
         ("https://db.example.com", "127.0.0.1:8101"), ("http://10.0.0.9:80", "10.0.0.9"),
+        ("https://127.0.0.1:8102", "127.0.0.1:8101"),
     ])
     func aPageOfAMemberAProxyOrAConfiguredOriginCanWrite(origin: String, host: String) async throws {
         let answer = try await exchange("POST /riak/b/k", ["Origin: \(origin)", "Host: \(host)"])

@@ -264,6 +264,15 @@ extension FakeNode {
         #expect(layout.bucketTypes.contains(LayoutDescription.BucketType(name: "lww_n2", n: 2, type: "lww")))
         let answer = try await node.answer(.get, "/admin/layout")
         #expect(String(buffer: answer.body).contains("\"partitions\":64"))
+        #expect(!String(buffer: answer.body).contains("\"owners\""))
+    }
+
+    @Test func theLayoutHasItsTableOfOwnersOnRequest() async throws {
+        let node = FakeNode()
+        let owners = try #require(LayoutDescription(node.layout, withOwners: true).owners)
+        #expect(owners.count == 64 && owners.flatMap { $0 } == node.layout.owners.map(\.rawValue))
+        let answer = try await node.answer(.get, "/admin/layout?owners=true")
+        #expect(String(buffer: answer.body).contains("\"owners\":[["))
     }
 }
 

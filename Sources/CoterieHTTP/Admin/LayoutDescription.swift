@@ -20,6 +20,18 @@ public struct LayoutDescription: Codable, Hashable, Sendable {
     /// The names of bucket types that are dropped, and not yet emptied by all members; absent: there are none.
     public var droppedTypes: [String]?
     public var balance: Balance
+    /// With `?owners=true`: for each partition, the numbers of its slots' owners.
+    public var owners: [[UInt32]]?
+    /// With `?owners=true`: the slots that are being handed over now.
+    public var successors: [Successor]?
+
+    /// The member that is taking a slot over.
+    public struct Successor: Codable, Hashable, Sendable {
+        public var partition: Int
+        public var slot: Int
+        /// The member's number.
+        public var to: UInt32
+    }
 
     public struct Member: Codable, Hashable, Sendable {
         public var name: String
@@ -53,7 +65,8 @@ public struct LayoutDescription: Codable, Hashable, Sendable {
         public var ideal: Double
     }
 
-    public init(_ layout: Layout) {
+    /// - Parameter withOwners: adds the table of owners, which is as long as there are slots.
+    public init(_ layout: Layout, withOwners: Bool = false) {
         var slots: [MemberNumber: Int] = [:]
         for owner in layout.owners { slots[owner, default: 0] += 1 }
         var arriving: [MemberNumber: Int] = [:]
@@ -81,5 +94,10 @@ public struct LayoutDescription: Codable, Hashable, Sendable {
         partitions = layout.partitionCount
         replicas = layout.replicas
         moves = layout.moves.isEmpty ? nil : layout.moves.count
+        guard withOwners else { return }
+        owners = layout.partitions.map { layout.slots(of: $0).map(\.rawValue) }
+        successors = layout.moves.map {
+            Successor(partition: Int($0.partition.rawValue), slot: $0.slot, to: $0.to.rawValue)
+        }
     }
 }
