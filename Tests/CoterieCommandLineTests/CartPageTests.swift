@@ -15,7 +15,7 @@ struct CartPageTests {
         try await Scratch.withCluster(nodes: 5, base: base, ["--allow-faults"]) { scratch in
             try await Browser.with(scratch) { browser in
                 try await browser.open("http://127.0.0.1:\(base + 1_001)/cart")
-                let page = Page(browser: browser)
+                let page = Page(browser: browser, scratch: scratch)
                 let isReady = await becomes("yes") {
                     try await browser.evaluate("return document.body.dataset.ready") as? String
                 }
@@ -76,6 +76,18 @@ struct CartPageTests {
         }
     }
 
+    @Test func theSwitchWorksWithANodeDownAndFollowsTheCommandLine() async throws {
+        try await withPage { page in
+            try #require(try await Binary.run(["local", "kill", "n3"], in: page.scratch).status == 0)
+            try await page.part(true)
+            try #require(try await Binary.run(["local", "fault", "heal"], in: page.scratch).status == 0)
+            #expect(
+                await becomes(false) {
+                    try await page.browser.evaluate("return document.getElementById('parted').checked") as? Bool
+                })
+        }
+    }
+
     @Test func siblingsAreSeenAndUnited() async throws {
         try await withPage { page in
             try await page.choose("siblings")
@@ -108,6 +120,7 @@ private struct Page {
     }
 
     let browser: Browser
+    let scratch: Scratch
 
     func put(_ item: String, _ side: Side) async throws {
         try await browser.type("\(item)\n", into: "#\(side) input")

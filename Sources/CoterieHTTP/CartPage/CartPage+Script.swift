@@ -16,7 +16,7 @@ extension CartPage {
           return made;
         };
         const rules = { map: "maps", siblings: "siblings", lww: "lww" };
-        const base = member => "http://" + member.http;
+        const base = member => location.protocol + "//" + member.http;
         const lines = text => text.split("\n").filter(line => line);
         const typed = () => $("rule").value === "map";
         const path = kind => "/types/" + rules[$("rule").value] + "/buckets/carts/" + kind + "/"
@@ -288,19 +288,30 @@ extension CartPage {
           return [members.slice(0, members.length - half), members.slice(members.length - half)];
         };
 
-        // Two groups of nodes that do not hear each other: each does it to what it sends.
+        // Two groups of nodes that do not hear each other: each does it to what it sends. A node that is down is left out,
+        // since the other end of a link suffices to cut it.
         async function part(isParted) {
           const groups = halves();
-          for (const [index, group] of groups.entries()) {
-            for (const member of group) {
-              if (!isParted) {
-                await call(member, "DELETE", "/admin/faults");
-                continue;
-              }
-              const rules = groups[1 - index].map(other => ({ to: other.name, cut: "break" }));
-              await call(member, "PUT", "/admin/faults", JSON.stringify({ rules }), { "Content-Type": "application/json" });
-            }
-          }
+          const results = await Promise.allSettled(groups.flatMap((group, index) => group.map(member => {
+            if (!isParted) return call(member, "DELETE", "/admin/faults");
+            const rules = groups[1 - index].map(other => ({ to: other.name, cut: "break" }));
+            return call(member, "PUT", "/admin/faults", JSON.stringify({ rules }), { "Content-Type": "application/json" });
+          })));
+          const failures = results.map(result => result.reason).filter(Boolean);
+          const refusal = failures.find(error => error.status);
+          if (refusal || failures.length === results.length) throw refusal || failures[0];
+        }
+
+        // The dashboard and the command line cut links too.
+        let switchings = 0;
+        async function followFaults() {
+          const before = switchings;
+          if ($("parted").disabled) return;
+          const answers = await Promise.allSettled(sides.map(side => call(side.member, "GET", "/admin/faults")));
+          const tables = answers.filter(answer => answer.value?.status === 200).map(answer => JSON.parse(answer.value.text));
+          if (before !== switchings || !tables.length) return;
+          $("parted").checked = tables.some(table => table.rules.some(rule => rule.cut));
+          showWire();
         }
 
         function showWire() {
@@ -320,7 +331,7 @@ extension CartPage {
           const [one, other] = halves();
           sides = [new Side($("left"), members[0], one.length ? one : other),
             new Side($("right"), members[members.length - 1], other)];
-          const faults = await fetch(base(members[0]) + "/admin/faults").catch(() => null);
+          const faults = await fetch("/admin/faults").catch(() => null);
           if (members.length > 1 && faults && faults.ok) {
             $("parted").disabled = false;
             $("parted").checked = JSON.parse(await faults.text()).rules.some(rule => rule.cut);
@@ -328,6 +339,7 @@ extension CartPage {
             $("partedText").textContent = "partition the network (needs a cluster started with --allow-faults)";
           }
           $("parted").onchange = async () => {
+            switchings += 1;
             $("parted").disabled = true;
             try {
               await part($("parted").checked);
@@ -346,7 +358,7 @@ extension CartPage {
           document.body.dataset.ready = "yes";
           while (true) {
             await new Promise(done => setTimeout(done, 700));
-            await refresh();
+            await Promise.all([refresh(), followFaults()]);
           }
         }
         begin().catch(error => document.body.append(element("p", "The page cannot go on: " + error.message,

@@ -69,7 +69,8 @@ enum CartPage {
 
     private static let body = """
         <h1>A cart on two nodes</h1>
-        <p>One cart, shopped for through two nodes. Partition the network, shop on both sides, heal it, and see how the rule merges the carts.</p>
+        <p>One cart, shopped for through two nodes. Partition the network, shop on both sides, heal it, and see how the rule merges the carts.
+        The <a href="/ui#type=maps&amp;bucket=carts&amp;key=alice">dashboard</a> shows the replicas meanwhile.</p>
         <div class="bar">
           <label>Cart <input type="text" id="name" value="alice" maxlength="60" size="10"></label>
           <label>Rule <select id="rule">
