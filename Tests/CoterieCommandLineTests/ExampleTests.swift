@@ -94,7 +94,7 @@ struct ExampleTests {
         let base = try #require(PortCheck.freeBasePort(nodes: 5))
         let bin = try Self.programs(in: scratch)
         let up = try await Binary.run(
-            ["local", "up", "--nodes", "5", "--allow-faults", "--base-port", "\(base)", "--detach"], in: scratch)
+            ["local", "up", "--nodes", "5", "--base-port", "\(base)", "--detach"], in: scratch)
         try #require(up.status == 0, "\(up.errors)")
         for example in Manual.examples(of: page) {
             let command = Self.moved(example.command, to: base)

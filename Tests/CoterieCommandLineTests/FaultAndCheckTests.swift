@@ -71,7 +71,7 @@ struct FaultAndCheckTests {
     }
 
     @Test func whatIsWrongWithAFaultIsNamed() async throws {
-        try await withCluster { scratch, cluster in
+        try await withCluster(["--allow-faults", "false"]) { scratch, cluster in
             let refused = try await Binary.run(["local", "fault", "cut", "n1", "n2"], in: scratch)
             #expect(refused.status == 1)
             #expect(refused.errors.contains("n1 does not allow faults") && refused.errors.contains("--allow-faults"))

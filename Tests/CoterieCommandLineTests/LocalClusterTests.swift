@@ -129,6 +129,7 @@ struct LocalClusterTests {
             let started = try await up(scratch, base)
             #expect(started.status == 0, "\(started.errors)")
             #expect(started.output.contains(/coterie'? put carts alice milk/))
+            #expect(started.output.contains("http://127.0.0.1:\(base + 1_001)/ui"))
             #expect(try await states(scratch) == ["n1": .alive, "n2": .alive, "n3": .alive])
 
             let put = try await Binary.run(["put", "carts", "alice", "milk", "--node", "n2"], in: scratch)
@@ -162,6 +163,14 @@ struct LocalClusterTests {
             #expect(try await Binary.run(["local", "up", "--detach"], in: scratch).status == 0)
             let again = try await Binary.run(["get", "carts", "alice", "--node", "n3"], in: scratch)
             #expect(again.status == 0 && again.output.contains("milk"), "\(again.errors)")
+        }
+    }
+
+    @Test(arguments: [([], 200), (["--insecure"], 404), (["--insecure", "--allow-faults"], 200)])
+    func aNewClusterAllowsFaultsUnlessItMayListenOnANetwork(flags: [String], status: Int) async throws {
+        try await Scratch.withCluster(nodes: 1, flags) { scratch in
+            let node = try #require(try scratch.cluster().members.first)
+            #expect(try await HTTPCall(endpoint: node.http, path: "/admin/faults").perform().status == status)
         }
     }
 

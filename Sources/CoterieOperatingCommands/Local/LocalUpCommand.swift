@@ -14,13 +14,14 @@ struct LocalUpCommand: AsyncParsableCommand {
             Each node is a process of its own. Node i is called n<i> and listens on BASE+i for peers and native \
             clients and on BASE+1000+i for HTTP. Data, logs and the cluster's definition are in the directory of \
             --data. In the foreground, Ctrl-C stops the nodes and leaves their data; run again, it resumes. Every \
-            setting of `coterie serve --help-settings` may be given as a flag; it is kept in the cluster's file.
+            setting of `coterie serve --help-settings` may be given as a flag; it is kept in the cluster's file. \
+            A new cluster allows injected network faults, unless it is given --insecure or --credentials.
 
             Examples:
               coterie local up
               coterie local up --nodes 3 --data /tmp/three --base-port 7400
               coterie local up --durability os --limits-max-value-bytes 1MiB --detach
-              coterie local up --allow-faults     links can be cut and slowed
+              coterie local up --allow-faults false     links cannot be cut or slowed
             """)
 
     @OptionGroup var local: LocalOptions
@@ -41,7 +42,7 @@ struct LocalUpCommand: AsyncParsableCommand {
         let lock = try directory.lock()
         let file: ClusterFile
         if isNew {
-            file = try plan.newFile()
+            file = Self.allowingFaults(try plan.newFile())
             try directory.write(file)
         } else {
             file = try directory.read()
@@ -66,6 +67,16 @@ struct LocalUpCommand: AsyncParsableCommand {
         for line in LocalGreeting(cluster: cluster, output: output).lines(detached: detach) { output.line(line) }
         if !detach { try await LocalWatch(cluster: cluster, output: output).run(until: signals) }
         withExtendedLifetime(lock) {}
+    }
+
+    /// A local cluster is for experiments. But only loopback keeps strangers from cutting its links, and a node that
+    /// listens elsewhere has `insecure` or `credentials`.
+    static func allowingFaults(_ file: ClusterFile) -> ClusterFile {
+        let isDecided = file.settings.contains { ["allowFaults", "insecure", "credentials"].contains($0.setting.name) }
+        guard !isDecided, let setting = SettingsTable.named("allowFaults") else { return file }
+        var file = file
+        file.settings.append(SettingAssignment(setting, "true", origin: .flag(setting.flag)))
+        return file
     }
 
     private static let ownFlags = [
@@ -96,6 +107,9 @@ struct LocalGreeting {
         let other = cluster.members.dropFirst().first ?? first
         let title = output.styled("Talk to it from another terminal, through any node:", .bold)
         var lines = [
+            "", output.styled("Watch it in a browser:", .bold),
+            "  http://\(first.http)/ui     the ring, the nodes and any key's replicas",
+            "  http://\(first.http)/cart   a shopping cart on both sides of a partition",
             "", title,
             "  \(program) put carts alice milk\(flag)",
             "  \(program) get carts alice\(flag) --node \(other.name)",
