@@ -8,11 +8,21 @@ extension Dashboard {
         // Counts changes, so that a table that was asked for before one is not believed after it.
         let faultChanges = 0;
 
+        // Asked without the login: the 404 of a node that allows no faults would fail the preflight, and look like no answer.
+        async function allowsFaults(member) {
+          const answer = await send(await adminOriginOf(member.origin) + "/admin/faults", { method: "HEAD" });
+          return answer.status !== 404;
+        }
+
         async function refreshFaults(member) {
           if (member.faults === null || isChangingFaults) return;
           const before = faultChanges;
-          const table = await ask(member.origin, "/admin/faults").catch(error => error.status === 404 ? null : member.faults);
-          if (before === faultChanges) member.faults = table;
+          try {
+            const table = member.faults || await allowsFaults(member) ? await ask(member.origin, "/admin/faults") : null;
+            if (before === faultChanges) member.faults = table;
+          } catch {
+            // The next status tells whether the node is gone.
+          }
         }
 
         // The member's table with its links to `others` cut, and no other member's. Delays and losses stay.

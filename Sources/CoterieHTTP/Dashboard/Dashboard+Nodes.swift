@@ -11,7 +11,7 @@ extension Dashboard {
           }
           const since = Math.min(...member.views.filter(view => view.state === state).map(view => view.sinceMilliseconds));
           return [html("b", { class: { dead: "bad", suspect: "warn" }[state] || "quiet" }, state),
-            html("small", {}, member.standing || (state === "alive" ? "as its peers see it" : isFinite(since) && "for " + duration(since)))];
+            html("small", {}, member.standing || (state === "alive" ? "say its peers" : isFinite(since) && "for " + duration(since)))];
         }
 
         const nothing = () => html("span", { class: "quiet" }, "–");
