@@ -43,6 +43,8 @@ struct DashboardTests {
     @Test func writesOnBothSidesOfAPartitionBecomeSiblings() async throws {
         try await withPage(nodes: 3) { page in
             let markup = "<img/src=x>"
+            try await page.holds("cluster.members.every(member => member.faults)")
+            try await page.shows("n3", in: "#switches")
             try await page.browser.click("#switches [value=n3]")
             try await page.shows("Partitioned: n3 | n1, n2", in: "#verdict")
             try await page.run("put carts alice milk --node n1")
