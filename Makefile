@@ -26,6 +26,8 @@
 # make riak-client  the integration tests of Riak's Python client, also while a node is killed
 # make redis-tools  redis-benchmark and redis-cli against three nodes (REDIS_REQUESTS=n)
 # make secure-hosts three hosts with TLS and passwords, and those clients (network namespaces need root)
+# make backup       five nodes under load are saved, destroyed and restored into three (BACKUP_FLAGS="--calm --keys 1000000")
+# make alerts       a real Prometheus scrapes three nodes, and an alert fires when two die
 # make check-package   the Debian package, unpacked outside the checkout, runs the demo
 # make upgrade      data written by commit 6e9d7128 goes through docs/operating/upgrade.md (builds it, or OLD_COTERIE=path)
 # make fuzz         coverage-guided fuzzers on the parsers, side by side (FUZZ_MINUTES=n, FUZZ_TARGETS="resp json"; Linux)
@@ -67,6 +69,8 @@ COMPILE := env -u MAKELEVEL -u MAKEFLAGS -u MFLAGS -u MAKEOVERRIDES -u SHLVL
 DEBUG := --scratch-path $(DEBUG_SCRATCH)
 # Run-time exclusivity checks cost an eighth of a node's instructions. The debug build, which runs all tests, keeps them.
 RELEASE := -c release -Xswiftc -enforce-exclusivity=unchecked
+# Package.swift asks git for the commit that --version names, and SwiftPM's caches would keep an earlier one.
+RELEASE += --manifest-cache none --disable-build-manifest-caching
 
 ifeq ($(shell uname -s),Linux)
   # The binary runs on hosts without Swift.
@@ -256,6 +260,14 @@ redis-tools: release
 secure-hosts: release
 	@$(NEED) redis-tools curl openssl python3-venv iproute2
 	@$(SCRIPTS)/secure-hosts $(COTERIE) $(PRODUCTS)/riak-client
+
+backup: release
+	@$(NEED) python3
+	@$(SCRIPTS)/unprivileged python3 Tests/Operations/backup.py $(COTERIE) $(BACKUP_FLAGS)
+
+alerts: release
+	@$(NEED) python3 redis-tools prometheus
+	@$(SCRIPTS)/unprivileged python3 Tests/Operations/alerts.py $(COTERIE)
 
 check-package: package
 	@$(NEED) dpkg-dev

@@ -28,7 +28,7 @@ struct BackupTests {
             for line in [
                 "put carts ann milk", "put carts ann tea", "put carts bob rye", "counter incr pages home 7",
                 "set add tags a x y",
-                "type create few --type lww --n 1", "backup create \(full)", "delete carts bob",
+                "type create few type=lww n=1", "backup create \(full)", "delete carts bob",
                 "counter incr pages home 1",
             ] { try await source.run(line) }
             #expect(try await source.redis("HSET h f v", "PEXPIREAT h 4102444800000", lines: 2) == [":1", ":1"])

@@ -54,7 +54,7 @@ import Testing
         "/admin/types": "aa", "/admin/recover": "aa", "/admin/lost": "aa", "/admin/background": "ma",
         "/admin/faults": "ma", "/admin/users": "a",
         "/admin/users/U": "aa", "/admin/users/U/password": "aa", "/admin/users/U/token": "aa",
-        "/admin/users/U/grants": "aa", "/live": "-", "/ready": "-", "/metrics": "m", "/admin/requests": "a",
+        "/admin/users/U/grants": "aa", "/ui": "-", "/live": "-", "/ready": "-", "/metrics": "m", "/admin/requests": "a",
         "/admin/records": "a", "/admin/catalog": "aa",
     ]
 

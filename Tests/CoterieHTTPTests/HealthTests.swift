@@ -20,7 +20,7 @@ import Testing
                 name: "n\($0)", number: $0, state: .alive, sinceMilliseconds: 0, connected: !away.contains($0))
         }
         change(&status)
-        status.countPartitionsWithoutQuorum(in: node.layout)
+        status.countPartitionsWithoutQuorum(in: LayoutDescription(node.layout, withOwners: true))
         return status
     }
 
@@ -42,6 +42,13 @@ import Testing
             await status(away: [2]) { $0.disk = "full" }.unreadiness
                 == "\(partitions(sharedBy: 1, 2)) partitions lack a quorum: 1 of 5 members cannot be reached, this node's disk is full"
         )
+    }
+
+    @Test func aPeerThatSaysItRefillsDoesNotCount() async {
+        var seen = await status(away: [2])
+        let refilling = await status(away: []) { ($0.number, $0.service) = (3, "refilling") }
+        seen.countPartitionsWithoutQuorum(in: LayoutDescription(node.layout, withOwners: true), others: [refilling])
+        #expect(seen.partitionsWithoutQuorum == partitions(sharedBy: 2, 3))
     }
 
     @Test func requestsAreCountedByProtocolAndOutcome() async {

@@ -1,18 +1,18 @@
 // Whether a node can serve default quorums. Those are the majorities of the bucket type `default`: a type with fewer replicas would
 // make every node unready as soon as one is away.
 
-import CoteriePrimitives
 import CoterieRing
 
 extension NodeStatus {
     /// Sets `partitionsWithoutQuorum` by the peers and by the node's own service and disk.
-    public mutating func countPartitionsWithoutQuorum(in layout: Layout) {
-        var available = Set(peers.filter { $0.connected && $0.state != .dead }.map { MemberNumber($0.number) })
-        if service == "serving", disk == nil { available.insert(MemberNumber(number)) }
-        let n = layout.bucketType(named: BucketType.defaultName)?.n ?? layout.replicas
-        partitionsWithoutQuorum = layout.partitions.count {
-            layout.slots(of: $0).prefix(n).count(where: available.contains) <= n / 2
-        }
+    /// - Parameter layout: with its owners.
+    /// - Parameter others: what other members say of themselves, which a node does not know.
+    public mutating func countPartitionsWithoutQuorum(in layout: LayoutDescription, others: [NodeStatus] = []) {
+        let reached = Set(peers.filter { $0.connected && $0.state != .dead }.map(\.number) + [number])
+        let available = reached.subtracting(
+            (others + [self]).filter { $0.service != "serving" || $0.disk != nil }.map(\.number))
+        let n = layout.bucketTypes.first { $0.name == BucketType.defaultName }?.n ?? layout.replicas
+        partitionsWithoutQuorum = layout.owners?.count { $0.prefix(n).count(where: available.contains) <= n / 2 }
     }
 
     /// Why the node cannot serve default quorums; nil if it can. Anybody may read it, so it names no member.

@@ -66,7 +66,8 @@ extension Resource {
         let reads = method == .get || method == .head
         func scope(_ path: BucketPath) -> Scope { Scope(type: path.type, bucket: path.bucket) }
         switch self {
-        case .ping, .live, .ready: return .greet
+        // The dashboard holds no data, and asks for the login itself.
+        case .ping, .live, .ready, .dashboard: return .greet
         // The key of /admin/explain, and a generated one, is not known yet.
         case .root, .cart, .adminLayout, .adminRing, .adminExplain, .preferenceList: return .connect
         case .keys(let path), .datatypes(let path): return .browse(scope(path))

@@ -141,7 +141,7 @@ struct Routes: Sendable {
         case .admin where !isAdmin && !resource.isOnEveryPort:
             throw Problem(
                 .notFound, "unknown_path",
-                "this port serves only /admin, /ping, /live, /ready and /metrics (http.adminPort)")
+                "this port serves only /admin, /ui, /ping, /live, /ready and /metrics (http.adminPort)")
         default: break
         }
         if resource == .adminFaults, gateway.faults == nil { throw Resource.unknown }
@@ -165,8 +165,10 @@ struct Routes: Sendable {
             let metrics = MetricsText(await gateway.status(), await gateway.measurements())
             return Answer(.ok, text: metrics.text, contentType: MetricsText.contentType)
         case .cart: return CartPage.answer
+        case .dashboard: return Dashboard.answer
         case .adminStatus: return Answer(.ok, json: await gateway.status())
-        case .adminLayout: return Answer(.ok, json: LayoutDescription(gateway.layout))
+        case .adminLayout:
+            return Answer(.ok, json: LayoutDescription(gateway.layout, withOwners: target.query["owners"] == "true"))
         case .adminFaults:
             guard let injection = gateway.faults else { throw Resource.unknown }
             return try await faults(call, injection)

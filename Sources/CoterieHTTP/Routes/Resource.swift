@@ -39,6 +39,7 @@ enum Resource: Hashable, Sendable {
     case live, ready, metrics
     /// The page of `CartPage`.
     case cart
+    case dashboard
     case object(BucketPath, key: ByteBuffer)
     /// `…/keys/K/preflist`: who owns a key.
     case preferenceList(BucketPath, key: ByteBuffer)
@@ -81,7 +82,7 @@ enum Resource: Hashable, Sendable {
         + "/types/T/buckets/B/props, /types/T/props, /ping, /stats, /cart, /admin/status, /admin/ring, /admin/layout, "
         + "/admin/explain, /admin/staged, /admin/plan, /admin/commit, /admin/abort, /admin/types, "
         + "/admin/recover, /admin/lost, /admin/background, /admin/users, /admin/requests, /admin/records, "
-        + "/admin/catalog, /live, /ready, /metrics"
+        + "/admin/catalog, /live, /ready, /metrics, /ui"
 
     init(_ segments: [[UInt8]]) throws(Problem) {
         let words = segments.map { String(decoding: $0, as: UTF8.self) }
@@ -97,6 +98,7 @@ enum Resource: Hashable, Sendable {
         case "live" where words.count == 1: self = .live
         case "ready" where words.count == 1: self = .ready
         case "metrics" where words.count == 1: self = .metrics
+        case "ui" where words.count == 1: self = .dashboard
         case "cart" where words.count == 1: self = .cart
         case "admin" where words == ["admin", "status"]: self = .adminStatus
         case "admin" where words == ["admin", "ring"]: self = .adminRing
@@ -174,13 +176,13 @@ enum Resource: Hashable, Sendable {
     }
 
     /// Whether both ports of a node with `http.adminPort` serve it.
-    var isOnEveryPort: Bool { [.ping, .live, .ready, .metrics].contains(self) }
+    var isOnEveryPort: Bool { [.ping, .live, .ready, .metrics, .dashboard].contains(self) }
 
     /// Its methods, as an `Allow` header lists them.
     var methods: [HTTPRequest.Method] {
         switch self {
         case .root, .ping, .stats, .cart, .adminStatus, .adminRing, .adminLayout, .adminExplain, .adminPlan,
-            .adminUsers, .live, .ready, .metrics, .adminRequests, .adminRecords:
+            .adminUsers, .dashboard, .live, .ready, .metrics, .adminRequests, .adminRecords:
             [.get, .head]
         case .adminStaged: [.get, .head, .post, .delete]
         case .adminCommit, .adminAbort, .adminRecover: [.post]

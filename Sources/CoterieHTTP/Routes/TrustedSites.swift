@@ -45,7 +45,6 @@ struct TrustedSites: Sendable {
         guard let origin = Origin(parsing: header) else { return false }
         if origins.contains(origin) || hosts.contains(where: origin.isAt) { return true }
         if let own = host.flatMap({ Authority(parsing: $0) }), origin.isAt(own) { return true }
-        guard !origin.isSecure else { return false }
         return layout.members.contains { member in
             let listener = Authority(host: member.http.host, port: member.http.port)
             return origin.isAt(listener)

@@ -27,11 +27,14 @@ struct ClusterStatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         let known = try cluster.find()
-        let (layout, node) = try await AdminClient(cluster: known).get("/admin/layout", as: LayoutDescription.self)
-        var same = known
+        let (whole, node) = try await AdminClient(cluster: known).get(
+            "/admin/layout?owners=true", as: LayoutDescription.self)
+        var (same, layout) = (known, whole)
         same.nodes = [node]
-        let view = try await AdminClient(cluster: same).get("/admin/status", as: NodeStatus.self).answer
+        var view = try await AdminClient(cluster: same).get("/admin/status", as: NodeStatus.self).answer
         let others = await ClusterReport.ask(layout, but: view.node, security: known.security)
+        view.countPartitionsWithoutQuorum(in: layout, others: others)
+        (layout.owners, layout.successors) = (nil, nil)
         let report = ClusterReport(layout: layout, status: view, others: others)
         if json {
             Output.standard.line(try JSONText.of(report))

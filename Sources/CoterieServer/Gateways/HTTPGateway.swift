@@ -105,7 +105,7 @@ final class HTTPGateway: AdminGateway {
             durability: "\(settings.replication.durability)", engine: settings.engine.rawValue,
             requestsInFlight: status.requestsUnderWay)
         described.describe(status, names: name(of:))
-        described.countPartitionsWithoutQuorum(in: layout)
+        described.countPartitionsWithoutQuorum(in: LayoutDescription(layout, withOwners: true))
         described.transition = core.transitions.describe(
             status.transition.takeovers, bytes: status.counters.bytesTakenOver, at: core.now.monotonic, names: name(of:)
         )
