@@ -6,7 +6,7 @@
 import CoteriePrimitives
 
 enum MoveBound {
-    /// No balanced table that is spread over the zones has fewer new replicas, whatever the prices. O(slots + partitions ×
+    /// No balanced table that is spread over hosts and zones has fewer new replicas, whatever the prices. O(slots + partitions ×
     /// members).
     static func least(_ network: ReplicaNetwork, prices: [Int]) -> Int {
         func least(from tail: Int, to head: Int, cost: Int, _ flow: ClosedRange<Int>) -> Int {
@@ -20,9 +20,14 @@ enum MoveBound {
             for zone in 0 ..< problem.zoneCount {
                 let part = network.part(partition, zone)
                 bound += least(from: partition, to: part, cost: 0, network.ofZoneInPartition[zone])
+                for host in network.sharedHostsOfZone[zone] {
+                    bound += least(
+                        from: part, to: network.hostPart(partition, host), cost: 0, 0 ... problem.hosts.limit)
+                }
                 for member in network.membersOfZone[zone] {
                     let isNew = !network.had[partition * problem.memberCount + member]
-                    bound += least(from: part, to: network.firstMember + member, cost: isNew ? 1 : 0, 0 ... 1)
+                    let source = network.source(of: member, in: partition)
+                    bound += least(from: source, to: network.firstMember + member, cost: isNew ? 1 : 0, 0 ... 1)
                 }
             }
         }

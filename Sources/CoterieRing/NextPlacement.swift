@@ -1,5 +1,5 @@
-// Where slots go when members join, leave, or change their weight or zone: as balanced as a first layout, spread over the
-// zones as far as they allow, and with the fewest possible moves.
+// Where slots go when members join, leave, or change their weight, zone or host: as balanced as a first layout, spread over
+// hosts and zones as far as they allow, and with the fewest possible moves.
 
 import CoteriePrimitives
 
@@ -16,8 +16,9 @@ extension Layout {
     /// The moves that give each of `members` its share. A pure function: the same on every node.
     ///
     /// Each member has its weight's share of the slots, rounded down or up, and each partition has of each zone that zone's
-    /// share of N, rounded down or up; members that leave or are lost have none. Among those layouts it takes one with the
-    /// fewest moves, and among these one that is even in the rest (`SlotExchange`). Who stays in a partition keeps its slot.
+    /// share of N, rounded down or up; members that leave or are lost have none. No host has more of a partition than
+    /// `PlacementHosts` allows, whatever it has now. Among those layouts it takes one with the fewest moves, and among these one
+    /// that is even in the rest (`SlotExchange`). Who stays in a partition keeps its slot.
     /// - Parameter members: as for `beginning`.
     /// - Throws: what makes no sound layout; too few members that stay, above all.
     public func placement(for members: [Member]) throws(LayoutError) -> NextPlacement {
@@ -34,17 +35,23 @@ extension Layout {
             before.append(index)
         }
         let problem = PlacementProblem(partitions: partitionCount, replicas: replicas, members: members)
-        let network = ReplicaNetwork(problem, owners: before)
-        var flow = FewestMoves(network)
-        let rows = flow.solve()
-        var exchange = SlotExchange(
-            problem, before: before, rows: rows, generator: SeededGenerator(seed: 0x636f_7465_7269_6502))
-        let after = exchange.settle()
+        let (after, leastMoves) = problem.owners(following: before)
         let moves = after.indices.filter { after[$0] != before[$0] }.map { slot in
             SlotMove(
                 partition: PartitionIndex(UInt16(slot / replicas)), slot: slot % replicas,
                 to: members[after[slot]].number)
         }
-        return NextPlacement(moves: moves, leastMoves: MoveBound.least(network, prices: flow.prices))
+        return NextPlacement(moves: moves, leastMoves: leastMoves)
+    }
+}
+
+extension PlacementProblem {
+    /// The owners of all slots after the fewest moves from `before`, and the proven bound of those moves.
+    func owners(following before: [Int]) -> (owners: [Int], leastMoves: Int) {
+        let network = ReplicaNetwork(self, owners: before)
+        var flow = FewestMoves(network)
+        var exchange = SlotExchange(
+            self, before: before, rows: flow.solve(), generator: SeededGenerator(seed: 0x636f_7465_7269_6502))
+        return (exchange.settle(), MoveBound.least(network, prices: flow.prices))
     }
 }

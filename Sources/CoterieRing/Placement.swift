@@ -2,7 +2,7 @@
 // table on every node. Later layouts are placed for fewest moves instead (`NextPlacement`).
 //
 // Wanted, in this order:
-//   1. a partition's N slots are on N distinct members;
+//   1. a partition's N slots are on N distinct members, and on N distinct hosts if there are so many (`PlacementHosts`);
 //   2. each member's number of slots is its weight's share, rounded down or up; so is each zone's, and so is each
 //      member's number of slots at each place: as first owner, as second, …, and, where zones leave room for it, among
 //      the first n places;
@@ -22,6 +22,9 @@
 // the same argument). So 1 to 3 hold by construction. Which matching is taken is free, and serves 4 and 5: greedily;
 // where the greedy choice leaves no matching, a flow of least cost finds one. `ZoneExchange` mends 4, `PartitionOrder`
 // spreads the fallbacks.
+//
+// Hosts. In a single zone the hosts take the part of zones, so all of the above holds for them. With several zones the table is
+// filled for those, and then mended like a later layout: 1, 3 and the totals of 2 hold, and the rest as far as a search finds it.
 
 import CoteriePrimitives
 
@@ -32,27 +35,18 @@ struct PlacementProblem {
     /// 0 of a member that is to have no slots.
     let weights: [Int]
     /// The zone of each member, by index into the zones sorted by name.
-    let zones: [Int]
-    let zoneCount: Int
+    private(set) var zones: [Int]
+    private(set) var zoneCount: Int
+    let hosts: PlacementHosts
 
     /// - Parameter members: sorted by number, at least `replicas` of them.
     init(partitions: Int, replicas: Int, members: [Member]) {
-        let names = Self.zoneNames(of: members)
-        var indices: [String: Int] = [:]
-        for (index, name) in names.enumerated() { indices[name] = index }
-        self.init(
-            partitions: partitions, replicas: replicas,
-            weights: members.map { $0.standing == .staying ? $0.weight : 0 },
-            zones: members.map { indices[$0.zone] ?? 0 }, zoneCount: names.count)
-    }
-
-    init(partitions: Int, replicas: Int, weights: [Int], zones: [Int], zoneCount: Int) {
-        precondition(weights.count >= replicas, "\(weights.count) members for \(replicas) replicas")
+        precondition(members.count >= replicas, "\(members.count) members for \(replicas) replicas")
         self.partitions = partitions
         self.replicas = replicas
-        self.weights = weights
-        self.zones = zones
-        self.zoneCount = zoneCount
+        weights = members.map { $0.standing == .staying ? $0.weight : 0 }
+        hosts = PlacementHosts(members, replicas: replicas)
+        (zones, zoneCount) = Self.numbered(hosts.zones(of: members))
     }
 
     var memberCount: Int { weights.count }
@@ -60,14 +54,22 @@ struct PlacementProblem {
     /// Zones of members that are to have slots.
     var usedZones: Int { Set(zones.indices.filter { weights[$0] > 0 }.map { zones[$0] }).count }
 
-    /// Sorted, each once.
-    static func zoneNames(of members: [Member]) -> [String] {
-        let sorted = members.map(\.zone).sorted()
-        return sorted.enumerated().filter { $0.offset == 0 || sorted[$0.offset - 1] != $0.element }.map(\.element)
+    /// Each name's index among the distinct names, sorted; and how many those are.
+    private static func numbered(_ names: [String]) -> (indices: [Int], count: Int) {
+        let indices = Dictionary(uniqueKeysWithValues: Set(names).sorted().enumerated().map { ($1, $0) })
+        return (names.map { indices[$0] ?? 0 }, indices.count)
     }
 
     /// The owner of every slot: slot s of partition p at `p * replicas + s`. O(Q × N × (M + N)) mostly.
-    func owners() -> [Int] {
+    fileprivate func firstOwners(among members: [Member]) -> [Int] {
+        guard !hosts.shared.isEmpty else { return filled() }
+        guard zoneCount == 1 else { return owners(following: filled()).owners }
+        var byHost = self
+        (byHost.zones, byHost.zoneCount) = Self.numbered(members.map(\.peer.placementHost))
+        return byHost.filled()
+    }
+
+    private func filled() -> [Int] {
         var generator = SeededGenerator(seed: 0x636f_7465_7269_6501)
         let shares = SlotShares(self)
         let bounds = ZoneBounds(self, shares)
@@ -83,7 +85,8 @@ extension Layout {
     /// The cluster's first layout, epoch 1: checks the definition and places the slots.
     ///
     /// A member heavier than 1/N of all cannot have its share, because it has at most one slot of each partition: it
-    /// gets one slot of every partition, the others share the rest. `placementNotes` says so, and what zones cannot do.
+    /// gets one slot of every partition, the others share the rest. `placementNotes` says so, and what
+    /// hosts and zones cannot do.
     public init(first definition: ClusterDefinition) throws(LayoutError) {
         let members = definition.members.sorted { $0.number < $1.number }
         let bucketTypes = definition.bucketTypes.sorted { $0.name < $1.name }
@@ -95,6 +98,6 @@ extension Layout {
         try self.init(
             clusterName: definition.name, hashKey: definition.hashKey ?? HashKey(clusterName: definition.name),
             epoch: Epoch(1), partitionCount: definition.partitions, replicas: definition.replicas, members: members,
-            bucketTypes: bucketTypes, owners: problem.owners().map { members[$0].number })
+            bucketTypes: bucketTypes, owners: problem.firstOwners(among: members).map { members[$0].number })
     }
 }

@@ -13,7 +13,16 @@ extension Plan {
             bytes: sizes.map { $0.bytesPerSlot * next.moves.count },
             milliseconds: sizes.map { sizes in steps.reduce(0) { $0 + milliseconds(for: $1, sizes) } },
             members: members(handovers), transfers: transfers(handovers, sizes), zones: zones,
-            notes: next.losses.map(\.description) + after.placementNotes.map(\.description))
+            notes: next.losses.map(\.description) + mending + after.placementNotes.map(\.description))
+    }
+
+    /// Says why slots move that no staged change explains.
+    private var mending: [String] {
+        guard case .hostsCrowded(let partitions, _, let hosts) = before.crowdedHosts else { return [] }
+        return [
+            "\(partitions) partitions have more replicas on one host than need be (\(hosts.joined(separator: ", "))): "
+                + "this plan moves them apart"
+        ]
     }
 
     private struct Handover: Hashable, Comparable {

@@ -22,7 +22,7 @@ public struct PlanReport: Codable, Hashable, Sendable {
     /// By who hands over, then who takes over.
     public var transfers: [Transfer]
     public var zones: [Zone]
-    /// What weights, zones and lost members do not allow, in words.
+    /// What weights, hosts, zones and lost members do not allow, in words.
     public var notes: [String]
 
     public struct Member: Codable, Hashable, Sendable {

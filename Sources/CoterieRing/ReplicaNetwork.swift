@@ -1,7 +1,8 @@
 // Which members may have a replica of which partition in a later layout, as a flow from partitions to members:
 //
-//     partition → its slots in a zone → member → the member's zone → all
+//     partition → its slots in a zone → its slots on a shared host → member → the member's zone → all
 //
+// A shared host takes at most its limit from each partition (`PlacementHosts`); other members are reached from the zone directly.
 // Each partition sends N; a member takes at most one from each; and what flows over an arc is the share of a member, of a
 // zone, or of a zone in one partition, rounded down or up (`SlotShares`, `ZoneBounds`). Such a flow always exists: the
 // shares themselves are one, and where the bounds are whole there is a whole one too (Ford and Fulkerson, 1962). A replica
@@ -18,6 +19,9 @@ struct ReplicaNetwork {
     let ofZoneInPartition: [ClosedRange<Int>]
     /// The members of each zone.
     let membersOfZone: [[Int]]
+    /// The same in two parts: the shared hosts of each zone, and its other members.
+    let sharedHostsOfZone: [[Int]]
+    let loneMembersOfZone: [[Int]]
     /// Who has a replica now, at `partition * members + member`.
     let had: [Bool]
 
@@ -38,6 +42,9 @@ struct ReplicaNetwork {
         var membersOfZone: [[Int]] = Array(repeating: [], count: problem.zoneCount)
         for (member, zone) in problem.zones.enumerated() { membersOfZone[zone].append(member) }
         self.membersOfZone = membersOfZone
+        let hosts = problem.hosts
+        loneMembersOfZone = membersOfZone.map { $0.filter { hosts.sharedOfMember[$0] == nil } }
+        sharedHostsOfZone = membersOfZone.map { Set($0.compactMap { hosts.sharedOfMember[$0] }).sorted() }
         var had = Array(repeating: false, count: problem.partitions * problem.memberCount)
         for (position, owner) in owners.enumerated() {
             had[position / problem.replicas * problem.memberCount + owner] = true
@@ -45,12 +52,27 @@ struct ReplicaNetwork {
         self.had = had
     }
 
-    // Nodes: partitions, then each partition's part of each zone, members, zones, and all.
+    // Nodes: partitions, then each partition's part of each zone and of each shared host, members, zones, and all.
 
     var firstPart: Int { problem.partitions }
-    var firstMember: Int { firstPart + problem.partitions * problem.zoneCount }
+    var firstHostPart: Int { firstPart + problem.partitions * problem.zoneCount }
+    var firstMember: Int { firstHostPart + problem.partitions * problem.hosts.shared.count }
     var firstZone: Int { firstMember + problem.memberCount }
     var sink: Int { firstZone + problem.zoneCount }
     var nodeCount: Int { sink + 1 }
     func part(_ partition: Int, _ zone: Int) -> Int { firstPart + partition * problem.zoneCount + zone }
+    func hostPart(_ partition: Int, _ host: Int) -> Int {
+        firstHostPart + partition * problem.hosts.shared.count + host
+    }
+
+    /// The node from which a partition's replica flows to a member.
+    func source(of member: Int, in partition: Int) -> Int {
+        problem.hosts.sharedOfMember[member].map { hostPart(partition, $0) } ?? part(partition, problem.zones[member])
+    }
+
+    /// The partition of a zone's or a host's part.
+    func partition(ofPart node: Int) -> Int {
+        node < firstHostPart
+            ? (node - firstPart) / problem.zoneCount : (node - firstHostPart) / problem.hosts.shared.count
+    }
 }

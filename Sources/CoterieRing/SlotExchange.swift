@@ -3,6 +3,9 @@
 // exchange their owners where that makes the table more even, and moves nothing more.
 //
 // Who stays in a partition keeps its slot. Another slot would be a move too: the groups of smaller n differ.
+//
+// Who comes to a partition takes the slot that a member of its host gives up. Slots move one after another, so that host would
+// else have both for a while.
 
 import CoteriePrimitives
 
@@ -39,7 +42,14 @@ struct SlotExchange {
         for (partition, row) in rows.enumerated() {
             let slots = partition * problem.replicas ..< (partition + 1) * problem.replicas
             var new = row.filter { !before[slots].contains($0) }
-            for slot in slots where !row.contains(before[slot]) {
+            for slot in slots where problem.hosts.limit < problem.replicas && !row.contains(before[slot]) {
+                guard let sameHost = new.firstIndex(where: { problem.hosts.areTogether($0, before[slot]) }) else {
+                    continue
+                }
+                owners[slot] = new.remove(at: sameHost)
+                moved.append(slot)
+            }
+            for slot in slots where !row.contains(owners[slot]) {
                 // Where it can be, one of the same zone: the zones of the first n stay what they are.
                 let sameZone = new.firstIndex { problem.zones[$0] == problem.zones[before[slot]] }
                 owners[slot] = new.remove(at: sameZone ?? 0)
@@ -94,7 +104,7 @@ struct SlotExchange {
         guard first != second, fits(second, a, leaving: b), fits(first, b, leaving: a) else { return nil }
         let movedBefore = (first == before[a] ? 0 : 1) + (second == before[b] ? 0 : 1)
         let movedAfter = (second == before[a] ? 0 : 1) + (first == before[b] ? 0 : 1)
-        guard movedAfter <= movedBefore else { return nil }
+        guard movedAfter <= movedBefore, hostsAllow(a, b) else { return nil }
         var gain = 0
         if problem.zones[first] != problem.zones[second] {
             let found = violations(around: a) + violations(around: b) + crossings(a, b)
@@ -125,6 +135,30 @@ struct SlotExchange {
         slotsOfMember[owners[b]][indexOfSlot[b]] = a
         indexOfSlot.swapAt(a, b)
         owners.swapAt(a, b)
+    }
+
+    // MARK: Hosts
+
+    private mutating func hostsAllow(_ a: Int, _ b: Int) -> Bool {
+        owners.swapAt(a, b)
+        defer { owners.swapAt(a, b) }
+        return isHostWithinLimit(at: a) && isHostWithinLimit(at: b)
+    }
+
+    /// Whether the host of a slot's owner keeps its limit in the end, and while slots move has no more than that or than before.
+    private func isHostWithinLimit(at slot: Int) -> Bool {
+        let hosts = problem.hosts
+        let first = slot / problem.replicas * problem.replicas
+        var (was, will, meanwhile) = (0, 0, 0)
+        for place in first ..< first + problem.replicas {
+            let (had, has) = (
+                hosts.areTogether(before[place], owners[slot]), hosts.areTogether(owners[place], owners[slot])
+            )
+            if had { was += 1 }
+            if has { will += 1 }
+            if had || has { meanwhile += 1 }
+        }
+        return will <= hosts.limit && meanwhile <= max(hosts.limit, was)
     }
 
     // MARK: Zones

@@ -6,44 +6,23 @@ struct SlotShares {
     private(set) var ofMember: [Int]
     /// Slots of each zone: the sum over its members.
     private(set) var ofZone: [Int]
-    /// Members heavier than 1/N of all: their weight's share is more than one slot of each partition.
-    let isCapped: [Bool]
     /// The exact shares, times `divisor`.
     let exactOfMember: [Int]
     let exactOfZone: [Int]
     let divisor: Int
 
     init(_ problem: PlacementProblem) {
-        let (isCapped, slots, weight) = Self.capHeaviest(of: problem)
-        let divisor = max(weight, 1)
+        let exact = Exact(problem)
+        let divisor = exact.divisor
         var ofZone = Array(repeating: 0, count: problem.zoneCount)
-        exactOfMember = problem.weights.indices.map {
-            isCapped[$0] ? problem.partitions * divisor : problem.weights[$0] * slots
-        }
+        exactOfMember = exact.ofMember
         for (member, zone) in problem.zones.enumerated() { ofZone[zone] += exactOfMember[member] }
         exactOfZone = ofZone
-        self.isCapped = isCapped
         self.divisor = divisor
         ofMember = exactOfMember.map { $0 / divisor }
         self.ofZone = exactOfZone.map { $0 / divisor }
         roundZones(problem)
         roundMembers(problem)
-    }
-
-    /// The heaviest first: who exceeds one slot of each partition gets just that, and the others share what is left, the
-    /// `slots` among the sum of their weights.
-    private static func capHeaviest(of problem: PlacementProblem) -> (isCapped: [Bool], slots: Int, weight: Int) {
-        let weights = problem.weights
-        var isCapped = Array(repeating: false, count: weights.count)
-        var slots = problem.slotCount
-        var weight = weights.reduce(0, +)
-        for member in weights.indices.sorted(by: { (-weights[$0], $0) < (-weights[$1], $1) }) {
-            guard weights[member] * slots > problem.partitions * weight else { break }
-            isCapped[member] = true
-            slots -= problem.partitions
-            weight -= weights[member]
-        }
-        return (isCapped, slots, weight)
     }
 
     /// Rounds up as many zones as there are slots left: first those that so come into more partitions, then those of the

@@ -3,14 +3,15 @@
 import CoteriePrimitives
 import CoterieRing
 
-/// `count` members n1, n2, … numbered from 1, with weights and zones by index.
+/// `count` members n1, n2, … numbered from 1, with weights, zones and hosts by index.
 func makeMembers(
-    _ count: Int, weight: (Int) -> Int = { _ in 1 }, zone: (Int) -> String = { _ in Member.defaultZone }
+    _ count: Int, weight: (Int) -> Int = { _ in 1 }, zone: (Int) -> String = { _ in Member.defaultZone },
+    host: (Int) -> String = { _ in "127.0.0.1" }
 ) -> [Member] {
     (0 ..< count).map { index in
         Member(
             number: MemberNumber(UInt32(index + 1)), name: "n\(index + 1)", zone: zone(index), weight: weight(index),
-            peer: Endpoint(host: "127.0.0.1", port: 10_001 + index),
+            peer: Endpoint(host: host(index), port: 10_001 + index),
             http: Endpoint(host: "127.0.0.1", port: 20_001 + index))
     }
 }
@@ -56,6 +57,19 @@ struct DrawnCluster: CustomStringConvertible {
     var description: String {
         "seed \(seed): Q=\(partitions) N=\(replicas) weights \(members.map(\.weight)) zones \(members.map(\.zone))"
     }
+}
+
+/// The least number of a partition's slots that some host must have.
+func hostLimit(_ members: [Member], replicas: Int) -> Int {
+    let sizes = Dictionary(grouping: members.filter { $0.standing == .staying }, by: \.peer.host).values.map(\.count)
+    var limit = 1
+    while sizes.map({ min($0, limit) }).reduce(0, +) < replicas { limit += 1 }
+    return limit
+}
+
+/// How many of these owners the fullest host has.
+func mostOnOneHost(_ owners: [MemberNumber], of members: [Member]) -> Int {
+    Dictionary(grouping: members.filter { owners.contains($0.number) }, by: \.peer.host).values.map(\.count).max() ?? 0
 }
 
 /// `numerator / denominator` rounded down, and up.

@@ -26,6 +26,28 @@ import Testing
         #expect(moves > 400)
     }
 
+    /// Four hosts for up to six members, so that some are shared. Each host is in one zone.
+    @Test func noTableWithinTheHostsLimitsMovesLess() throws {
+        var (moves, compared) = (0, 0)
+        for seed in UInt64(0) ..< 600 {
+            var generator = SeededGenerator(seed: seed)
+            let hosts = (0 ..< 6).map { _ in generator.below(4) }
+            let after = makeMembers(5 + generator.below(2), zone: { "z\(hosts[$0] / 3)" }, host: { "h\(hosts[$0])" })
+            let before = try makeLayout(
+                members: makeMembers(3 + generator.below(3)), partitions: 1 + generator.below(3),
+                replicas: 2 + generator.below(2))
+            // The shares of a capped host are not those that `BalancedTables` knows.
+            let problem = PlacementProblem(partitions: before.partitionCount, replicas: before.replicas, members: after)
+            guard SlotShares.Exact(problem).cappedHosts.isEmpty else { continue }
+            let best = try #require(BalancedTables(before, members: after).fewestMoves(), "seed \(seed)")
+            #expect(try before.placement(for: after).moves.count == best, "seed \(seed)")
+            expectBound(before, after, best, &generator)
+            moves += best
+            compared += 1
+        }
+        #expect(compared > 200 && moves > 200)
+    }
+
     /// Whatever the prices, the bound is none above the optimum: it does not rest on the search that found the moves.
     private func expectBound(_ layout: Layout, _ members: [Member], _ best: Int, _ generator: inout SeededGenerator) {
         let problem = PlacementProblem(
@@ -44,7 +66,8 @@ import Testing
     }
 }
 
-/// All tables in which each member, each zone, and each zone in each partition has its share rounded down or up.
+/// All tables in which each member, each zone, and each zone in each partition has its share rounded down or up, and
+/// no host exceeds its limit.
 private struct BalancedTables {
     let before: Layout
     let members: [Member]
@@ -68,8 +91,10 @@ private struct BalancedTables {
     }
 
     func fewestMoves() -> Int? {
+        let limit = hostLimit(members, replicas: before.replicas)
         let rows = subsets(of: members.map(\.number), before.replicas).filter { row in
             zones.allSatisfy { zone in zone.inPartition.contains(row.count { zone.numbers.contains($0) }) }
+                && mostOnOneHost(row, of: members) <= limit
         }
         var best: Int?
         func extend(_ table: [MemberNumber], _ moves: Int) {
