@@ -102,6 +102,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.0", traits: []),
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.0"),
+        .package(url: "https://github.com/swiftcsv/SwiftCSV", from: "0.10.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
     ],
     targets: [
@@ -238,10 +239,10 @@ let package = Package(
         module(
             "DataCommands",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "HTTP", "Server", "Client",
-                "CommandSupport",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "HTTP", "Server",
+                "Client", "CommandSupport",
             ],
-            [nioCore, argumentParser]),
+            [nioCore, nioPosix, argumentParser, .product(name: "SwiftCSV", package: "SwiftCSV")]),
         module(
             "Backup",
             uses: [
@@ -417,9 +418,8 @@ let package = Package(
         tests(
             "DataCommand",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Lab", "HTTP", "Server", "Client",
-                "CommandSupport",
-                "DataCommands", "OperatingCommands", "ExperimentCommands",
+                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Lab", "Transport", "HTTP", "Server",
+                "Client", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands",
             ],
             [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
         tests(

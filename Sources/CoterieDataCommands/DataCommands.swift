@@ -9,5 +9,6 @@ package enum DataCommands {
             PutCommand.self, GetCommand.self, DeleteCommand.self, CounterCommand.self, SetCommand.self,
             MapCommand.self, FlagCommand.self, RegisterCommand.self, MaxCommand.self, MinCommand.self,
             GrowOnlySetCommand.self, DistinctCountCommand.self, BoundedCounterCommand.self, BucketCommand.self,
+            ImportCommand.self, ExportCommand.self,
         ])
 }

@@ -1,0 +1,117 @@
+// A bucket of any kind as import and export see it: read all that a key holds, or make it hold just what a row says.
+
+import CoterieClient
+import CoterieCommandSupport
+import CoterieHTTP
+import CoteriePrimitives
+import CoterieRedisTypes
+import CoterieRing
+import CoterieServer
+import CoterieWire
+import Foundation
+import NIOCore
+
+/// Its methods throw a `RowFault` where one key is at fault, and else what stops the transfer.
+struct TransferBucket: Sendable {
+    typealias Replacement = (outcome: TransferProgress.Outcome, wasThere: Bool)
+
+    /// Long enough for the cluster to notice that a node has died.
+    private static let pauses: [Duration] = [.milliseconds(100), .milliseconds(500), .seconds(2), .seconds(4)]
+    private static let faultsOfOneKey: Set<CoterieError.Code> = [
+        .badRequest, .keyTooLarge, .valueTooLarge, .tooManySiblings, .badOperation, .operationRefused,
+        .unreadableContent,
+    ]
+
+    let client: CoterieClient
+    let bucket: Bucket
+    let kind: TypeKind
+    let options: RequestOptions
+
+    /// Reads one key, which teaches the client the layout, and fails early on a wrong name, quorum or login.
+    init(_ name: String, type: String, _ flags: RequestFlags, _ session: DataSession) async throws {
+        client = session.client
+        bucket = client.bucket(name, type: type)
+        options = flags.options
+        _ = try await bucket.read("coterie", options: options)
+        guard let known = client.layout?.bucketType(named: type) else {
+            throw CoterieError(.unreachable, "no node has told the layout of the cluster")
+        }
+        kind = known.kind
+    }
+
+    var name: String { ((bucket.type == "default" ? "" : "\(bucket.type)/") + bucket.name).printable }
+    var pageTimeout: Duration? { options.timeout.map { .nanoseconds($0.nanoseconds) } }
+
+    /// Whether a plain value is written faster to a key that is known to have none.
+    var gainsFromFreshKeys: Bool { kind == .siblings }
+
+    /// False also for a user who may not list.
+    func seemsEmpty() async -> Bool {
+        var keys = bucket.keys(pageTimeout: pageTimeout).makeAsyncIterator()
+        do { return try await keys.next() == nil } catch { return false }
+    }
+
+    /// Nil where the key has no value.
+    func data(of key: ByteBuffer) async throws -> KeyData? {
+        try await retrying { _ in
+            if kind == .redis { return try await redisValue(of: key).map(KeyData.redis) }
+            switch try await bucket.read(key, options: options) {
+            case .contents(let found): return found.isEmpty ? nil : .contents(found.values)
+            case .typed(let found): return found.isThere ? .typed(try TypeJSON.value(found.value, of: found.type)) : nil
+            }
+        }
+    }
+
+    /// - Parameter isFresh: the key is known to have no value.
+    func replace(_ entry: Entry, isFresh: Bool) async throws -> Replacement {
+        try await retrying { isFirst in
+            switch entry.data {
+            case .contents(let contents): try await put(contents, at: entry.key, isFresh: isFresh && isFirst)
+            case .redis(let value): (try await assign(value, to: entry.key), false)
+            case .typed(let value): (try await change(entry.key, to: value), false)
+            }
+        }
+    }
+
+    private func put(_ contents: [Content], at key: ByteBuffer, isFresh: Bool) async throws -> Replacement {
+        let found = isFresh || kind == .lww ? nil : try await bucket.get(key, options: options)
+        if let found, found.values.count == contents.count, Set(found.values.map(\.undated)) == Set(contents) {
+            return (.unchanged, true)
+        }
+        // With one context for all, each replaces what was found, and none the others.
+        for content in contents { try await bucket.put(key, content, context: found?.context, options: options) }
+        return (.written, found?.isEmpty == false)
+    }
+
+    /// Begins `body` anew while the cluster is in trouble.
+    private func retrying<Result>(_ body: (_ isFirst: Bool) async throws -> Result) async throws -> Result {
+        var attempt = 0
+        while true {
+            do {
+                return try await body(attempt == 0)
+            } catch let error as CoterieError {
+                if Self.faultsOfOneKey.contains(error.code) { throw RowFault("\(error)") }
+                guard attempt < Self.pauses.count, mayRetry(after: error) else { throw error }
+                try await Task.sleep(for: Self.pauses[attempt])
+                attempt += 1
+            }
+        }
+    }
+
+    private func mayRetry(after error: CoterieError) -> Bool {
+        // An addition that is yet to appear would count twice.
+        error.outcome == .unknown ? kind != .counter && kind != .map : error.exitStatus == .quorumNotMet
+    }
+}
+
+extension Content {
+    fileprivate var undated: Content {
+        var content = self
+        content.written = nil
+        return content
+    }
+}
+
+extension WallTime {
+    static var present: WallTime { WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1_000)) }
+}

@@ -1,0 +1,106 @@
+// A key of the type redis as fields.
+
+import CoterieHTTP
+import CoteriePrimitives
+import CoterieRedisTypes
+import CoterieTypes
+import NIOCore
+
+enum RedisRecord {
+    /// The fields beside `value`.
+    static let details = ["redisType", "expiresAtMs"]
+
+    static func record(of value: RedisValue) -> Record {
+        let (type, json): (String, JSONValue) =
+            switch value.content {
+            case .nothing: ("none", .null)
+            case .string(let text): ("string", JSONValue(bytes: text))
+            case .hash(let pairs): ("hash", table(pairs.map { ($0.name, JSONValue(bytes: $0.value)) }))
+            case .set(let members): ("set", .array(members.map(JSONValue.init(bytes:))))
+            case .sortedSet(let scores): ("zset", table(scores.map { ($0.member, .number($0.score)) }))
+            case .sketch(let sketch): ("hyperloglog", JSONValue(base64: sketch.canonicalBytes()))
+            }
+        var record: Record = ["redisType": .string(type), "value": json]
+        record["expiresAtMs"] = value.until.map { .integer(Int($0.milliseconds)) }
+        return record
+    }
+
+    static func value(of record: Record) throws(RowFault) -> RedisValue {
+        let content = try content(try record.required("value"), type: try record.text("redisType") ?? "string")
+        guard let end = try record["expiresAtMs"]?.unquoted("expiresAtMs"), end != .null else {
+            return RedisValue(content)
+        }
+        guard let milliseconds = end.integer else {
+            throw RowFault("expiresAtMs is a whole number of milliseconds since 1970, not \(end.shown)")
+        }
+        return RedisValue(content, until: WallTime(milliseconds: Int64(milliseconds)))
+    }
+
+    private static func content(_ value: JSONValue, type: String) throws(RowFault) -> RedisValue.Content {
+        switch type {
+        case "string": return .string(try value.bytes("the value of a string"))
+        case "hash":
+            return .hash(
+                of: try pairs(value, "a hash").map { (name, value) throws(RowFault) in
+                    RedisPair(name, try value.bytes("a field's value"))
+                })
+        case "set":
+            let members = try value.unquoted("a set").listOfBytes("a set")
+            guard !members.isEmpty else { throw RowFault("a set cannot be empty") }
+            return .set(of: members)
+        case "zset":
+            return .sortedSet(
+                of: try pairs(value, "a zset").map { (name, value) throws(RowFault) in
+                    RedisScore(name, try score(value))
+                })
+        case "hyperloglog":
+            let bytes = try value.bytes("a hyperloglog")
+            guard let sketch = try? DistinctSketch(decoding: bytes, as: "a sketch") else {
+                throw RowFault("the value is no hyperloglog that coterie export has written")
+            }
+            return .sketch(sketch)
+        default: throw RowFault("redisType is string, hash, set, zset or hyperloglog, not \"\(type)\"")
+        }
+    }
+
+    /// JSON has no infinite numbers: those are the texts `inf` and `-inf`.
+    private static func score(_ value: JSONValue) throws(RowFault) -> Double {
+        if case .number(let number) = value { return number }
+        guard let number = value.integer.map(Double.init) ?? value.string.flatMap(Double.init), !number.isNaN else {
+            throw RowFault("a score is a number, not \(value.shown)")
+        }
+        return number
+    }
+
+    /// An object; or a list of pairs, where a name is no text or Unicode calls two names equivalent.
+    private static func table(_ pairs: [(name: ByteBuffer, value: JSONValue)]) -> JSONValue {
+        var members = Record()
+        for (name, value) in pairs {
+            guard let text = JSONValue(bytes: name).string, members.updateValue(value, forKey: text) == nil else {
+                return .array(pairs.map { .array([JSONValue(bytes: $0.name), $0.value]) })
+            }
+        }
+        return .object(members)
+    }
+
+    /// The opposite of `table`.
+    private static func pairs(_ value: JSONValue, _ what: String) throws(RowFault) -> [(ByteBuffer, JSONValue)] {
+        let table = try value.unquoted(what)
+        if let members = table.members, !members.isEmpty { return members.map { (ByteBuffer(string: $0), $1) } }
+        let pairs = (table.elements ?? []).map { $0.elements ?? [] }
+        guard !pairs.isEmpty, pairs.allSatisfy({ $0.count == 2 }) else {
+            throw RowFault("\(what) is an object or a list of pairs, and is not empty")
+        }
+        return try pairs.map { (pair) throws(RowFault) in (try pair[0].bytes("a name in \(what)"), pair[1]) }
+    }
+}
+
+// Collections in the order in which a read returns them, and with each name once, so that equal ones compare equal.
+extension RedisValue.Content {
+    static func hash(of pairs: [RedisPair]) -> Self { .hash(pairs.lastOfEach(\.name)) }
+    static func set(of members: [ByteBuffer]) -> Self { .set(members.lastOfEach { $0 }) }
+
+    static func sortedSet(of scores: [RedisScore]) -> Self {
+        .sortedSet(scores.lastOfEach(\.member).sorted(by: RedisScore.isOrdered))
+    }
+}

@@ -1,0 +1,94 @@
+// `coterie import`.
+
+import ArgumentParser
+import CoterieCommandSupport
+import CoteriePrimitives
+import CoterieRing
+import CoterieServer
+
+struct ImportCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "import", abstract: "Load a JSON Lines file, a CSV file or a running Redis.",
+        discussion: """
+            Each row has a key and a value, as coterie export writes them. With --key, each row is stored whole as a \
+            JSON document. A row replaces what its key holds, so an import can be repeated. Bad rows are reported by \
+            line, the others are written, and the exit code is then 65.
+
+            JSON Lines may have any size, and CSV up to \(SettingText.text(ofSize: CSVFile.mostBytes)). From Redis, \
+            strings, hashes, sets and sorted sets are copied with their TTLs.
+
+            Examples:
+              coterie import carts carts.jsonl
+              coterie import users users.csv --key email
+              zcat carts.jsonl.gz | coterie import carts -
+              coterie import --from redis://localhost:6379/0
+            """)
+
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var flags: RequestFlags
+
+    @Argument(help: "The bucket.") var bucket: String?
+    @Argument(help: "The file; - is standard input.", completion: .file()) var file: String?
+
+    @Option(name: .long, help: FileFormat.help) var format: FileFormat?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("Store each row as a JSON document, under this field or column.", valueName: "name"))
+    var key: String?
+
+    @OptionGroup(title: "From Redis") var redis: RedisOptions
+
+    func validate() throws {
+        if redis.from == nil {
+            guard file != nil else { throw ValidationError("Give a bucket and a file, or --from redis://HOST:PORT.") }
+        } else if bucket != nil || format != nil || key != nil || flags.givenType != nil {
+            throw ValidationError(
+                "--from takes no bucket, file, --format, --key or --type: it fills the bucket that Redis clients see.")
+        }
+    }
+
+    func run() async throws {
+        if let bucket, let file { try await load(file, into: bucket) } else { try await copy(try redis.server()) }
+    }
+
+    private func load(_ file: String, into bucket: String) async throws {
+        let input = InputFile(file)
+        try await DataSession.run(cluster, flags, isWrite: true) { session in
+            let target = try await TransferBucket(bucket, type: flags.type, flags, session)
+            let shape = try shape(for: target.kind)
+            let progress = TransferProgress(file: input.name)
+            switch format ?? FileFormat(of: file) {
+            case .jsonl: try await run(JSONLinesFile(input, shape), into: target, progress)
+            case .csv: try await run(CSVFile(input, shape), into: target, progress)
+            }
+        }
+    }
+
+    private func shape(for kind: TypeKind) throws -> RowShape {
+        guard kind.holdsContents || kind == .redis || TypedChange.kinds.contains(kind) else {
+            throw CommandFailure(
+                .usage, "keys of the type \(kind) cannot be rebuilt from their values: use coterie backup")
+        }
+        guard let key else { return .record(RecordCodec(kind: kind)) }
+        guard kind.holdsContents || kind == .redis else {
+            throw CommandFailure(.usage, "--key stores documents, which keys of the type \(kind) cannot hold")
+        }
+        return .document(Documents(keyName: key, kind: kind))
+    }
+
+    private func copy(_ server: RedisServer) async throws {
+        try await DataSession.run(cluster, flags, isWrite: true) { session in
+            let target = try await TransferBucket("redis", type: "redis", flags, session)
+            let connection = try await RedisConnection(to: server)
+            defer { connection.close() }
+            try await run(RedisScan(connection), into: target, TransferProgress())
+        }
+    }
+
+    private func run(_ source: some RowSource, into target: TransferBucket, _ progress: TransferProgress) async throws {
+        var source = source
+        try await progress.watch { try await Importer(target: target, progress: progress).run(&source) }
+        try progress.finish("imported into \(target.name)", json: flags.json, on: .standard)
+    }
+}

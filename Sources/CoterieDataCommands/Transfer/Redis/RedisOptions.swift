@@ -1,0 +1,68 @@
+// Which Redis server an import copies, and how it logs in there. No message repeats the URL, which may hold a password.
+
+import ArgumentParser
+import CoterieCommandSupport
+import CoterieRing
+import CoterieServer
+import CoterieTransport
+import Foundation
+
+struct RedisServer: Sendable {
+    let endpoint: Endpoint
+    let tls: ClientTLS?
+    let user: String?
+    let password: String?
+    let database: Int
+}
+
+struct RedisOptions: ParsableArguments {
+    private static let form = "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], or rediss:// for TLS"
+
+    @Option(name: .long, help: ArgumentHelp("Copy this Redis server.", discussion: "\(form).", valueName: "url"))
+    var from: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("Its password (REDISCLI_AUTH). Other users can see one in the URL.", valueName: "file"),
+        completion: .file())
+    var fromPasswordFile: String?
+
+    @Option(
+        name: .long, help: ArgumentHelp("The authority of its certificate; else the system's.", valueName: "file"),
+        completion: .file())
+    var fromCa: String?
+
+    func validate() throws {
+        if from == nil, fromPasswordFile != nil || fromCa != nil {
+            throw ValidationError("--from-password-file and --from-ca need --from.")
+        }
+    }
+
+    func server(environment: [String: String] = ProcessInfo.processInfo.environment) throws -> RedisServer {
+        guard let url = URLComponents(string: from ?? ""), let scheme = url.scheme?.lowercased(),
+            ["redis", "rediss"].contains(scheme), url.query == nil, url.fragment == nil,
+            let endpoint = Endpoint(parsing: "\(url.host ?? ""):\(url.port ?? 6379)"),
+            let database = url.path.count <= 1 ? 0 : UInt32(url.path.dropFirst())
+        else {
+            throw CommandFailure(.usage, "--from: write \(Self.form); percent-encode signs in the password")
+        }
+        guard scheme == "rediss" || fromCa == nil else {
+            throw CommandFailure(.usage, "--from-ca is for TLS: begin --from with rediss://")
+        }
+        let user = url.user.flatMap { $0.isEmpty ? nil : $0 }
+        let password =
+            try url.password ?? fromPasswordFile.map(LoginOptions.password(in:)) ?? environment["REDISCLI_AUTH"]
+        guard user == nil || password != nil else {
+            throw CommandFailure(.usage, "--from names a user without a password: write \(Self.form)")
+        }
+        return RedisServer(
+            endpoint: endpoint, tls: scheme == "rediss" ? try tls() : nil, user: user, password: password,
+            database: Int(database))
+    }
+
+    private func tls() throws(CommandFailure) -> ClientTLS {
+        do { return try ClientTLS(authorityFile: fromCa) } catch {
+            throw CommandFailure(.badData, "--from-ca: \(error)".printable)
+        }
+    }
+}

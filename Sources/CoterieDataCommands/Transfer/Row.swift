@@ -1,0 +1,52 @@
+// One key on its way into a bucket, and where it came from.
+
+import CoterieClient
+import CoterieHTTP
+import CoterieRedisTypes
+import NIOCore
+
+/// What a key holds, by the kind of its bucket type.
+enum KeyData: Hashable, Sendable {
+    /// One value, or siblings.
+    case contents([Content])
+    case redis(RedisValue)
+    /// The value of another replicated type, as `coterie get` prints it.
+    case typed(JSONValue)
+}
+
+struct Entry: Hashable, Sendable {
+    let key: ByteBuffer
+    let data: KeyData
+}
+
+/// Why one row or key is left out. The others go on.
+struct RowFault: Error, Hashable, Sendable {
+    let reason: String
+
+    init(_ reason: String) { self.reason = reason }
+}
+
+struct Row: Sendable {
+    /// Where a report says that the row is.
+    enum Place: Hashable, Sendable {
+        case line(Int)
+        case key(ByteBuffer)
+    }
+
+    let place: Place
+    /// About how much memory it takes.
+    let bytes: Int
+    let entry: Result<Entry, RowFault>
+
+    init(at place: Place, bytes: Int, _ read: () throws(RowFault) -> Entry) {
+        self.place = place
+        self.bytes = bytes
+        entry = Result(catching: read)
+    }
+}
+
+/// A file or a Redis server.
+protocol RowSource {
+    /// The next few rows, in order; nil at the end. An error ends the import.
+    mutating func next() async throws -> [Row]?
+}
