@@ -15,7 +15,7 @@ import Testing
         (1 ... count).map { number in
             Member(
                 number: .init(UInt32(number)), name: "n\(number)", zone: zones == 1 ? "default" : "z\(number % zones)",
-                peer: Endpoint(host: "h", port: 7100 + number), http: Endpoint(host: "h", port: 8100 + number))
+                peer: Endpoint(host: "h\(number)", port: 7100 + number), http: Endpoint(host: "h", port: 8100 + number))
         }
     }
 
