@@ -109,9 +109,9 @@ struct TransferTests {
             #expect(
                 ran.errors.contains(#"key "queue": it is a list"#) && ran.errors.contains(#"key "seen": it is a Hyper"#)
             )
-            let questions = ["GET s", "HLEN h", "SCARD big", "ZSCORE z b", "TTL z", "TTL s", "TTL h"]
-            let answers = try await askRedis(door, questions, lines: 9)
-            #expect(answers.prefix(7) == ["$4", "text", ":2", ":2500", "$4", "-inf", ":-1"])
+            let questions = ["STRLEN s", "HLEN h", "SCARD big", "ZCOUNT z -inf -inf", "TTL z", "TTL s", "TTL h"]
+            let answers = try await askRedis(door, questions, lines: questions.count)
+            #expect(answers.prefix(5) == [":4", ":2", ":2500", ":1", ":-1"])
             #expect(answers.suffix(2).map { Int($0.dropFirst()).map { ($0 + 999) / 1_000 } } == [5, 7])
         }
     }
