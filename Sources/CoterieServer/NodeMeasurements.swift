@@ -22,10 +22,8 @@ extension Measurements {
             String(decoding: $0, as: UTF8.self).split(separator: " ").dropFirst().first.flatMap { Int($0) }
         }
         residentBytes = pages.map { $0 * Int(getpagesize()) }
-        var used = timespec()
-        if clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used) == 0 {
-            processorSeconds = Double(used.tv_sec) + Double(used.tv_nsec) / 1e9
-        }
+        // POSIX fixes CLOCKS_PER_SEC at a million.
+        processorSeconds = Double(clock()) / 1e6
     }
 }
 

@@ -45,4 +45,8 @@ int64_t coterie_wall_clock(void);
 /// Allows this process as many open files as the system lets it have. Returns how many that are, or -1 with errno.
 int64_t coterie_allow_open_files(void);
 
+/// Sends a text to the Unix datagram socket with this path, or with this abstract name behind an `@`. Waits at most a second for a busy
+/// receiver. Returns 0, or -1 with errno.
+int coterie_send_datagram(const char *name, const char *text);
+
 #endif

@@ -4,9 +4,11 @@
 // `READY=1` means that the node answers on its HTTP port, not that it has a quorum. It may wait for other nodes or for an operator
 // for any time, and systemd would kill it after `TimeoutStartSec`. `STATUS` and `/ready` say the rest.
 
+import CCoterieSystem
 import CoterieServer
 import Foundation
 import Logging
+import NIOCore
 import Synchronization
 
 /// Does nothing without a socket. Any thread.
@@ -52,10 +54,9 @@ final class ServiceNotifier: Sendable {
 
     /// Says when the reload begins and ends, as `Type=notify-reload` requires.
     func reloading(_ reload: () async -> Void) async {
-        var now = timespec()
-        clock_gettime(CLOCK_MONOTONIC, &now)
+        // SwiftNIO's uptime is CLOCK_MONOTONIC.
         let hasBegun = send(
-            ["RELOADING=1", "MONOTONIC_USEC=\(now.tv_sec * 1_000_000 + now.tv_nsec / 1_000)"], in: .ready)
+            ["RELOADING=1", "MONOTONIC_USEC=\(NIODeadline.now().uptimeNanoseconds / 1_000)"], in: .ready)
         await reload()
         if hasBegun { send(["READY=1"], in: .ready) }
     }
@@ -84,31 +85,7 @@ final class ServiceNotifier: Sendable {
 
     /// Returns why it has failed, if it has.
     private static func send(_ text: String, to name: String) -> String? {
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        let room = MemoryLayout.size(ofValue: address.sun_path)
-        guard name.hasPrefix("/") || name.hasPrefix("@"), name.utf8.count < room else {
-            return "allowed is an absolute path, or @ and a name, of less than \(room) bytes"
-        }
-        // An abstract name begins with a zero, and ends where the address's length says.
-        let path = name.hasPrefix("@") ? [0] + name.utf8.dropFirst() : Array(name.utf8) + [0]
-        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path) }
-        let length = socklen_t(MemoryLayout<sockaddr_un>.size - room + path.count)
-        #if canImport(Glibc)
-            let descriptor = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue), 0)
-        #else
-            let descriptor = socket(AF_UNIX, SOCK_DGRAM, 0)
-        #endif
-        guard descriptor >= 0 else { return String(cString: strerror(errno)) }
-        defer { close(descriptor) }
-        // A manager that is busy gets a moment, but must not stall the node.
-        var timeout = timeval(tv_sec: 1, tv_usec: 0)
-        setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
-        let sent = withUnsafePointer(to: &address) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                sendto(descriptor, text, text.utf8.count, 0, $0, length)
-            }
-        }
-        return sent < 0 ? String(cString: strerror(errno)) : nil
+        guard name.hasPrefix("/") || name.hasPrefix("@") else { return "allowed is an absolute path, or @ and a name" }
+        return coterie_send_datagram(name, text) < 0 ? String(cString: strerror(errno)) : nil
     }
 }
