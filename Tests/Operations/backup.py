@@ -100,6 +100,28 @@ def save(coterie: Path, folder: str, keys: int, is_calm: bool) -> int:
         return acknowledged
 
 
+def save_hints_while_slots_move(coterie: Path, folder: str) -> None:
+    """The first node is cut off and takes writes alone, so only its hints have the keys that it does not own."""
+    with cluster(coterie, 5, "--partitions 8") as nodes:
+        port, numbers = nodes.ports("http")[0], range(300)
+        nodes.run("local fault partition n1 n2,n3,n4,n5 --break")
+        wait("n1 is alone", lambda: "4 of 5 members" in http(port, "/ready")[1])
+        for n in numbers:
+            assert http(port, f"/buckets/alone/keys/{n}?w=1&dw=0", "PUT", str(n))[0] == 204
+        assert len(json.loads(http(port, "/admin/status")[1])["hints"]) > 0
+        expect("hints are saved", nodes.run(f"backup create {folder}/hints"), "saved 300 keys")
+        nodes.run("local fault heal")
+        wait("the hints are delivered", lambda: not json.loads(http(port, "/admin/status")[1])["hints"])
+        grow = [nodes.coterie, "local", "add-node"]
+        with subprocess.Popen(grow, cwd=nodes.folder, stdout=subprocess.DEVNULL) as join:
+            for turn in itertools.count():
+                assert "saved 300 keys" in nodes.run(f"backup create {folder}/moving-{turn}")
+                if join.poll() is not None:
+                    break
+        assert join.returncode == 0
+        print(f"ok  {turn + 1} backups while a node joined")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("coterie", type=Path)
@@ -118,6 +140,8 @@ def main() -> None:
                 assert found == str(n), f"load:{n} is {found}"
             print(f"ok  {options.keys:,} keys, and {acknowledged:,} that were written under load")
             check_other_kinds(target)
+        if not options.calm:
+            save_hints_while_slots_move(options.coterie, folder)
 
 
 if __name__ == "__main__":

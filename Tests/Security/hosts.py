@@ -169,12 +169,20 @@ def renewal(password: str) -> None:
 def revocation(password: str) -> None:
     connections = [client(host, "shop", password, single_connection_client=True) for host in NODES]
     assert all(connection.get("shop:open") == b"yes" for connection in connections)
+    shell("coterie backup create saved --data .")
     shell("coterie user revoke shop write --type redis --prefix shop: --data .")
     for connection in connections:
         expect("a revoked role", refusal(lambda c=connection: c.get("shop:open")), "NoPermissionError")
     shell("coterie user remove shop --data .")
     for connection in connections:
         expect("a removed user", refusal(connection.ping), "AuthenticationError")
+
+
+def restored_user(password: str) -> None:
+    expect("a restore", shell("coterie backup restore saved --existing keep --data ."), "and 1 user", "admin, grafana")
+    # The listing makes the node read its users anew.
+    shell("coterie user list --data . --node n1")
+    assert client(1, "shop", password).get("shop:open") == b"yes"
 
 
 def issue_by_openssl(folder: str, node: str, days: int) -> None:
@@ -237,6 +245,7 @@ def main() -> None:
             pipelined_logins(password)
             renewal(password)
             revocation(password)
+            restored_user(password)
             impostors()
             joining()
         except BaseException:
