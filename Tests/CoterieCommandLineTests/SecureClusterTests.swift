@@ -160,6 +160,8 @@ final class SecureCluster {
             _ = await node.end()
         }
         try cluster.serve("n3", "")
-        #expect(await eventually { (try? await cluster.run(status))?.status == 0 }, "\(cluster.logs)")
+        #expect(
+            await eventually { (try? await cluster.run(status))?.errors.contains("partitions lack a quorum") == true },
+            "\(cluster.logs)")
     }
 }

@@ -97,7 +97,7 @@ import Testing
     /// What it waits for may be somebody who is gone for ever; the slots of that one are rebuilt afterwards, with nothing else staged.
     @Test func whoIsGoneForEverIsDeclaredLostWithAnAbort() async throws {
         _ = try await node.answer(
-            .post, "/admin/staged", body: #"{"node":"n6","join":{"peer":"h:7106","http":"h:8106"}}"#)
+            .post, "/admin/staged", body: #"{"node":"n6","join":{"peer":"127.0.0.1:7106","http":"127.0.0.1:8106"}}"#)
         #expect(try await node.answer(.post, "/admin/commit").status == .ok)
         _ = try await node.answer(.post, "/admin/staged", body: #"{"node":"n2","standing":"lost"}"#)
         #expect(try await node.answer(.post, "/admin/abort").status == .ok)
@@ -109,7 +109,7 @@ import Testing
     }
 
     @Test func aCommitThatDeclaresANodeLostTakesThePlaceOfTheTransition() async throws {
-        let replacement = #"{"node":"n6","join":{"peer":"h:7106","http":"h:8106"},"replaces":"n2"}"#
+        let replacement = #"{"node":"n6","join":{"peer":"127.0.0.1:7106","http":"127.0.0.1:8106"},"replaces":"n2"}"#
         _ = try await node.answer(.post, "/admin/staged", body: replacement)
         #expect(try await node.answer(.post, "/admin/commit").status == .ok)
         _ = try await node.answer(.post, "/admin/staged", body: #"{"node":"n2","standing":"lost"}"#)
