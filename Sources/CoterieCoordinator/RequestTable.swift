@@ -185,9 +185,9 @@ final class RequestTable: NodePart {
         precondition(!coordination.isAnswered, "a request is answered once")
         coordination.isAnswered = true
         keyQueues.release(coordination.key, &coordination.turn)
-        // An ordered refusal has looked the operation id up, and so speaks for the earlier try too.
-        if coordination.isInDoubt, !receipt.isOrdered, case .failed(var failure) = result,
-            failure.outcome == .notApplied
+        // Only a refusal that the ledger remembers speaks for the earlier try too. An id that the operation keeps is not in it.
+        if coordination.isInDoubt, !receipt.isOrdered || coordination.request.options.operationID == nil,
+            case .failed(var failure) = result, failure.outcome == .notApplied
         {
             failure.outcome = .unknown
             failure.message += " (and the owner that had it first is lost)"

@@ -48,6 +48,11 @@ import Testing
         expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
     }
 
+    /// In this run a slow holder applies an addition to a set, and the next holder finds its id too old.
+    @Test func aRefusalOutsideTheLedgerLeavesAnEarlierTryUnknown() throws {
+        expectOK(try SimulationRun(plan: RunPlan(seed: 709_994_511_255, options: SimulationRun.Options())).run())
+    }
+
     /// In this run an owner is short of room while duelling owners ask it for promises.
     @Test func promisesDoNotUseUpTheRoomForCompaction() throws {
         expectOK(try SimulationRun(plan: plan(700_771) { $0.hasSmallDisks = true }).run())
