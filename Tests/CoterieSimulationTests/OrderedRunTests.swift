@@ -53,6 +53,11 @@ import Testing
         expectOK(try SimulationRun(plan: RunPlan(seed: 709_994_511_255, options: SimulationRun.Options())).run())
     }
 
+    /// In this run a single node's plain writes reach the limit of siblings while an ordered one is under way.
+    @Test func anOrderedSiblingMayJoinAFullKey() throws {
+        expectOK(try SimulationRun(plan: RunPlan(seed: 1_524_240_562_369, options: SimulationRun.Options())).run())
+    }
+
     /// In this run an owner is short of room while duelling owners ask it for promises.
     @Test func promisesDoNotUseUpTheRoomForCompaction() throws {
         expectOK(try SimulationRun(plan: plan(700_771) { $0.hasSmallDisks = true }).run())
