@@ -119,6 +119,7 @@ let package = Package(
         module("Causality", uses: ["Primitives"], [nioCore]),
         module("Types", uses: ["Primitives", "Causality"], [nioCore]),
         module("RedisTypes", uses: ["Primitives", "Causality", "Types"], [nioCore]),
+        module("RedisCommands", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
         module("Laws", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
         module("Protobuf", uses: ["Primitives"], [nioCore, protobuf]),
         module("Ring", uses: ["Primitives", "Protobuf"], [nioCore], exclude: ["layout.proto"]),

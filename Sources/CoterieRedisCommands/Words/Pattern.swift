@@ -1,14 +1,13 @@
 // Patterns of names, as KEYS and SCAN have them.
 
 import CoteriePrimitives
-import CoterieWire
 import NIOCore
 
 /// `*` any bytes, `?` any one, `[a-c]`, `[^a]`, and a backslash before what is meant as it is.
 ///
 /// All ways in which a name may fit are followed at once, a bit for each (Baeza-Yates and Gonnet, "A new approach to text searching", 1992). To try
 /// one after the other could keep the event loop for minutes.
-struct Pattern: Sendable {
+package struct Pattern: Sendable {
     /// How many parts stand for one byte each. Bit n means that the first n have fitted.
     private var parts = 0
     /// The bits that stay, whatever comes.
@@ -16,15 +15,15 @@ struct Pattern: Sendable {
     /// For each byte as many words: the parts that it fits.
     private var fitting: [UInt64]
 
-    /// Enough for the longest key, with a backslash before each byte.
-    static func checkLength(_ bytes: Int, _ limits: Limits) throws(RESPError) {
-        guard bytes <= 2 * limits.maxKeyBytes else {
-            throw .bad("a pattern has at most \(2 * limits.maxKeyBytes) bytes (twice limits.maxKeyBytes)")
-        }
+    /// Enough for the longest key at default settings, with a backslash before each byte.
+    package static let longest = 8 << 10
+
+    package static func checkLength(_ bytes: Int) throws(RESPError) {
+        guard bytes <= longest else { throw .bad("a pattern has at most \(longest) bytes") }
     }
 
-    init(_ word: ByteBuffer, _ limits: Limits) throws(RESPError) {
-        try Self.checkLength(word.readableBytes, limits)
+    package init(_ word: ByteBuffer) throws(RESPError) {
+        try Self.checkLength(word.readableBytes)
         let pattern = Array(buffer: word)
         stars = Array(repeating: 0, count: pattern.count / 64 + 1)
         fitting = Array(repeating: 0, count: 256 * stars.count)
@@ -66,10 +65,10 @@ struct Pattern: Sendable {
         return (0 ... 255).filter { byte in ranges.contains { $0.contains(byte) } != isNegated }
     }
 
-    func matches(_ name: ByteBuffer) -> Bool { name.withUnsafeReadableBytes { matches($0) } }
+    package func matches(_ name: ByteBuffer) -> Bool { name.withUnsafeReadableBytes { matches($0) } }
 
     /// O(name × pattern / 64).
-    func matches(_ name: UnsafeRawBufferPointer) -> Bool {
+    package func matches(_ name: UnsafeRawBufferPointer) -> Bool {
         guard name.count >= parts else { return false }
         return withUnsafeTemporaryAllocation(of: UInt64.self, capacity: parts / 64 + 1) { reached in
             reached.initialize(repeating: 0)
