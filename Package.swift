@@ -155,7 +155,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
-                "Replica", "Coordinator", "Ordering", "Repair",
+                "Replica", "Coordinator", "Ordering", "Repair", "RedisCommands",
             ], [nioCore]),
         module(
             "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],
@@ -213,7 +213,7 @@ let package = Package(
             exclude: ["riak.proto", "Requests/requests.proto"]),
         module(
             "RESP",
-            uses: ["Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Access", "Gateway"],
+            uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire", "Transport", "Access", "Gateway"],
             [nioCore, nioPosix, logging, deque]),
         module(
             "Server",

@@ -2,6 +2,7 @@
 
 import CoteriePrimitives
 import CoterieRing
+import CoterieTypes
 import CoterieWire
 import NIOCore
 
@@ -45,8 +46,10 @@ public enum Action: Hashable, Sendable {
     /// A request that no protocol has classified. Nobody may make it.
     case unknown
 
-    @inlinable public init(_ request: borrowing ClientRequest) {
-        self = request.operation.isWrite ? .write(request.key) : .read(request.key)
+    /// No client may state the rights of its own procedure.
+    public init(_ request: borrowing ClientRequest) {
+        let statesRights = request.options.procedure?.rights != nil
+        self = statesRights ? .unknown : request.operation.isWrite ? .write(request.key) : .read(request.key)
     }
 
     /// A page that begins outside of the scope which it names is `unknown`.

@@ -1,6 +1,7 @@
 // The one place that decides whether somebody may do something. Whatever no rule here allows is denied.
 
 import CoteriePrimitives
+import CoterieTypes
 import NIOCore
 
 /// Who is at the other end of a connection, as far as permissions go.
@@ -30,6 +31,18 @@ public enum Rights: Hashable, Sendable {
             if action == .connect || action == .changePassword(of: name) && !byToken { return true }
             return grants.contains { $0.allows(action) }
         }
+    }
+
+    /// What a procedure may use of one bucket.
+    package func prefixes(type: ByteBuffer, bucket: ByteBuffer) -> Procedure.Rights {
+        guard case .user(_, let grants, _) = self else {
+            return self == .anybody ? .all : Procedure.Rights(readable: [], writable: [])
+        }
+        func prefixes(_ role: Role) -> [ByteBuffer] {
+            grants.filter { $0.role.includes(role) && $0.touches(type: type, bucket: bucket) }
+                .map { ByteBuffer(string: $0.prefix ?? "") }
+        }
+        return Procedure.Rights(readable: prefixes(.read), writable: prefixes(.write))
     }
 
     /// Whether a listing of the scope hides nothing for want of a grant.

@@ -53,7 +53,7 @@ import CoterieTypes
     // MARK: Keys and owners
 
     package func rule(of key: ObjectKey) -> TypeRule {
-        if key.isReserved { return .typed(OperationLedger.type) }
+        if key.isReserved { return .typed(key.isPage ? StoredPage.type : OperationLedger.type) }
         return layout.typeIndex(of: key).map { rules[$0] } ?? .siblings
     }
 

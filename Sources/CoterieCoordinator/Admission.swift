@@ -121,6 +121,7 @@ final class Admission: NodePart {
         }
         let (type, rule) = (layout.bucketTypes[place], view.rules[place])
         let traits = try rule.check(request.operation)
+        if let procedure = request.options.procedure { try check(procedure, of: request, rule) }
         let options = try ResolvedOptions.resolve(
             request, traits: traits, type: type, properties: view.properties.effective(for: request.key, of: type),
             durability: settings.durability, limits: limits)
@@ -135,6 +136,16 @@ final class Admission: NodePart {
         return (
             view.plan(for: layout.group(for: request.key, n: type.n), options, isRead: !request.operation.isWrite), rule
         )
+    }
+
+    private func check(_ procedure: Procedure, of request: borrowing ClientRequest, _ rule: TypeRule) throws(Failure) {
+        guard rule.leavingPages != nil, request.options.operationID == nil else {
+            throw Failure(.badRequest, "a procedure needs a key of the type redis, and takes no operation id")
+        }
+        let bytes = procedure.body.readableBytes
+        guard bytes > limits.maxFrameBytes else { return }
+        throw Failure(
+            .valueTooLarge, "the command has \(bytes) bytes; at most \(limits.maxFrameBytes) are allowed (limits.maxFrameBytes)")
     }
 
     /// Other nodes refuse what is asked under an older layout. While the disk does not take the newer one, a request could only time out.
@@ -223,7 +234,7 @@ final class Admission: NodePart {
             return true
         }
         // Here a deferral costs no round trip, so the bar is lower.
-        let bytes = max(stored, request.operation.valueBytes)
+        let bytes = max(stored, request.valueBytes)
         guard bytes > min(requests.share, settings.allowanceBytes / 64), let origin = target.origin else {
             return false
         }

@@ -4,7 +4,9 @@ import CoterieCausality
 import CoterieNodeBase
 import CoteriePrimitives
 import CoterieReplica
+import CoterieTypes
 import CoterieWire
+import NIOCore
 
 /// Who waits for the answer.
 enum ReplyTarget: Equatable {
@@ -117,6 +119,8 @@ final class Coordination {
     /// When the owners were last asked.
     var asked: Instant?
     var isAnswered = false
+    /// Of the request's procedure, once that has run.
+    var answer: ByteBuffer?
     /// The memory of its object, once it is kept only for late answers.
     var lingeringBytes: Int?
 
@@ -153,9 +157,11 @@ final class Coordination {
 
     /// What the replica is to mint.
     var intent: WriteIntent {
-        WriteIntent(
+        var intent = WriteIntent(
             request.operation, of: key, in: plan.group, rule, actsOn: preparation.actsOn,
             hasReadMajority: preparation.hasReadMajority, hasFetched: preparation.hasFetched)
+        intent.procedure = request.options.procedure
+        return intent
     }
 }
 

@@ -101,6 +101,7 @@ package final class Coordinator: NodePart {
         case .recordLost(let key): writes.withdrawOwnCopies(of: key)
         case .readAllOwners(let group, let key, let purpose): reads.readAllOwners(group, key, purpose, now, &effects)
         case .expire(let key, let isUrgent): expire(key, isUrgent: isUrgent, now, &effects)
+        case .collect(let key): expire(key, isUrgent: false, by: view.node.procedures?.collection, now, &effects)
         }
         resumeWritesAfterReads(now, &effects)
     }
@@ -176,11 +177,13 @@ package final class Coordinator: NodePart {
 
     /// The removal of an expired key is an update like others: it is ordered, or else reads a majority, and only then does the type
     /// look at the TTL. An urgent one drops what plain writes have left, and is plain itself.
-    private func expire(_ kept: KeptKey, isUrgent: Bool, _ now: Now, _ effects: inout Effects) {
+    /// - Parameter procedure: removes pages instead, which is always ordered.
+    private func expire(_ kept: KeptKey, isUrgent: Bool, by procedure: ByteBuffer? = nil, _ now: Now, _ effects: inout Effects) {
         guard view.owns(kept.group), case .typed(let type) = view.rule(of: kept.key), let operation = type.ending
         else { return isUrgent ? () : events.append(.expiryEnded) }
         var request = ClientRequest(key: kept.key, operation: .update(operation, context: nil, id: nil))
         if isUrgent || omits(.orderedExpiry) { request.options.ordered = .off }
+        if let procedure { (request.options.procedure, request.options.ordered) = (Procedure(procedure), .all) }
         guard let (plan, rule) = try? admission.plan(&request) else {
             return isUrgent ? () : events.append(.expiryEnded)
         }

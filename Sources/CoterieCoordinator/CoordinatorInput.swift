@@ -45,6 +45,8 @@ package enum CoordinatorInput {
     case readAllOwners(Group, ObjectKey, OwnersReadPurpose)
     /// Removes what has expired of a key. Unless it is urgent, a majority is read first.
     case expire(KeptKey, isUrgent: Bool)
+    /// Removes some pages that a key has given up.
+    case collect(KeptKey)
 }
 
 /// An event of `Coordinator`.

@@ -11,6 +11,7 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieWire
 import DequeModule
+import NIOCore
 
 /// The latest requests by id.
 struct DeduplicationCache {
@@ -243,7 +244,7 @@ extension ClientReply {
     /// The memory of the object in a write's answer; nil if the answer has none.
     fileprivate var returnedBytes: Int? {
         switch result {
-        case .stored(_, nil), .object, .failed: nil
+        case .stored(_, nil), .object, .failed: answer?.storageCapacity
         case .stored(_, let object?): object.memory
         }
     }

@@ -203,7 +203,8 @@ final class RequestTable: NodePart {
                 slowLog.add(coordination.request, began: coordination.started, result.failure?.code, receipt)
             }
         }
-        let reply = ClientReply(result: result, receipt: receipt)
+        let answer = result.failure == nil ? coordination.answer : nil
+        let reply = ClientReply(result: result, receipt: receipt, answer: answer)
         if coordination.isWrite, let id = coordination.target.requestID { deduplication.finish(id, with: reply) }
         deliver(reply, to: coordination.target, &effects)
     }

@@ -12,11 +12,15 @@ import CoterieWire
     @usableFromInline package let settings: ReplicationSettings
     @usableFromInline package let limits: Limits
     package let types: TypeRegistry
+    /// Nil: requests with a procedure are refused.
+    package let procedures: (any ProcedureRunner)?
     /// Written by all machines, and read only for the status.
     @usableFromInline package var counters = Counters()
     private var lastCorrelationID: UInt64
 
-    package init(me: MemberNumber, nonce: UInt64, settings: ReplicationSettings, limits: Limits, types: TypeRegistry) {
+    package init(me: MemberNumber, nonce: UInt64, settings: ReplicationSettings, limits: Limits, types: TypeRegistry,
+        procedures: (any ProcedureRunner)? = nil) {
+        self.procedures = procedures
         self.me = me
         self.nonce = nonce
         self.settings = settings

@@ -53,4 +53,10 @@ extension OmittedRules {
     public static let holdingRounds = OmittedRules(rawValue: 1 << 88)
     /// Rule 18: expired keys are removed by plain writes.
     public static let orderedExpiry = OmittedRules(rawValue: 1 << 89)
+    /// Rule 7: a withdrawn command of several keys is not tested again, and may see a plain write without an earlier one.
+    public static let retestingSeveralKeys = OmittedRules(rawValue: 1 << 90)
+    /// Rule 7: a withdrawn command is not tested again although it has come to keys that no majority has read.
+    public static let retestingNewKeys = OmittedRules(rawValue: 1 << 91)
+    /// Rule 4: a procedure that fails keeps the changes that it has made so far.
+    public static let undoingProcedures = OmittedRules(rawValue: 1 << 92)
 }

@@ -33,3 +33,8 @@ extension Operation {
         }
     }
 }
+
+extension ClientRequest {
+    /// The bytes of its value, operation or procedure.
+    package var valueBytes: Int { operation.valueBytes + (options.procedure?.body.readableBytes ?? 0) }
+}

@@ -133,6 +133,14 @@ package enum TypeRule: Sendable {
         }
     }
 
+    /// Nil unless keys can have pages, which is also when they take procedures.
+    package var leavingPages: (any LeavingPages.Type)? {
+        switch self {
+        case .siblings, .lastWriterWins: nil
+        case .typed(let type): type.leavingPages
+        }
+    }
+
     /// See `ReplicatedType.isWorthFolding`.
     package func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
         switch self {

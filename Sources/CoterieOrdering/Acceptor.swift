@@ -189,9 +189,10 @@ final class Acceptor: NodePart {
         var lacking = (batch.predecessor?.writes ?? []).compactMap { context.hasHandled($0.dot) ? nil : $0.key }
         if omits(.carryingPredecessor) { lacking = [] }
         var ahead: [ObjectKey] = []
+        let carried = Set(lacking)
         for base in batch.base {
             guard let own = context.object(base.key)?.context else { return .unavailable(offer.stamp.ballot, .corrupt) }
-            if !own.descends(base.context), !lacking.contains(base.key), !omits(.writeBack) { lacking.append(base.key) }
+            if !own.descends(base.context), !carried.contains(base.key), !omits(.writeBack) { lacking.append(base.key) }
             if !base.context.descends(own) { ahead.append(base.key) }
         }
         // A successor is offered only what its slot's owner has tested.
@@ -204,10 +205,9 @@ final class Acceptor: NodePart {
 
     /// The keys that a batch writes are pinned with its base.
     private func roomLacking(for batch: OrderedBatch) -> RoomDemand? {
+        let pinned = Set(batch.base.lazy.map(\.key))
         for write in batch.writes {
-            guard batch.base.contains(where: { $0.key == write.key }), let own = context.object(write.key) else {
-                continue
-            }
+            guard pinned.contains(write.key), let own = context.object(write.key) else { continue }
             if let demand = context.replica.disk.roomLacking(for: write, over: own) { return demand }
         }
         return nil

@@ -32,7 +32,7 @@ struct CommandQueue {
         }
     }
 
-    mutating func removeFirst() -> OrderedCommand { commands.removeFirst() }
+    mutating func removeFirst(_ count: Int) { commands.removeFirst(count) }
 
     mutating func endAll(_ outcome: OrderedOutcome, _ context: GroupContext) {
         while let command = commands.popFirst() { context.end(command, outcome) }

@@ -24,6 +24,9 @@ final class Flight {
     /// The highest dot of any attempt; nil if none writes.
     private(set) var lastDot: Dot?
 
+    /// How often plain writes have overtaken each command (`Retest`).
+    var overtaken: [UInt64: Int] = [:]
+
     // The present proposal.
     private(set) var stamp: Stamp
     private(set) var batch: OrderedBatch

@@ -34,10 +34,12 @@ final class GroupContext: NodePart {
     let events: EventQueue<OrderingEvent>
     private let outbox: StepOutbox
     var inbox: Deque<GroupTask> = []
-    private var pinned: [ObjectKey] = []
+    private var pinned: Set<ObjectKey> = []
 
     /// Behind a stalled disk further steps are dropped. Their senders repeat them.
     private static let mostTasks = 256
+
+    static let lostRecord = Failure(.corrupt, "this owner has lost the key's record")
 
     init(
         _ group: Group, _ view: ClusterView, _ replica: Replica, _ events: EventQueue<OrderingEvent>,
@@ -102,7 +104,7 @@ final class GroupContext: NodePart {
     func pin(_ keys: some Sequence<ObjectKey>, _ effects: inout Effects) throws(Stalled) {
         var hasAll = true
         for key in keys {
-            pinned.append(key)
+            pinned.insert(key)
             if !replica.store.pin(key, in: group, for: .ordering(group, 0), &effects) { hasAll = false }
         }
         if !hasAll { throw Stalled() }
@@ -110,7 +112,7 @@ final class GroupContext: NodePart {
 
     func unpinAll() {
         for key in pinned { replica.store.unpin(key) }
-        pinned.removeAll(keepingCapacity: true)
+        if !pinned.isEmpty { pinned.removeAll(keepingCapacity: pinned.count < 64) }
     }
 
     /// A pinned key's object; nil if its record is lost.

@@ -156,31 +156,45 @@ final class Holder: NodePart {
         try context.pin(candidates.map(\.request.key) + ledgers.compactMap(\.self), &effects)
         var builder = BatchBuilder(context, after: holding.predecessor)
         var (commands, outcomes) = ([OrderedCommand](), [UInt64: OrderedOutcome]())
-        for ledger in ledgers where !builder.isFull {
-            let command = waiting.removeFirst()
+        var lost: [OrderedCommand] = []
+        // A procedure may stall, so nothing leaves the queue before all have run.
+        for (command, ledger) in zip(candidates, ledgers) where !builder.isFull {
             guard context.object(command.request.key) != nil, ledger.map({ context.object($0) != nil }) ?? true else {
-                context.end(command, .elsewhere(Failure(.corrupt, "this owner has lost the key's record")))
+                lost.append(command)
                 continue
             }
             commands.append(command)
-            outcomes[command.id] = builder.run(command, ledger: ledger, now, &effects)
+            outcomes[command.id] = try builder.run(command, ledger: ledger, now, &effects)
         }
+        waiting.removeFirst(commands.count + lost.count)
+        for command in lost { context.end(command, .elsewhere(GroupContext.lostRecord)) }
         guard !commands.isEmpty, let (batch, isRecorded) = seal(builder, isExempt: false) else { return }
         flight = Flight(commands, batch.id, batch, isRecorded: isRecorded, outcomes: outcomes)
         propose(now, &effects)
     }
 
-    /// A majority has answered, and its objects are merged. So the next attempt needs no test, and plain writers cannot starve it.
+    /// A majority has answered, and its objects are merged. So the next attempt mostly needs no test, and plain writers cannot starve it.
     private func withdraw(_ flight: Flight, _ now: Now, _ effects: inout Effects) throws(Stalled) {
-        let keys = flight.batch.base.map(\.key)
+        let keys = flight.batch.base.map(\.key) + flight.commands.map(\.request.key)
         try context.pin(keys, &effects)
         guard keys.allSatisfy({ context.object($0) != nil }) else { return giveUp(.corrupt, now) }
         var builder = BatchBuilder(context, after: holding?.predecessor)
         var outcomes: [UInt64: OrderedOutcome] = [:]
+        let retest = Retest(after: flight.batch.base, context)
+        var (isExempt, overtaken) = (!omits(.exemptRetry), flight.overtaken)
         for command in flight.commands {
-            outcomes[command.id] = builder.run(command, ledger: waiting.ledger(of: command, in: layout), now, &effects)
+            guard overtaken[command.id, default: 0] < Retest.mostTries else {
+                outcomes[command.id] = .failed(Retest.overtaken)
+                continue
+            }
+            outcomes[command.id] = try builder.run(command, ledger: waiting.ledger(of: command, in: layout), now, &effects)
+            guard let used = builder.used[command.id] else { continue }
+            let isOvertaken = retest.isOvertaken(used)
+            if isOvertaken { overtaken[command.id, default: 0] += 1 }
+            if isOvertaken || retest.hasNewKeys(used) { isExempt = false }
         }
-        guard let (batch, isRecorded) = seal(builder, isExempt: !omits(.exemptRetry)) else { return }
+        guard let (batch, isRecorded) = seal(builder, isExempt: isExempt) else { return }
+        flight.overtaken = overtaken
         counters.withdrawnBatches += 1
         flight.replace(by: batch, isRecorded: isRecorded, outcomes: outcomes)
         propose(now, &effects)
@@ -208,7 +222,7 @@ final class Holder: NodePart {
         OrderedBatch(
             id: id, slot: context.slots.firstIndex(of: me) ?? 0, round: view.rounds.current,
             position: builder?.position ?? predecessor?.position ?? 0, isExempt: isExempt, predecessor: predecessor,
-            base: builder?.base ?? [], writes: builder?.writes ?? [])
+            base: builder?.copies.base ?? [], writes: builder?.copies.writes ?? [])
     }
 
     private func propose(_ now: Now, _ effects: inout Effects) {

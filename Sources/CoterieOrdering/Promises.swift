@@ -37,6 +37,7 @@ struct Promises {
     let isRestoring: Bool
     /// The keys whose objects are asked for.
     private(set) var keys: [ObjectKey] = []
+    private var asked: Set<ObjectKey> = []
     private(set) var answers: [Answer] = []
     /// The other owners are asked once the own promise is durable. So whoever has heard all owners knows the highest ballot.
     var isOwnPromiseDurable = false
@@ -54,7 +55,10 @@ struct Promises {
     }
 
     mutating func ask(for more: [ObjectKey]) {
-        for key in more where !keys.contains(key) { keys.append(key.detached) }
+        for key in more where !asked.contains(key) {
+            keys.append(key.detached)
+            asked.insert(keys[keys.count - 1])
+        }
         answers = []
     }
 
@@ -68,10 +72,10 @@ struct Promises {
         let holders = answers.filter { $0.record.batchID == top.batchID }
         for case .applied(let outline)? in holders.map(\.record.accepted) {
             let missed = outline.writes.filter { !context.hasHandled($0.dot) }.map(\.key)
-            return missed.allSatisfy(keys.contains) ? .follows(outline) : .needs(missed)
+            return missed.allSatisfy(asked.contains) ? .follows(outline) : .needs(missed)
         }
         guard let batch = top.unapplied else { return .waiting }
-        guard batch.keys.allSatisfy(keys.contains) else { return .needs(batch.keys) }
+        guard batch.keys.allSatisfy(asked.contains) else { return .needs(batch.keys) }
         return judge(batch, heldBy: holders, in: context)
     }
 

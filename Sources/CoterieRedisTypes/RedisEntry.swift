@@ -15,6 +15,9 @@
 //     kind 14: a continuation; rest: since varint, end varint (0: for ever), the dot of the original assignment
 //     kind 15: as kind 9, of a PFADD that changed nothing at its minter
 //     kind 16: a closing, a fold or an exclusion of sketches (Summary.swift)
+//     kind 17: a short list; rest: its one node (docs/internals/formats.md)
+//     kind 18: a collection in pages; rest: family 1 byte, the tree's id 8 bytes
+//     kind 19: a tree that the key has given up, and whose pages are still to be removed; rest: its id
 
 import CoterieCausality
 import CoteriePrimitives
@@ -29,6 +32,7 @@ public enum RedisFamily: UInt8, CaseIterable, Comparable, Sendable {
     case sortedSet = 4
     /// A HyperLogLog.
     case sketch = 5
+    case list = 6
 
     public static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
 }
@@ -55,6 +59,9 @@ extension RedisEntry {
     static let continuationKind: UInt8 = 14
     static let idleSketchKind: UInt8 = 15
     static let sketchFoldingKind: UInt8 = 16
+    static let listKind: UInt8 = 17
+    static let treeKind: UInt8 = 18
+    static let leftoverKind: UInt8 = 19
 
     fileprivate static func tallyKind(_ cell: RedisCell) -> UInt8 {
         switch cell.family {
@@ -163,6 +170,9 @@ enum RedisEntry: Hashable {
     case mark(until: WallTime, following: UInt64)
     /// The assignment under the next dot changes the string `origin`, and carries its TTL on.
     case continuation(origin: Dot, until: WallTime?, since: WallTime)
+    case list(ByteBuffer)
+    case tree(RedisFamily, id: UInt64)
+    case leftover(tree: UInt64)
 
     /// Nil of what is only remembered.
     var family: RedisFamily? {
@@ -170,7 +180,9 @@ enum RedisEntry: Hashable {
         case .assigned(let cell, _, _, _, _), .tally(let cell, _, _): cell.family
         case .member: .set
         case .sketch: .sketch
-        case .taken, .lifetime, .mark, .continuation, .sketchFolding: nil
+        case .list: .list
+        case .tree(let family, _): family
+        case .taken, .lifetime, .mark, .continuation, .sketchFolding, .leftover: nil
         }
     }
 }
@@ -251,6 +263,16 @@ extension RedisEntry {
             out.writeStart(since)
             out.writeEnd(until)
             out.writeDot(origin)
+        case .list(let node):
+            begin(Self.listKind, expecting: 2 + node.readableBytes)
+            out.writeImmutableBuffer(node)
+        case .tree(let family, let id):
+            begin(Self.treeKind)
+            out.writeInteger(family.rawValue)
+            out.writeInteger(id)
+        case .leftover(let id):
+            begin(Self.leftoverKind)
+            out.writeInteger(id)
         }
         return out
     }
@@ -297,6 +319,9 @@ extension RedisEntry {
         case Self.continuationKind:
             let (since, until) = (try reader.start(), try reader.end())
             self = .continuation(origin: try reader.dot(), until: until, since: since)
+        case Self.listKind: self = .list(reader.rest())
+        case Self.treeKind: self = .tree(try reader.family(), id: try reader.fixed64("tree"))
+        case Self.leftoverKind: self = .leftover(tree: try reader.fixed64("tree"))
         case let other: throw reader.fault("there is no entry \(other)")
         }
         try reader.expectEnd()

@@ -53,6 +53,20 @@ public enum RedisOperation: Hashable, Sendable {
         }
     }
 
+    /// How a procedure travels where it is a plain write.
+    public enum Route: UInt8, Hashable, Sendable {
+        /// As `SET`: it depends on nothing that the key held, and is plain by default.
+        case assignment = 1
+        /// As `HSET`: it is ranked, and a fallback can take it.
+        case fieldAssignment = 2
+        /// As `SADD`: a fallback can take it.
+        case addition = 3
+        /// As `INCR`: it needs an owner.
+        case increment = 4
+        /// It needs an owner that has taken in what a majority holds.
+        case conditional = 5
+    }
+
     /// A string in place of whatever is there.
     case assign(ByteBuffer, Lifetime = .forEver, Condition = .none)
     /// Bytes behind a string.
@@ -82,6 +96,8 @@ public enum RedisOperation: Hashable, Sendable {
     case setLifetime(WallTime?)
     /// Another one, of which only that is done which is allowed; never one within another.
     indirect case guarded(Guard, RedisOperation)
+    /// Stands for the `Procedure` that its request brings.
+    case procedure(Route)
 
     /// Whether nothing is left of what was there, and nothing depends on it.
     var replacesAll: Bool {
@@ -89,7 +105,8 @@ public enum RedisOperation: Hashable, Sendable {
         case .assign(_, let lifetime, let condition): lifetime != .kept && condition == .none
         case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
         case .remove: true
-        case .append, .overwrite, .add, .addToScore, .setFields, .setScores, .take, .pop, .end, .setLifetime, .guarded:
+        case .append, .overwrite, .add, .addToScore, .setFields, .setScores, .take, .pop, .end, .setLifetime, .guarded,
+            .procedure:
             false
         }
     }
@@ -189,6 +206,9 @@ extension RedisOperation: Canonical {
             begin(15)
             out.writeVarint(UInt64(Swift.max(0, count)))
             out.writeInteger(seed)
+        case .procedure(let route):
+            begin(16)
+            out.writeInteger(route.rawValue)
         }
     }
 
@@ -240,6 +260,9 @@ extension RedisOperation: Canonical {
         case 15:
             guard let count = Int(exactly: try reader.varint("count")) else { throw reader.fault("no such count") }
             self = .pop(count: count, seed: try reader.fixed64("seed"))
+        case 16:
+            guard let route = Route(rawValue: try reader.byte("route")) else { throw reader.fault("no such route") }
+            self = .procedure(route)
         case let other: throw reader.fault("there is no operation \(other)")
         }
     }

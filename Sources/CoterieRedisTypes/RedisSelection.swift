@@ -186,7 +186,7 @@ extension RedisOperation {
         case .setLifetime: .outline
         case .guarded(_, let operation): operation.selection
         case .count(let sketch, let isReplacing): isReplacing ? .all : RedisSelection(names: sketch.relatedNames)
-        case .assign, .append, .overwrite, .pop, .remove, .end: .all
+        case .assign, .append, .overwrite, .pop, .remove, .end, .procedure: .all
         }
     }
 }

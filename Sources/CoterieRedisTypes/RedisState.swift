@@ -12,7 +12,7 @@ public struct RedisState: Sendable {
         let entry: RedisEntry
     }
 
-    /// Ascending by dot; without notes.
+    /// Ascending by dot; without notes and leftovers, which outlast a removal.
     private(set) var live: [Live] = []
     /// Nil where nothing is there.
     public private(set) var family: RedisFamily?
@@ -42,6 +42,8 @@ public struct RedisState: Sendable {
                     abridged = abridged ?? unwanted
                 } else if page[slot].isNote {
                     hasNotes = true
+                    continue
+                } else if page[slot].isLeftover {
                     continue
                 }
                 live.append(Live(dot: page[slot].dot, entry: try RedisEntry(page[slot])))
@@ -109,7 +111,7 @@ public struct RedisState: Sendable {
         case .tally(_, let number, let origin):
             let dot = Dot(each.dot.replica, origin ?? each.dot.counter)
             reading.add(number, without: taken[dot]?.number ?? .zero)
-        case .member, .sketch, .sketchFolding, .taken, .lifetime, .mark, .continuation: break
+        case .member, .sketch, .sketchFolding, .taken, .lifetime, .mark, .continuation, .list, .tree, .leftover: break
         }
     }
 
@@ -203,7 +205,7 @@ extension RedisEntry {
     var cell: RedisCell? {
         switch self {
         case .assigned(let cell, _, _, _, _), .tally(let cell, _, _): cell
-        case .member, .sketch, .sketchFolding, .taken, .lifetime, .mark, .continuation: nil
+        case .member, .sketch, .sketchFolding, .taken, .lifetime, .mark, .continuation, .list, .tree, .leftover: nil
         }
     }
 }

@@ -30,6 +30,9 @@ extension RedisUnion: Summarizing {
         case .lifetime(let until, _, _): return (until.map { "until \($0.milliseconds)" } ?? "for ever", nil)
         case .mark(let until, _): return ("this owner's additions expire at \(until.milliseconds)", nil)
         case .continuation(let origin, _, _): return ("keeps the TTL of \(origin)", nil)
+        case .list(let node): return ("a list of \(node.readableBytes) bytes", nil)
+        case .tree(_, let id): return ("the elements are in the pages of tree \(String(id, radix: 16))", nil)
+        case .leftover(let id): return ("the pages of tree \(String(id, radix: 16)) are being removed", nil)
         }
     }
 }

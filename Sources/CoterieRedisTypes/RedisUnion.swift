@@ -29,6 +29,7 @@ public enum RedisUnion: ReplicatedType {
         public static let overflow = "ERR increment or decrement would overflow"
         public static let notScore = "ERR resulting score is not a number (NaN)"
         public static let tooLong = "ERR string exceeds maximum allowed size"
+        public static let isPaged = "ERR the collection is stored in pages, which only Redis' commands can use"
         /// A condition, or a lifetime of nothing.
         public static let present = "the key is there"
         public static let absent = "the key is not there"
@@ -57,7 +58,9 @@ public enum RedisUnion: ReplicatedType {
     }
 
     public static func value(of object: CausalObject) throws(TypeFault) -> RedisValue {
-        RedisValue(try RedisState(object))
+        let state = try RedisState(object)
+        guard state.tree == nil else { throw .refused(Refusal.isPaged) }
+        return RedisValue(state)
     }
 
     public static func isThere(_ object: CausalObject) -> Bool {
@@ -75,7 +78,7 @@ public enum RedisUnion: ReplicatedType {
     }
 
     public static func end(of object: CausalObject) -> WallTime? {
-        let mayEnd = hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.isAboutTTL }
+        let mayEnd = hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.isAboutTTL || $0.isLeftover }
         return mayEnd ? findEnd(of: object) : nil
     }
 
@@ -85,7 +88,8 @@ public enum RedisUnion: ReplicatedType {
         if let sole = SoleString(object) { return sole.until }
         guard let state = try? RedisState(object, .outline) else { return nil }
         let ttl = RedisTTL(state)
-        return state.family == nil || !ttl.stranded.isEmpty ? .immediately : ttl.until
+        let isUrgent = state.family == nil && hasUnnamed(object, where: \.isAboutTTL) || !ttl.stranded.isEmpty
+        return isUrgent ? .immediately : hasLeftovers(object) ? WallTime(milliseconds: 1) : ttl.until
     }
 
     public static var ending: RedisOperation? { .end }
@@ -115,6 +119,7 @@ public enum RedisUnion: ReplicatedType {
         case .setFields, .setScores: false
         case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
         case .append, .overwrite, .add, .addToScore, .take, .pop, .remove, .end, .setLifetime, .guarded: true
+        case .procedure(let route): route == .increment || route == .conditional
         }
     }
 
@@ -122,6 +127,7 @@ public enum RedisUnion: ReplicatedType {
         var traits = OperationTraits(
             mayRepeat: false, needsOwner: needsOwner(operation), overwrites: overwrites(operation))
         if case .assign(_, let lifetime, .none) = operation { traits.ignoresExpiry = lifetime != .kept }
+        if case .procedure(.assignment) = operation { traits.ignoresExpiry = true }
         // Only such an assignment depends on nothing that the key held (design, section 10, rule 1).
         traits.ordering = traits.ignoresExpiry ? .ownersOnly : .ordered
         return traits
@@ -131,6 +137,7 @@ public enum RedisUnion: ReplicatedType {
         switch operation {
         case .assign, .append, .overwrite, .addToScore, .setFields, .setScores, .pop, .guarded: true
         case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
+        case .procedure(let route): route != .addition && route != .increment
         default: false
         }
     }

@@ -67,6 +67,7 @@ public struct RedisValue: Hashable, Sendable {
         /// In the order of `RedisScore.isOrdered`.
         case sortedSet([RedisScore])
         case sketch(DistinctSketch)
+        case list([ByteBuffer])
     }
 
     public var content: Content
@@ -78,6 +79,7 @@ public struct RedisValue: Hashable, Sendable {
         self.until = until
     }
 
+    /// Of a key whose elements are in its object (`RedisState.tree`).
     public init(_ state: RedisState) {
         let content: Content =
             switch state.family {
@@ -91,6 +93,7 @@ public struct RedisValue: Hashable, Sendable {
                     state.readings(of: .sortedSet).map { RedisScore($0.name, $0.reading.score ?? 0) }
                         .sorted(by: RedisScore.isOrdered))
             case .sketch: .sketch(state.sketch)
+            case .list: .list(state.list.flatMap { try? TreeNode(decoding: $0, as: "a list") }?.items.map(\.value) ?? [])
             }
         self.init(content, until: state.family == nil ? nil : state.until)
     }
@@ -109,6 +112,7 @@ public struct RedisValue: Hashable, Sendable {
         case .set: .set
         case .sortedSet: .sortedSet
         case .sketch: .sketch
+        case .list: .list
         }
     }
 }
@@ -122,7 +126,7 @@ extension RedisValue: Canonical {
         case .nothing: break
         case .string(let value): value.append(to: &out)
         case .hash(let pairs): pairs.append(to: &out)
-        case .set(let members): members.append(to: &out)
+        case .set(let members), .list(let members): members.append(to: &out)
         case .sortedSet(let scores): scores.append(to: &out)
         case .sketch(let sketch): sketch.append(to: &out)
         }
@@ -149,6 +153,7 @@ extension RedisValue: Canonical {
             try reader.expectAscending(scores, "members", by: RedisScore.isOrdered)
             content = .sortedSet(scores)
         case .sketch: content = .sketch(try DistinctSketch(from: &reader))
+        case .list: content = .list(try [ByteBuffer](from: &reader))
         }
     }
 }

@@ -15,6 +15,8 @@ struct RedisWriter: Assignable {
     private var drops: [Dot] = []
     private var taken: [RedisTaken] = []
     private var entries: [RedisEntry] = []
+    /// The trees that the operation has taken from the key.
+    private var leftovers: [UInt64] = []
     private var isRepeat = false
     /// How many of `drops` are due to expiry rather than to the operation.
     private var expiredDrops = 0
@@ -39,7 +41,8 @@ struct RedisWriter: Assignable {
     /// The notes come first, so that the last dots are those of what was added.
     var change: TypeChange {
         if isRepeat { return .repeated }
-        return TypeChange(drops: drops, payloads: (taken.isEmpty ? entries : notes + entries).map { $0.encoded() })
+        let all = taken.isEmpty && leftovers.isEmpty ? entries : notes + leftovers.map(RedisEntry.leftover) + entries
+        return TypeChange(drops: drops, payloads: all.map { $0.encoded() })
     }
 
     /// One for each replica: it alone discharges it.
@@ -56,6 +59,24 @@ struct RedisWriter: Assignable {
         if let until, !operation.replacesCollection, entries.last?.isAddition == true, occasion.expiry.marksAdditions {
             mark(until)
         }
+    }
+
+    /// The writer must have decoded the whole key.
+    mutating func perform(_ edit: RedisEdit) throws(TypeFault) {
+        let until = try removeExpired()
+        let entry: RedisEntry
+        switch edit {
+        case .list(let node): entry = .list(node)
+        case .tree(let family, let id): entry = .tree(family, id: id)
+        case .release(let id):
+            takeAll()
+            return leftovers.removeAll { $0 == id }
+        }
+        if let family = entry.family { try expect(family, mayBePaged: true) }
+        take { $0.entry.family != nil }
+        if case .tree(_, let id) = edit { leftovers.removeAll { $0 == id } }
+        entries.append(entry)
+        if let until, occasion.expiry.marksAdditions { mark(until) }
     }
 
     private mutating func carryOut(_ operation: RedisOperation) throws(TypeFault) {
@@ -78,6 +99,7 @@ struct RedisWriter: Assignable {
             try count(sketch)
         case .take(let names, let family): try take(names.elements, from: family)
         case .pop: throw .malformed("a pop takes no guard")
+        case .procedure: throw .malformed("the request brings no procedure")
         case .remove:
             takeAll()
             isRepeat = drops.isEmpty
@@ -178,6 +200,7 @@ struct RedisWriter: Assignable {
             guard isTaken(each) else { return false }
             drops.append(each.dot)
             if each.entry.family == .sketch || each.entry.isSketchFolding { removesSketch = true }
+            if case .tree(_, let id) = each.entry { leftovers.append(id) }
             if case .tally(_, let number, let origin) = each.entry, each.dot.replica != occasion.minter {
                 let first = Dot(each.dot.replica, origin ?? each.dot.counter)
                 taken.append(RedisTaken(origin: first, last: each.dot.counter, number: number))
@@ -200,9 +223,10 @@ struct RedisWriter: Assignable {
     }
 
     /// Refuses another family than the key has; drops what is hidden behind it.
-    private mutating func expect(_ family: RedisFamily) throws(TypeFault) {
+    private mutating func expect(_ family: RedisFamily, mayBePaged: Bool = false) throws(TypeFault) {
         guard let known = state.family else { return }
         guard known == family else { throw .refused(RedisUnion.Refusal.wrongType) }
+        guard mayBePaged || family == .string || state.tree == nil else { throw .refused(RedisUnion.Refusal.isPaged) }
         if state.isMixed { take { $0.entry.family.map { $0 != family } ?? false } }
     }
 

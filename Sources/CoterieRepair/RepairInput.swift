@@ -52,6 +52,7 @@ package enum RepairEvent {
     case answerOwed(by: MemberNumber)
     case readAllOwners(Group, ObjectKey, OwnersReadPurpose)
     case expire(KeptKey, isUrgent: Bool)
+    case collect(KeptKey)
     /// See the cases of `ControlInput` with these names.
     case roundWanted(UInt64)
     case leftoversRemoved

@@ -24,6 +24,10 @@ package struct WriteIntent {
     let hasReadMajority: Bool
     /// Whether what the client saw has been read.
     let hasFetched: Bool
+    /// Of a plain update: what decides its change.
+    package var procedure: Procedure?
+    /// Of an ordered update: the change that a procedure has decided.
+    package var change: TypeChange?
 
     package init(
         _ operation: Operation, of key: ObjectKey, in group: Group, _ rule: TypeRule, actsOn: VersionVector?,
@@ -47,6 +51,8 @@ package struct AppliedWrite {
     /// The encoded object or, with a `digest`, the encoded event alone.
     package let encoded: ByteBuffer
     package let digest: UInt64?
+    /// Of the write's procedure.
+    package var answer: ByteBuffer?
 
     package init(_ object: CausalObject, _ event: Store.Event?, encoded: ByteBuffer, digest: UInt64? = nil) {
         self.object = object
@@ -66,6 +72,8 @@ package enum WriteOutcome {
     /// Another owner must take the write: why.
     case elsewhere(String)
     case lacksRoom(RoomDemand)
+    /// The write's procedure has changed nothing, and has this answer.
+    case answered(ByteBuffer)
 }
 
 /// What an ordered command makes of its object. Nothing is stored, and no dot is spent.
@@ -88,6 +96,7 @@ package final class Minting: NodePart {
         var event: CausalEvent?
         /// The update was applied before, or changes nothing.
         var isRepeat = false
+        var answer: ByteBuffer?
 
         var asRepeat: WriteOutcome { .applied(AppliedWrite(object, nil, encoded: object.encoded())) }
     }
@@ -128,7 +137,9 @@ package final class Minting: NodePart {
         if draft.isRepeat { return draft.asRepeat }
         ownWrites += 1
         do throws(StorageFailure) {
-            return .applied(try commit(draft, over: local, intent.rule, intent.group, intent.key))
+            var write = try commit(draft, over: local, intent.rule, intent.group, intent.key)
+            write.answer = draft.answer
+            return .applied(write)
         } catch {
             throw Failure(error.code, "nothing was written: \(error)")
         }
@@ -146,7 +157,9 @@ package final class Minting: NodePart {
             outcome = draft.asRepeat
         } else if outcome == nil {
             let event = event(of: draft, minted: hints.minter.mint(draft.run.count, in: intent.group), over: local)
-            outcome = .applied(AppliedWrite(draft.object, event, encoded: draft.object.encoded()))
+            var write = AppliedWrite(draft.object, event, encoded: draft.object.encoded())
+            write.answer = draft.answer
+            outcome = .applied(write)
         }
         guard case .applied(let write)? = outcome else { return outcome ?? .behind(VersionVector()) }
         try hints.keepOwn(write.encoded, over: found, for: target, intent.key, intent.group.partition, now, &effects)
@@ -274,7 +287,15 @@ package final class Minting: NodePart {
                     view.peers[owner].map { ReplicaID(member: owner, incarnation: Incarnation(nonce: $0.nonce)) }
                 }
             }
-            if let other = try update(operation, &draft, over: local, occasion, rule) { return other }
+            var change = intent.change
+            if let procedure = intent.procedure {
+                switch try PlainProcedure(view).run(procedure, of: intent, over: local, occasion) {
+                case .changes(let decided, let answer): (change, draft.answer) = (decided, answer)
+                case .answers(let answer): return .answered(answer)
+                case .halts(let fault): return try outcome(of: fault)
+                }
+            }
+            if let other = try update(operation, or: change, &draft, over: local, occasion, rule) { return other }
             if draft.isRepeat { return nil }
             try view.checkAge(of: id)
         }
@@ -309,11 +330,12 @@ package final class Minting: NodePart {
     }
 
     private func update(
-        _ operation: ByteBuffer, _ draft: inout Draft, over local: CausalObject, _ occasion: Occasion, _ rule: TypeRule
+        _ operation: ByteBuffer, or change: TypeChange?, _ draft: inout Draft, over local: CausalObject, _ occasion: Occasion, _ rule: TypeRule
     ) throws(Failure) -> WriteOutcome? {
         guard case .typed(let type) = rule else { preconditionFailure("an update of a key of the type \(rule.name)") }
         do throws(TypeFault) {
-            guard let event = try type.event(of: operation, on: local, first: draft.run.first, occasion) else {
+            let change = if let change { change } else { try type.apply(operation, to: local, occasion) }
+            guard let event = try change.event(on: local, first: draft.run.first, observed: occasion.observed) else {
                 counters.repeatedUpdates += 1
                 draft.isRepeat = true
                 return nil

@@ -2,6 +2,7 @@
 
 import CoterieNodeBase
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieReplica
 import CoterieRing
 import CoterieTypes
@@ -30,6 +31,8 @@ extension NodeMachine {
         public var linger: TimeSpan
         /// Where the node listens. If the layout has other addresses for it, the node has them changed. Nil: where the layout says.
         public var addresses: Member.Addresses?
+        /// Nil: the node runs no scripts.
+        package var scripts: (any ScriptEngine)?
 
         public init(
             member: MemberNumber, nonce: UInt64, layout: Layout, settings: ReplicationSettings = ReplicationSettings(),

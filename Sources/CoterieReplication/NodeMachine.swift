@@ -4,6 +4,7 @@
 // (docs/internals/architecture.md). Events are routed depth first: all that follows from one event is done before the next one.
 
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieRing
 import CoterieStorage
@@ -38,7 +39,7 @@ public final class NodeMachine {
         if let objection = types.objection(to: layout) { preconditionFailure(objection) }
         let node = NodeContext(
             me: member, nonce: configuration.nonce, settings: configuration.settings, limits: configuration.limits,
-            types: types)
+            types: types, procedures: RedisRunner(scripts: configuration.scripts))
         view = ClusterView(node, layout: layout)
         replica = Replica(
             view, engine: engine, clocks: configuration.clocks, isDoubtful: configuration.storeIsDoubtful,
@@ -311,6 +312,7 @@ public final class NodeMachine {
         case .readAllOwners(let group, let key, let purpose):
             tell(coordinator: .readAllOwners(group, key, purpose), now, &effects)
         case .expire(let key, let isUrgent): tell(coordinator: .expire(key, isUrgent: isUrgent), now, &effects)
+        case .collect(let key): tell(coordinator: .collect(key), now, &effects)
         case .answerOwed(let member): tell(control: .answerOwed(by: member), now, &effects)
         case .roundWanted(let round): tell(control: .roundWanted(round), now, &effects)
         case .leftoversRemoved: tell(control: .leftoversRemoved, now, &effects)

@@ -273,7 +273,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// The sessions of the other protocols count their requests themselves.
     private func countWaiting(_ request: DeferredRequest, times: Int) {
         guard case .connection(let connection, _) = request.origin else { return }
-        let bytes = request.request.operation.valueBytes + request.request.key.bytes.readableBytes + Self.bytesOfRequest
+        let bytes = request.request.valueBytes + request.request.key.bytes.readableBytes + Self.bytesOfRequest
         network.addWaitingRequests(bytes * times, of: ConnectionID(rawValue: connection.rawValue))
     }
 

@@ -4,6 +4,7 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
 import CoterieTypes
+import NIOCore
 
 /// The answer to one client request. One reference, as a `ClientRequest` is.
 public struct ClientReply: Hashable, Sendable {
@@ -11,26 +12,33 @@ public struct ClientReply: Hashable, Sendable {
         @usableFromInline let result: ClientResult
         @usableFromInline let receipt: Receipt
 
-        init(_ result: ClientResult, _ receipt: Receipt) {
+        let answer: ByteBuffer?
+
+        init(_ result: ClientResult, _ receipt: Receipt, _ answer: ByteBuffer?) {
             self.result = result
             self.receipt = receipt
+            self.answer = answer
         }
     }
 
     @usableFromInline let parts: Parts
 
-    public init(result: ClientResult, receipt: Receipt) { parts = Parts(result, receipt) }
+    public init(result: ClientResult, receipt: Receipt) { parts = Parts(result, receipt, nil) }
 
-    @inlinable public var result: ClientResult {
-        get { parts.result }
-        set { self = Self(result: newValue, receipt: receipt) }
-    }
-    @inlinable public var receipt: Receipt {
-        get { parts.receipt }
-        set { self = Self(result: result, receipt: newValue) }
-    }
+    package init(result: ClientResult, receipt: Receipt, answer: ByteBuffer?) { parts = Parts(result, receipt, answer) }
 
-    public static func == (a: Self, b: Self) -> Bool { (a.result, a.receipt) == (b.result, b.receipt) }
+    public var result: ClientResult {
+        @inlinable get { parts.result }
+        set { self = Self(result: newValue, receipt: receipt, answer: answer) }
+    }
+    public var receipt: Receipt {
+        @inlinable get { parts.receipt }
+        set { self = Self(result: result, receipt: newValue, answer: answer) }
+    }
+    /// What the request's procedure has answered; nil if none was run, or the request has failed.
+    package var answer: ByteBuffer? { parts.answer }
+
+    public static func == (a: Self, b: Self) -> Bool { (a.result, a.receipt, a.answer) == (b.result, b.receipt, b.answer) }
 
     public func hash(into hasher: inout Hasher) {
         hasher.combine(result)

@@ -264,7 +264,9 @@ extension Condition {
 }
 
 extension RequestOptions {
-    fileprivate var mostBytes: Int { 22 * 20 + (floor.map(ByteWriter.size) ?? 0) + (projection?.mostBytes ?? 0) }
+    fileprivate var mostBytes: Int {
+        22 * 20 + (floor.map(ByteWriter.size) ?? 0) + (projection?.mostBytes ?? 0) + (procedure?.mostBytes ?? 0)
+    }
 
     fileprivate func encode(into out: inout ByteWriter) {
         if !counts.isEmpty {
@@ -288,6 +290,10 @@ extension RequestOptions {
         if let projection { out.present(15) { projection.encode(into: &$0) } }
         out.field(18, varint: returnsPrevious ? 1 : 0)
         out.field(19, varint: decidesWrite ? 1 : 0)
+        if let procedure {
+            out.present(20, bytes: procedure.body)
+            if let rights = procedure.rights { out.present(21, bytes: rights.canonicalBytes()) }
+        }
         if let allowance { out.present(30, varint: UInt64(allowance)) }
     }
 
@@ -314,9 +320,22 @@ extension RequestOptions {
             case 17: operationID = try OperationID(decoding: reader.message())
             case 18: returnsPrevious = try reader.bool()
             case 19: decidesWrite = try reader.bool()
+            case 20: procedure = Procedure(try reader.slice(), rights: procedure?.rights)
+            case 21:
+                guard let rights = try? Procedure.Rights(decoding: reader.slice(), as: "rights") else {
+                    throw .malformedValue(field: 21)
+                }
+                procedure = Procedure(procedure?.body ?? ByteBuffer(), rights: rights)
             case 30: allowance = try reader.integer()
             default: try reader.skip()
             }
         }
+    }
+}
+
+extension Procedure {
+    fileprivate var mostBytes: Int {
+        let prefixes = rights.map { $0.readable + $0.writable } ?? []
+        return prefixes.reduce(60 + body.readableBytes) { $0 + 10 + $1.readableBytes }
     }
 }

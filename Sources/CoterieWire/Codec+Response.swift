@@ -29,11 +29,12 @@ extension Response {
     /// `result` writes one field, whose value has at most `resultBytes`.
     @inline(__always)
     private func encode(into out: inout ByteBuffer, resultBytes: Int, result: (inout ByteWriter) -> Void) {
-        out.write(atMost: 80 + resultBytes + reply.receipt.mostBytes) {
+        out.write(atMost: 100 + resultBytes + reply.receipt.mostBytes + (reply.answer?.readableBytes ?? 0)) {
             $0.field(1, fixed64: id.origin)
             $0.field(2, varint: id.sequence)
             result(&$0)
             $0.present(6) { reply.receipt.encode(into: &$0) }
+            if let answer = reply.answer { $0.present(7, bytes: answer) }
         }
     }
 
@@ -42,7 +43,7 @@ extension Response {
         try fields.read(&reader)
         guard let result = fields.result.take() else { throw .missingField(3) }
         guard fields.hasReceipt else { throw .missingField(6) }
-        self.init(id: fields.id, reply: ClientReply(result: result, receipt: fields.receipt))
+        self.init(id: fields.id, reply: ClientReply(result: result, receipt: fields.receipt, answer: fields.answer))
     }
 
     /// Filled in place: as local variables these 225 bytes would be copied twice for each field.
@@ -51,6 +52,7 @@ extension Response {
         var result: ClientResult?
         var receipt = Receipt(coordinator: MemberNumber(0), epoch: Epoch(0))
         var hasReceipt = false
+        var answer: ByteBuffer?
 
         @inline(never)
         mutating func read(_ reader: inout ProtobufReader) throws(ProtobufError) {
@@ -66,6 +68,7 @@ extension Response {
                         while try reader.next() { try receipt.readField(&reader) }
                     }
                     hasReceipt = true
+                case 7: answer = try reader.slice()
                 default: try reader.skip()
                 }
             }

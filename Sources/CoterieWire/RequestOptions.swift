@@ -52,6 +52,11 @@ public struct RequestOptions: Hashable, Sendable {
         get { counts.first?.operationID }
         set { if newValue != operationID { change { $0.operationID = newValue } } }
     }
+    /// What is to be run in place of the operation. With a get it only reads. Its answer is `ClientReply.answer`.
+    package var procedure: Procedure? {
+        get { procedures.first }
+        set { procedures = newValue.map { [$0] } ?? [] }
+    }
     /// How long the client waits. At most `Limits.maxTimeout`.
     public var timeout: TimeSpan?
     public var sloppy: Bool?
@@ -78,6 +83,9 @@ public struct RequestOptions: Hashable, Sendable {
 
     /// One, or none where nothing is chosen. They would be half of a request's bytes, which are copied at each of its steps.
     @usableFromInline var counts: [Counts] = []
+
+    /// One or none, for the same reason.
+    private var procedures: [Procedure] = []
 
     @usableFromInline struct Counts: Hashable, Sendable {
         @usableFromInline var r, w, pr, pw, dw: Quorum?

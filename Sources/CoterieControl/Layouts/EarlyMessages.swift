@@ -33,7 +33,7 @@ extension Message {
         switch self {
         case .store(let store): store.object.readableBytes
         case .storeBatch(let batch): batch.stores.reduce(0) { $0 + $1.object.readableBytes }
-        case .request(let request): request.request.operation.valueBytes
+        case .request(let request): request.request.valueBytes
         default: 0
         }
     }

@@ -155,6 +155,7 @@ final class Forwarder: NodePart {
         }
         var receipt = reply.receipt
         receipt.duration = now.monotonic - coordination.started
+        coordination.answer = reply.answer
         requests.answer(coordination, reply.result, receipt, &effects)
         requests.end(coordination)
         return false
@@ -265,6 +266,7 @@ final class Forwarder: NodePart {
                 throw Failure(
                     .insufficientReplicas,
                     "no owner can be reached, and the update rests on more than this fallback knows (\(observed))")
+            case .answered(let answer): writes.finish(coordination, answering: answer, now, &effects)
             case .lacksRoom: throw DiskHealth.noRoom
             case .demands(let why, _), .elsewhere(let why): throw Failure(.operationRefused, why)
             }

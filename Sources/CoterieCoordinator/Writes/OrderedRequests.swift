@@ -72,6 +72,7 @@ final class OrderedRequests: NodePart {
             case .object(let found): .object(shown(found, to: coordination))
             case .stored, .failed: reply.result
             }
+        coordination.answer = reply.answer
         requests.answer(coordination, result, receipt, &effects)
         requests.end(coordination)
     }

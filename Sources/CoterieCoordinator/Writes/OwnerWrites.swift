@@ -128,6 +128,7 @@ final class OwnerWrites: NodePart {
                 }
                 writes.spread(coordination, write, now, &effects)
             case .behind(let observed): try readWhatWasSeen(observed, over: local, coordination, now, &effects)
+            case .answered(let answer): writes.finish(coordination, answering: answer, now, &effects)
             case .lacksRoom(let demand): awaitRoom(demand, coordination, now, &effects)
             case .elsewhere(let why): leaveToAnotherOwner(coordination, because: why, now, &effects)
             case .demands(let why, let demands): demand(demands, why, coordination, now, &effects)

@@ -58,6 +58,7 @@ final class QuorumWrites: NodePart {
         (coordination.asked, coordination.isFallback, coordination.phase) = (
             now.monotonic, target != nil, .writing(machine)
         )
+        if let answer = write.answer { coordination.answer = answer }
         requests.keyQueues.release(coordination.key, &coordination.turn)
         if let target {
             coordination.ranking.giveUp()
@@ -255,6 +256,16 @@ final class QuorumWrites: NodePart {
         _ effects: inout Effects
     ) {
         finish(coordination, machine, .failed(Failure(code, text, outcome: .unknown)), now, &effects)
+    }
+
+    /// Ends a write whose procedure has changed nothing. Like an unmet condition, that needs no other replica.
+    func finish(_ coordination: Coordination, answering answer: ByteBuffer, _ now: Now, _ effects: inout Effects) {
+        let receipt = requests.receipt(
+            of: coordination, coordination.plan.options.asked, met: 0, metPrimary: 0, metDurable: 0, responders: [],
+            written: nil, now)
+        coordination.answer = answer
+        requests.answer(coordination, .stored(context: VersionVector(), object: nil), receipt, &effects)
+        requests.end(coordination)
     }
 
     private func finish(

@@ -5,6 +5,7 @@ import CoterieAccess
 import CoteriePrimitives
 import CoterieRing
 import CoterieTransport
+import CoterieTypes
 import CoterieWire
 import NIOCore
 
@@ -33,9 +34,23 @@ public final class ClientGateway: Sendable {
     public func perform(
         _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
     ) -> Bool {
+        if request.options.procedure != nil { return run(request, from: client, done) }
         guard let denial = session.denial(of: Action(request)) else { return node.perform(request, from: client, done) }
         deny(reply(denial), done)
         return false
+    }
+
+    /// A procedure decides as it runs which keys it uses. So it takes the user's rights along, and is checked there.
+    private func run(
+        _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
+    ) -> Bool {
+        let (type, bucket) = (request.key.type, request.key.bucket)
+        if let denial = session.denial(of: .browse(Scope(type: type, bucket: bucket))) {
+            deny(reply(denial), done)
+            return false
+        }
+        request.options.procedure?.rights = session.rights.prefixes(type: type, bucket: bucket)
+        return node.perform(request, from: client, done)
     }
 
     /// A page with only those items that the user may read.

@@ -1,5 +1,5 @@
 // Removes keys whose TTL has passed and that nobody asks for any more. The first owner of a key does it. Each further owner waits a
-// little longer, and usually finds it done.
+// little longer, and usually finds it done. A key that has given up pages counts as expired until they are gone.
 //
 // What must hold:
 //   - **A key whose TTL was extended, with an acknowledgement, is not removed.** So the coordinator makes the removal an update like
@@ -80,14 +80,17 @@ final class Expiry: RepairPart {
                 prepaid.hasCredit(or: context.budget), let kept = queue.next()
             else { return }
             guard view.owns(kept.group) else { continue }
+            let rule = view.rule(of: kept.key)
+            var hasLeftovers = false
             switch store.load(kept.group, kept.key, &effects) {
-            case .object(let object) where view.rule(of: kept.key).end(of: object) != nil:
+            case .object(let object) where rule.end(of: object) != nil:
+                hasLeftovers = rule.leavingPages?.hasLeftovers(object) == true
                 prepaid.spend(bytes: object.payloadBytes, or: &context.budget)
             case .pending: prepaid.spend(bytes: 0, or: &context.budget)
             case .object, .absent, .corrupt: continue
             }
             underWay += 1
-            events.append(.expire(kept, isUrgent: false))
+            events.append(hasLeftovers ? .collect(kept) : .expire(kept, isUrgent: false))
         }
     }
 

@@ -19,6 +19,7 @@ public final class AnyReplicatedType: Sendable {
     package let projecting: (any Projecting.Type)?
     package let outageFolding: (any OutageFolding.Type)?
     package let removalRecording: (any RemovalRecording.Type)?
+    package let leavingPages: (any LeavingPages.Type)?
     let summarizing: (any Summarizing.Type)?
     private let inParts: (any SettlingInParts.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
@@ -65,6 +66,7 @@ public final class AnyReplicatedType: Sendable {
         projecting = type as? any Projecting.Type
         outageFolding = type as? any OutageFolding.Type
         removalRecording = type as? any RemovalRecording.Type
+        leavingPages = type as? any LeavingPages.Type
         summarizing = type as? any Summarizing.Type
         inParts = type as? any SettlingInParts.Type
         (self.inspecting, self.applying) = (inspecting, applying)

@@ -7,8 +7,8 @@ import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
 
-/// Those of large sorted sets that were read lately. Confined to one event loop.
-final class Rankings: @unchecked Sendable {
+/// Those of large sorted sets that lie in one object, and were read lately. Confined to one event loop.
+package final class Rankings: @unchecked Sendable {
     private var kept: [ByteBuffer: (ranking: RedisRanking, bytes: Int)] = [:]
     private var bytes = 0
     private let limit: Int
@@ -17,12 +17,12 @@ final class Rankings: @unchecked Sendable {
     private static let leastEntries = 128
 
     /// - Parameter limit: bytes, about. When they are reached all is forgotten.
-    init(limit: Int) { self.limit = limit }
+    package init(limit: Int) { self.limit = limit }
 
-    func has(_ key: ByteBuffer) -> Bool { kept[key] != nil }
+    package func has(_ key: ByteBuffer) -> Bool { kept[key] != nil }
 
     /// - Parameter object: the whole of that key, in any of its states.
-    func ranking(of object: CausalObject, key: ByteBuffer) throws(TypeFault) -> RedisRanking {
+    package func ranking(of object: CausalObject, key: ByteBuffer) throws(TypeFault) -> RedisRanking {
         var earlier = kept.removeValue(forKey: key)
         bytes -= earlier?.bytes ?? 0
         try earlier?.ranking.follow(object)

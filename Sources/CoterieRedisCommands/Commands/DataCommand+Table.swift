@@ -1,0 +1,5 @@
+// The table of commands, family by family.
+
+extension DataCommand {
+    package static let all = keyless + scripting
+}

@@ -1,0 +1,68 @@
+// What a key's own object says about its list, or about a collection whose elements lie in pages (docs/internals/types.md).
+//
+// What must hold: **no page is forgotten.** Whoever takes a tree from a key, also a plain `SET`, writes a *leftover* in the same event. A
+// leftover outlasts all removals, and goes only with the tree's last page.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieTypes
+import NIOCore
+
+/// A change that only the commands make. It has no encoding, so no client can send one.
+package enum RedisEdit {
+    /// This node in place of the list.
+    case list(ByteBuffer)
+    /// This tree in place of the elements. The TTL stays.
+    case tree(RedisFamily, id: UInt64)
+    /// Removes the key, and leaves no leftover of this tree: it has moved to another key, or has no page any more.
+    case release(tree: UInt64)
+}
+
+extension RedisUnion: LeavingPages {
+    package static func change(
+        _ edit: RedisEdit, of object: CausalObject, _ occasion: Occasion
+    ) throws(TypeFault) -> TypeChange {
+        var writer = try RedisWriter(object, .all, occasion)
+        try writer.perform(edit)
+        return writer.change
+    }
+
+    package static func hasLeftovers(_ object: CausalObject) -> Bool { hasUnnamed(object, where: \.isLeftover) }
+
+    /// A tree that the key has given up, and whether a concurrent write has brought the tree back.
+    package static func leftover(in object: CausalObject) -> (tree: UInt64, isInUse: Bool)? {
+        let entries = candidates(in: object, named: NameTable()).compactMap { try? RedisEntry($0) }
+        for case .leftover(let tree) in entries {
+            return (tree, entries.contains { if case .tree(_, tree) = $0 { true } else { false } })
+        }
+        return nil
+    }
+
+    /// Drops the leftovers of a tree. While pages remain one is written anew, so that the owners come back to the key.
+    package static func collected(_ tree: UInt64, isDone: Bool, in object: CausalObject) -> TypeChange {
+        let payload = RedisEntry.leftover(tree: tree).encoded()
+        let drops = candidates(in: object, named: NameTable()).filter { $0.payload == payload }.map(\.dot)
+        return TypeChange(drops: drops, payloads: isDone ? [] : [payload])
+    }
+}
+
+extension RedisState {
+    /// The tree whose pages hold the key's elements; nil if the object holds them.
+    package var tree: UInt64? {
+        for each in live.reversed() {
+            if case .tree(let own, let id) = each.entry, own == family { return id }
+        }
+        return nil
+    }
+
+    /// The node of a short list.
+    package var list: ByteBuffer? {
+        for each in live.reversed() { if case .list(let node) = each.entry { return node } }
+        return nil
+    }
+}
+
+extension Sibling {
+    @inline(__always)
+    var isLeftover: Bool { kind == RedisEntry.leftoverKind }
+}
