@@ -35,6 +35,8 @@ final class GroupContext: NodePart {
     private let outbox: StepOutbox
     var inbox: Deque<GroupTask> = []
     private var pinned: Set<ObjectKey> = []
+    /// Those of them that were on disk.
+    private var awaited: [ObjectKey] = []
 
     /// Behind a stalled disk further steps are dropped. Their senders repeat them.
     private static let mostTasks = 256
@@ -105,12 +107,24 @@ final class GroupContext: NodePart {
         var hasAll = true
         for key in keys {
             pinned.insert(key)
-            if !replica.store.pin(key, in: group, for: .ordering(group, 0), &effects) { hasAll = false }
+            if replica.store.pin(key, in: group, for: .ordering(group, 0), &effects) { continue }
+            hasAll = false
+            awaited.append(key)
         }
         if !hasAll { throw Stalled() }
     }
 
+    /// Whether the first task would stall again. One that needs thousands of records must not be run anew for each.
+    func isStalled() -> Bool {
+        while let key = awaited.last {
+            if case .pending = replica.store.pinned(key) { return true }
+            awaited.removeLast()
+        }
+        return false
+    }
+
     func unpinAll() {
+        awaited = []
         for key in pinned { replica.store.unpin(key) }
         if !pinned.isEmpty { pinned.removeAll(keepingCapacity: pinned.count < 64) }
     }

@@ -39,6 +39,7 @@ final class OrderedGroup {
 
     /// Runs the tasks, up to one that waits for the disk. Returns when the group is to be looked at again.
     func work(_ now: Now, _ effects: inout Effects) -> Instant? {
+        if context.isStalled() { return holder.nextDue }
         var takeover: Instant?
         repeat {
             while let task = context.inbox.first {

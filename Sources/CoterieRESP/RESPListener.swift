@@ -3,6 +3,7 @@
 import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieTransport
 import CoterieWire
 import Logging
@@ -65,12 +66,12 @@ public struct RESPListener: Sendable {
         let statistics = ListenerStatistics { [listener] in listener.count }
         try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
             let roster = Roster(node: node(loop), on: loop)
-            let rankings = Rankings(limit: settings.rankingBytes)
+            let state = LoopState(settings: settings)
             return { channel in
                 let id = statistics.accepted.add(1, ordering: .relaxed).newValue
                 let gateway = ClientGateway(roster.node, for: try control.accept(channel, speaking: "resp"), on: loop)
                 let client = RESPClient(
-                    node: gateway, statistics: statistics, rankings: rankings, id: id,
+                    node: gateway, statistics: statistics, loop: state, id: id,
                     timeout: settings.requestTimeout)
                 return RESPHandler(client, roster: roster, settings: settings, held: held, logger: logger).session
             }

@@ -1,30 +1,24 @@
-// The one table of commands: the dispatcher, COMMAND and the documentation come from it.
+// The listener's table: the commands of a connection, and a row for each `DataCommand`. The dispatcher, COMMAND and the manual come from it.
 
-import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisCommands
 import NIOCore
 
 /// One command. A class: each request takes it in hand, and it has a dozen parts.
 final class Command: Sendable {
-    /// As Redis' documentation has them.
-    enum Group: String, CaseIterable, Sendable {
-        case string, generic, hash, set
-        case sortedSet = "sorted-set"
-        case hyperloglog, connection, server, coterie
-    }
+    /// How a command stands to the others of its connection.
+    struct Manners: OptionSet, Sendable {
+        let rawValue: UInt8
 
-    /// Which of its words are keys.
-    enum Keys: Sendable {
-        case none
-        case first
-        case firstTwo
-        case all
-        /// All, of which it writes only the first.
-        case destinationAndSources
-        /// Every other one, from the first.
-        case everyOther
-        /// No word, and yet all that there are.
-        case everything
+        /// It waits for all earlier commands, and all later ones wait for it.
+        static let runsAlone = Self(rawValue: 1)
+        /// It may change how later commands are read, so none is read ahead of it.
+        static let endsReadAhead = Self(rawValue: 2)
+        static let needsNoLogin = Self(rawValue: 4)
+        /// A transaction may hold it. It is then performed after the transaction's data commands, and must answer at once.
+        static let mayQueue = Self(rawValue: 8)
+        /// It is performed at once, also within a transaction.
+        static let neverQueues = Self(rawValue: 16)
     }
 
     typealias Perform = @Sendable (RESPClient) -> (Arguments) throws(RESPError) -> Step
@@ -34,89 +28,41 @@ final class Command: Sendable {
     let syntax: String
     /// How many words it has, with its name.
     let words: ClosedRange<Int>
-    let group: Group
-    let keys: Keys
+    let group: CommandGroup
+    let keys: KeyPlaces
     let isWrite: Bool
-    let needsLogin: Bool
-    /// Whether these arguments make it set a TTL; nil for a command that never does.
-    let setsTTL: (@Sendable (Arguments) -> Bool)?
-    /// Whether these arguments make it a write that depends on nothing that the key held; nil for a command that never is one.
-    private let isPlainWrite: (@Sendable (Arguments) -> Bool)?
+    let manners: Manners
+    /// The data command of the same name, which transactions run.
+    let data: DataCommand?
     let summary: String
-    let perform: Perform
+    /// Nil: the data command is run as any other.
+    let perform: Perform?
 
-    /// Words outside of brackets in `syntax` are required; `...` stands for more of them.
     init(
-        _ name: String, _ syntax: String, _ group: Group, keys: Keys = .first, writes: Bool = false,
-        needsLogin: Bool = true,
-        setsTTL: (@Sendable (Arguments) -> Bool)? = nil, isPlainWrite: (@Sendable (Arguments) -> Bool)? = nil,
-        _ summary: String, _ perform: @escaping Perform
+        _ name: String, _ syntax: String, _ group: CommandGroup, keys: KeyPlaces = .none, writes: Bool = false,
+        _ manners: Manners = [], _ summary: String, _ perform: @escaping Perform
     ) {
-        self.name = name
-        self.syntax = syntax
-        self.group = group
-        self.keys = keys
-        isWrite = writes
-        self.needsLogin = needsLogin
-        self.setsTTL = setsTTL
-        self.isPlainWrite = isPlainWrite
-        self.summary = summary
-        self.perform = perform
-        let least = 1 + Self.required(syntax)
-        words = least ... (syntax.contains("[") || syntax.contains("...") ? .max : least)
+        (self.name, self.syntax, self.group, self.keys, isWrite) = (name, syntax, group, keys, writes)
+        (self.manners, self.summary, self.perform, words, data) = (manners, summary, perform, wordCounts(of: syntax), nil)
     }
 
-    private static func required(_ syntax: String) -> Int {
-        var depth = 0
-        var outside = ""
-        for character in syntax {
-            if character == "[" { depth += 1 }
-            if depth == 0 { outside.append(character) }
-            if character == "]" { depth -= 1 }
-        }
-        return outside.split(separator: " ").count { $0 != "..." }
+    /// - Parameter perform: what the listener does around the data command.
+    init(_ data: DataCommand, _ manners: Manners = [], _ perform: Perform? = nil) {
+        (name, syntax, group, keys, isWrite) = (data.name, data.syntax, data.group, data.keys, data.isWrite)
+        (self.manners, summary, self.perform, words, self.data) = (manners, data.summary, perform, data.words, data)
     }
 
-    /// Whether its requests are ordered commands unless `ordered` is off. It must agree with the traits of their operations.
-    func isOrdered(_ arguments: Arguments) -> Bool { isWrite && isPlainWrite?(arguments) != true }
-
-    var hasManyKeys: Bool {
-        switch keys {
-        case .all, .destinationAndSources, .everyOther: true
-        case .none, .first, .firstTwo, .everything: false
-        }
-    }
+    var needsLogin: Bool { !manners.contains(.needsNoLogin) }
 
     /// As Redis counts: negative where there may be more.
     var arity: Int { words.upperBound == .max ? -words.lowerBound : words.lowerBound }
-
-    /// The first key's place, the last one's, and the step between them, as Redis tells them.
-    var keyPlaces: (first: Int, last: Int, step: Int) {
-        switch keys {
-        case .none, .everything: (0, 0, 0)
-        case .first: (1, 1, 1)
-        case .firstTwo: (1, 2, 1)
-        case .all, .destinationAndSources: (1, -1, 1)
-        case .everyOther: (1, -1, 2)
-        }
-    }
-
-    func reach(of arguments: inout Arguments) -> Reach {
-        func names(_ places: StrideTo<Int>) -> [KeyMark] { places.map { KeyMark(RESPClient.key(arguments[$0])) } }
-        switch keys {
-        case .none: return .nothing
-        case .everything: return .everything
-        case .first: return .key(arguments.makeKey(), isWrite: isWrite)
-        case .firstTwo: return .keys(names(stride(from: 1, to: 3, by: 1)), isWrite: isWrite)
-        case .all, .destinationAndSources:
-            return .keys(names(stride(from: 1, to: arguments.count, by: 1)), isWrite: isWrite)
-        case .everyOther: return .keys(names(stride(from: 1, to: arguments.count, by: 2)), isWrite: isWrite)
-        }
-    }
 }
 
 extension Command {
-    static let all = strings + keys + hashes + sets + sortedSets + sketches + connection + server + own
+    private static let ofListener = listing + transactions + scripts + messages + connection + server + cluster + own
+
+    static let all =
+        DataCommand.all.filter { data in !ofListener.contains { $0.name == data.name } }.map { Command($0) } + ofListener
 
     private static let byName = Dictionary(uniqueKeysWithValues: all.map { (Word($0.name), $0) })
 

@@ -1,6 +1,7 @@
 // COMMAND: the table as Redis' clients want it.
 
 import CoteriePrimitives
+import CoterieRedisCommands
 import NIOCore
 
 extension RESPClient {
@@ -26,7 +27,7 @@ extension RESPClient {
 extension Command {
     /// Name, arity, flags and places of keys; what Redis adds behind them is empty.
     fileprivate var description: RESPValue {
-        let places = keyPlaces
+        let places = keys
         return .array([
             .string(name.lowercased()), .count(arity), .set([.simple(isWrite ? "write" : "readonly")]),
             .count(places.first), .count(places.last), .count(places.step), .set([]), .array([]), .array([]),

@@ -2,6 +2,7 @@
 // never a shorter answer.
 
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieTransport
 import CoterieWire
 import NIOCore

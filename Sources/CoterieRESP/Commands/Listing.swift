@@ -2,19 +2,31 @@
 
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 import CoterieWire
 import NIOCore
 
+extension Command {
+    static let listing: [Command] = [
+        .init(
+            "SCAN", "cursor [MATCH pattern] [COUNT count] [TYPE type]", .generic, .runsAlone,
+            "The keys of the whole database, some at a time", RESPClient.scan),
+        .init("KEYS", "pattern", .generic, .runsAlone, "The keys of the whole database at once", RESPClient.keys),
+        .init("RANDOMKEY", "", .generic, .runsAlone, "Some key", RESPClient.randomkey),
+        .init("DBSIZE", "", .generic, .runsAlone, "How many keys the database has: it counts them", RESPClient.dbsize),
+    ]
+}
+
 extension RESPClient {
     private func walk(from partition: Int = 0) throws(RESPError) -> KeyWalk {
-        guard let type = node.layout.bucketType(named: Self.place) else {
+        guard let type = node.layout.bucketType(named: Database.type) else {
             throw RESPError(Failure(.unknownBucketType, ""))
         }
         return KeyWalk(
-            ListingProgress(.keys(bucket: Self.bucket), of: type, in: node.layout, from: partition),
+            ListingProgress(.keys(bucket: database.bucket), of: type, in: node.layout, from: partition),
             timeout: options.timeout, limits: node.limits)
     }
 
@@ -29,7 +41,7 @@ extension RESPClient {
         var reader = OptionReader(arguments, from: 2)
         while let option = reader.next() {
             switch option {
-            case "MATCH": walk.pattern = try Pattern(reader.value(), node.limits)
+            case "MATCH": walk.pattern = try Pattern(reader.value())
             case "COUNT":
                 walk.wanted = Int(clamping: try reader.whole())
                 guard walk.wanted > 0 else { throw .syntax }
@@ -40,16 +52,21 @@ extension RESPClient {
         return try walk.go { [type] () throws(RESPError) in
             let cursor = RESPValue.string("\(walk.cursor)")
             guard let type else { return .answer(.array([cursor, .array(walk.names.map { .bulk($0) })])) }
-            return self.readAll(walk.names, .outline) { (found) throws(RESPError) in
-                let fitting = zip(walk.names, found).filter { Self.typeName($1.content) == type }
-                return .answer(.array([cursor, .array(fitting.map { .bulk($0.0) })]))
+            let reads = walk.names.map { self.requests.reading(self.database.key($0), names: [], needsValues: false) }
+            return .askAll(reads) { (replies) throws(RESPError) in
+                var fitting: [RESPValue] = []
+                for (name, reply) in zip(walk.names, replies) {
+                    let found = try self.requests.reply(of: "TYPE", to: Requests.object(reply), omitsValues: true)
+                    if found == .simple(type) { fitting.append(.bulk(name)) }
+                }
+                return .answer(.array([cursor, .array(fitting)]))
             }
         }
     }
 
     func keys(_ arguments: Arguments) throws(RESPError) -> Step {
         let walk = try walk()
-        walk.pattern = try Pattern(arguments[1], node.limits)
+        walk.pattern = try Pattern(arguments[1])
         return try walk.go { () throws(RESPError) in .answer(.array(walk.names.map { .bulk($0) })) }
     }
 

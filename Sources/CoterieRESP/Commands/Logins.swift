@@ -3,6 +3,7 @@
 import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieWire
 import NIOCore
 
@@ -14,7 +15,7 @@ extension RESPClient {
     /// half done.
     func checkRights(_ command: Command, _ arguments: Arguments) throws(RESPError) {
         guard node.session.control.requiresLogin else { return }
-        for action in command.actions(arguments) {
+        for action in command.actions(arguments, in: database) {
             do throws(Failure) { try node.session.check(action) } catch { throw RESPError(error) }
         }
     }
@@ -47,12 +48,12 @@ extension RESPClient {
 
 extension Command {
     /// What the user must be allowed. A command that lists keys needs only a login here: the gateway checks and filters the listing.
-    func actions(_ arguments: Arguments) -> [Action] {
-        let (first, last, step) = keyPlaces
-        guard first > 0 else { return [needsLogin ? .connect : .greet] }
-        return stride(from: first, through: last < 0 ? arguments.count - 1 : last, by: step).map { place in
-            let key = RESPClient.key(arguments[place])
-            return isWrite && (place == first || keys != .destinationAndSources) ? .write(key) : .read(key)
+    func actions(_ arguments: Arguments, in database: Database) -> [Action] {
+        let places = keys.places(in: arguments)
+        guard !places.isEmpty else { return [needsLogin ? .connect : .greet] }
+        return places.map { place in
+            let key = database.key(arguments[place])
+            return data?.writes(keyAt: place) ?? isWrite ? .write(key) : .read(key)
         }
     }
 }

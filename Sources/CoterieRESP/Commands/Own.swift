@@ -3,11 +3,27 @@
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 import CoterieWire
 import NIOCore
+
+extension Command {
+    static let own: [Command] = [
+        // It may change `ordered`, so it waits for the writes that began under the old mode.
+        .init(
+            "COTERIE.OPT", "[R|W|PR|PW|DW quorum] [TIMEOUT milliseconds] [ORDERED all|default|off] [DEFAULT]", .coterie,
+            .runsAlone, "Chooses quorums and ordering for this connection", RESPClient.choose),
+        .init("COTERIE.GET", "key", .coterie, keys: .first, [], "A string and its context", RESPClient.getWithContext),
+        .init(
+            "COTERIE.PUT", "key value [CONTEXT context]", .coterie, keys: .first, writes: true, [],
+            "Assigns a string, with a context only over what was read", RESPClient.putWithContext),
+        .init("COTERIE.RECEIPT", "", .coterie, .runsAlone, "What the answer to the last command was worth", RESPClient.receipt),
+        .init("COTERIE.EXPLAIN", "key", .coterie, keys: .first, [], "Where a key lives, and why it is as it is", RESPClient.explain),
+    ]
+}
 
 extension RESPClient {
     /// Without options it tells those that were chosen.
@@ -62,24 +78,25 @@ extension RESPClient {
 
     /// A string and its context.
     func getWithContext(_ arguments: Arguments) throws(RESPError) -> Step {
-        read(arguments[1]) { (found) throws(RESPError) in
-            let value = try Self.string(found.content)
-            let context = CausalContext(found.context, of: Self.key(arguments[1]))
-            return .answer(.array([.bulkOrNull(value), .string(context.text)]))
+        let key = database.key(arguments[1])
+        return .ask(requests.reading(key)) { (reply) throws(RESPError) in
+            let context = CausalContext(try Requests.object(reply).context, of: key)
+            return .answer(.array([try self.requests.string(in: reply), .string(context.text)]))
         }
     }
 
     /// With the context of an earlier read: only where nothing was written since.
     func putWithContext(_ arguments: Arguments) throws(RESPError) -> Step {
-        guard arguments.count > 3 else { return write(arguments[1], .assign(arguments[2])) { _ in .ok } }
+        let (key, value) = (database.key(arguments[1]), arguments[2])
+        guard arguments.count > 3 else { return requests.set(key, value) }
         guard arguments.count == 5, arguments.word(3) == "CONTEXT" else { throw .syntax }
         let context: VersionVector
         do throws(ContextError) {
-            context = try CausalContext(text: arguments.text(4)).vector(for: Self.key(arguments[1]))
+            context = try CausalContext(text: arguments.text(4)).vector(for: key)
         } catch {
             throw .bad("CONTEXT: \(error)")
         }
-        return write(arguments[1], .guarded(.unchanged, .assign(arguments[2])), seen: context) { _ in .ok }
+        return requests.write(.guarded(.unchanged, .assign(value)), to: key, bytes: value.readableBytes, seen: context)
     }
 
     /// Of the last command that asked for a key.
@@ -104,12 +121,13 @@ extension RESPClient {
 
     /// Where a key lives, and what its live events say.
     func explain(_ arguments: Arguments) throws(RESPError) -> Step {
-        .ask(reading(arguments[1])) { (reply) throws(RESPError) in
-            let object = try Self.object(reply)
-            let found = try Found(reply, on: self.node)
+        let key = database.key(arguments[1])
+        return .ask(requests.reading(key)) { (reply) throws(RESPError) in
+            let object = try Requests.object(reply)
+            let type: String = if case .simple(let name) = try self.requests.reply(of: "TYPE", to: object) { name } else { "" }
+            let ends = try self.requests.reply(of: "PEXPIRETIME", to: object)
             let layout = self.node.layout
-            let n = layout.bucketType(named: Self.place)?.n ?? 0
-            let key = Self.key(arguments[1])
+            let n = layout.bucketType(named: Database.type)?.n ?? 0
             let group = layout.group(for: key, n: n)
             let owners = layout.preferenceList(for: group).primaries.map { layout.member($0)?.name ?? "\($0)" }
             let events = object.siblings.map { sibling in
@@ -119,8 +137,8 @@ extension RESPClient {
             }
             return .answer(
                 .map([
-                    .string("type"), .string(Self.typeName(found.content)),
-                    .string("ends"), found.until.map { .integer($0.milliseconds) } ?? .null,
+                    .string("type"), .string(type),
+                    .string("ends"), ends == .integer(-1) || ends == .integer(-2) ? .null : ends,
                     .string("partition"), .integer(Int64(group.partition.rawValue)),
                     .string("owners"), .array(owners.map { .string($0) }), .string("events"), .array(events),
                     .string("context"), .string(CausalContext(object.context, of: key).text),

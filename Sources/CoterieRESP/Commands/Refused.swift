@@ -1,6 +1,7 @@
 // Commands of Redis that are not served, with the reason where it lies in what this store is.
 
 import CoteriePrimitives
+import CoterieRedisCommands
 import NIOCore
 
 /// Why some commands cannot be had.
@@ -10,31 +11,17 @@ struct Refused: Sendable {
 
     static let all = [
         Refused(
-            reason: "commands are ordered one key at a time, and a transaction needs several at once",
-            names: ["MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH", "MSETNX"]),
-        Refused(
-            reason: "there is no script interpreter here",
-            names: ["EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "SCRIPT", "FUNCTION", "FCALL", "FCALL_RO"]),
-        Refused(
-            reason: "to wait for others needs one queue of those who wait, and there is none here",
+            reason: "there are no streams here: use a list or a sorted set",
             names: [
-                "BLPOP", "BRPOP", "BRPOPLPUSH", "BLMOVE", "BLMPOP", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "XREAD",
-                "XREADGROUP",
+                "XADD", "XRANGE", "XREVRANGE", "XLEN", "XREAD", "XREADGROUP", "XACK", "XAUTOCLAIM", "XCLAIM", "XDEL", "XGROUP",
+                "XINFO", "XPENDING", "XSETID", "XTRIM",
             ]),
         Refused(
-            reason: "messages are not kept here, nor passed on between nodes",
-            names: [
-                "SUBSCRIBE", "UNSUBSCRIBE", "PSUBSCRIBE", "PUNSUBSCRIBE", "PUBLISH", "PUBSUB", "SSUBSCRIBE",
-                "SUNSUBSCRIBE",
-                "SPUBLISH", "MONITOR",
-            ]),
-        Refused(
-            reason: "there are no lists or streams here: use a sorted set",
-            names: [
-                "LPUSH", "RPUSH", "LPUSHX", "RPUSHX", "LPOP", "RPOP", "LLEN", "LRANGE", "LINDEX", "LSET", "LREM",
-                "LTRIM",
-                "LINSERT", "LPOS", "LMOVE", "LMPOP", "RPOPLPUSH", "XADD", "XRANGE", "XLEN",
-            ]),
+            reason: "there are no geospatial indexes here",
+            names: ["GEOADD", "GEODIST", "GEOHASH", "GEOPOS", "GEORADIUS", "GEOSEARCH", "GEOSEARCHSTORE"]),
+        Refused(reason: "there are no functions here: use EVAL", names: ["FUNCTION", "FCALL", "FCALL_RO"]),
+        Refused(reason: "there are no modules here", names: ["MODULE"]),
+        Refused(reason: "no node sees all commands", names: ["MONITOR"]),
     ]
 
     private static let reasons = Dictionary(

@@ -3,6 +3,7 @@
 import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
@@ -10,16 +11,33 @@ import CoterieWire
 import NIOCore
 import Synchronization
 
+extension Command {
+    static let connection: [Command] = [
+        .init(
+            "HELLO", "[version [AUTH user password] [SETNAME name]]", .connection, .needsNoLogin,
+            "Chooses the protocol's version: 2 or 3", RESPClient.hello),
+        .init("AUTH", "[user] password", .connection, .needsNoLogin, "Logs in", RESPClient.auth),
+        .init("ACL", "WHOAMI [argument ...]", .connection, .mayQueue, "The user of this connection", RESPClient.acl),
+        .init("SELECT", "index", .connection, [.runsAlone, .endsReadAhead], "Chooses a database, 0 to 15", RESPClient.select),
+        .init("CLIENT", "ID|GETNAME|SETNAME|SETINFO|INFO [value ...]", .connection, .mayQueue, "Of this connection", RESPClient.client),
+        .init("QUIT", "", .connection, [.needsNoLogin, .neverQueues], "Ends the connection", RESPClient.quit),
+        .init(
+            "RESET", "", .connection, [.needsNoLogin, .neverQueues, .runsAlone, .endsReadAhead],
+            "Leaves the connection as it was when it began", RESPClient.reset),
+    ]
+
+    static let server: [Command] = [
+        .init("INFO", "[section ...]", .server, .mayQueue, "Of this node", RESPClient.info),
+        .init("COMMAND", "[COUNT|LIST|INFO|DOCS [name ...]]", .server, .mayQueue, "This table", RESPClient.command),
+        .init(
+            "CONFIG", "GET pattern ...", .server, .mayQueue, "Some settings by the names that Redis' clients ask for",
+            RESPClient.config),
+    ]
+}
+
 extension RESPClient {
     /// Clients switch features on it.
     static let redisVersion = "7.0.0"
-
-    func ping(_ arguments: Arguments) throws(RESPError) -> Step {
-        guard arguments.count < 3 else { throw .bad("wrong number of arguments for 'ping' command") }
-        return .answer(arguments.count > 1 ? .bulk(arguments[1]) : .simple("PONG"))
-    }
-
-    func echo(_ arguments: Arguments) throws(RESPError) -> Step { .answer(.bulk(arguments[1])) }
 
     func hello(_ arguments: Arguments) throws(RESPError) -> Step {
         var chosen = version
@@ -62,7 +80,9 @@ extension RESPClient {
     }
 
     func select(_ arguments: Arguments) throws(RESPError) -> Step {
-        guard try arguments.whole(1) == 0 else { throw .bad("DB index is out of range: there is one database, 0") }
+        let number = try arguments.whole(1)
+        guard (0 ..< Int64(Database.all.count)).contains(number) else { throw .bad("DB index is out of range") }
+        database = Database.all[Int(number)]
         return .answer(.ok)
     }
 
@@ -88,7 +108,7 @@ extension RESPClient {
         case ("INFO", 2):
             return .answer(
                 .text(
-                    "id=\(id) addr=\(node.session.address) name=\(String(buffer: name)) db=0 lib-name=\(String(buffer: library)) "
+                    "id=\(id) addr=\(node.session.address) name=\(String(buffer: name)) db=\(database.number) lib-name=\(String(buffer: library)) "
                         + "resp=\(version.rawValue)\n"))
         default:
             throw .bad(
@@ -146,13 +166,13 @@ extension RESPClient {
             throw .bad("settings are the node's own: 'coterie serve --help-settings' tells them. CONFIG has GET")
         }
         let settings = [
-            ("appendonly", "yes"), ("databases", "1"), ("maxmemory", "0"),
+            ("appendonly", "yes"), ("databases", "\(Database.all.count)"), ("maxmemory", "0"),
             ("proto-max-bulk-len", "\(node.limits.maxValueBytes)"), ("save", ""), ("timeout", "0"),
         ]
         // They count as one, with a space behind each.
-        try Pattern.checkLength(arguments.dropFirst(2).reduce(0) { $0 + $1.readableBytes + 1 }, node.limits)
+        try Pattern.checkLength(arguments.dropFirst(2).reduce(0) { $0 + $1.readableBytes + 1 })
         let patterns = try arguments.dropFirst(2).map { (word) throws(RESPError) in
-            try Pattern(ByteBuffer(string: String(buffer: word).lowercased()), node.limits)
+            try Pattern(ByteBuffer(string: String(buffer: word).lowercased()))
         }
         let fitting = settings.filter { setting in
             patterns.contains { $0.matches(ByteBuffer(string: setting.0)) }

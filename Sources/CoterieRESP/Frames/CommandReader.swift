@@ -2,6 +2,7 @@
 // type them.
 
 import CoteriePrimitives
+import CoterieRedisCommands
 import NIOCore
 
 /// Bytes that cannot be commands: they are answered with this, and the connection ends. The words are Redis' own.

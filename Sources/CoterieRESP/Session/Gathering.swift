@@ -1,10 +1,12 @@
 // A command about many keys asks for a few dozen at a time. What it has gathered counts against `limits.maxHeldBytes`, and the first
-// failure ends it: the remaining keys are not asked for. An unmet condition is no failure.
+// failure ends it: the remaining keys are not asked for.
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieTransport
 import CoterieWire
+import NIOCore
 
 /// The requests of one command and their replies. Confined to the event loop.
 final class Gathering: @unchecked Sendable {
@@ -41,14 +43,13 @@ final class Gathering: @unchecked Sendable {
         underWay -= 1
         slowest = max(slowest, reply.receipt.duration)
         switch reply.result {
-        case .failed(let failure) where failure.unmet != nil: break
         case .failed(let failure):
             if failure.outcome == .unknown { mayHaveWritten = true }
             fail(failure)
         case .stored: mayHaveWritten = true
         case .object(let object):
             guard failure == nil else { return }
-            let memory = object.memory
+            let memory = object.memory + (reply.answer?.readableBytes ?? 0)
             bytes += memory
             if !hold.addResults(memory) || bytes > limit { fail(noRoom) }
         }

@@ -4,6 +4,7 @@ import CoterieAccess
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieRing
 import CoterieTransport
 import CoterieWire
@@ -19,8 +20,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         var version: RESPVersion
         /// How long the command may still wait for replicas.
         var timeLeft = TimeSpan.zero
-        /// See `Command.isOrdered`.
-        var isOrdered = false
+        var ordering = Precedence.Ordering.never
     }
 
     let session: PipelinedSession
@@ -34,8 +34,12 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     private var entries = 0
     /// Commands that were read, and whose turn has not come.
     private var ahead = UniqueDeque<Turn>()
-    /// As of the last command that was read.
-    private var transaction = Transaction()
+    /// The bytes of the client's transaction that are counted as held.
+    private var transactionBytes = 0
+    /// The last write that is ordered by default was plain, so the bucket has `ordered` off.
+    private var isOrderingOff = false
+    /// What a GET makes of its reply: made once, not for each.
+    private let answerString: @Sendable (ClientReply) throws(RESPError) -> Step
     private var stall = Stall()
 
     init(_ client: RESPClient, roster: Roster, settings: RESPListener.Settings, held: ByteBudget, logger: Logger) {
@@ -46,6 +50,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         session = PipelinedSession(settings: rules, roster: roster, held: held, logger: logger)
         self.client = client
         access = client.node.session
+        answerString = { (reply) throws(RESPError) in .answer(try client.requests.string(in: reply)) }
         reader = CommandReader(maxBytes: settings.maxCommandBytes, maxArguments: settings.maxArguments)
         longestAnswer = min(held.limit, Int(UInt32.max) / 2)
         answers = AnswerQueue(hold: session.hold, maxPipelined: settings.maxPipelined)
@@ -77,35 +82,28 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             guard let turn = ahead.popFirst() else { return }
             switch consume turn {
             case .answer(let value):
-                // What is answered without being run, such as MULTI, needs a login too.
-                guard let denial = access.denial(of: .connect) else {
-                    answer(value)
-                    break
-                }
-                transaction = Transaction()
-                answer(.error(RESPError(denial)))
+                if client.transaction.isOpen { client.transaction.isSpoilt = true }
+                // Whether a command is known is told only after a login.
+                answer(access.denial(of: .connect).map { .error(RESPError($0)) } ?? value)
             case .end(let error):
                 answer(.error(error))
                 session.stopReading()
-            case .command(let command, let arguments, let reach):
-                let isOrdered = command.isOrdered(arguments)
-                // It may change the user, and a command of several steps must end as the user that began it.
-                let reach = command.needsLogin || !access.control.requiresLogin ? reach : .everything
-                guard isOrdered && client.options.ordered != .off ? answers.admitsOrdered(reach) : answers.admits(reach)
-                else { return ahead.prepend(.command(command, arguments, reach)) }
-                begin(command, arguments, reach, isOrdered: isOrdered)
+            case .command(let command, let arguments):
+                let precedence = Precedence(command, arguments, for: client)
+                guard admits(precedence) else { return ahead.prepend(.command(command, arguments)) }
+                begin(command, arguments, precedence)
             case .get(let key):
                 let reach = Reach.key(KeyMark(key), isWrite: false)
                 guard answers.admits(reach) else { return ahead.prepend(.get(key)) }
                 client.statistics.commands.add(1, ordering: .relaxed)
-                perform(client.get(key), ticket(for: reach))
+                perform(.ask(client.requests.reading(key), then: answerString), ticket(for: reach))
                 if slice.isOver(lookingEvery: 4) { return session.rest() }
                 continue
             case .set(let key, let value):
                 let reach = Reach.key(KeyMark(key), isWrite: true)
                 guard answers.admits(reach) else { return ahead.prepend(.set(key, value)) }
                 client.statistics.commands.add(1, ordering: .relaxed)
-                perform(client.set(key, value), ticket(for: reach))
+                perform(client.requests.set(key, value), ticket(for: reach))
                 if slice.isOver(lookingEvery: 8) { return session.rest() }
                 continue
             }
@@ -113,7 +111,13 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         }
     }
 
-    private func begin(_ command: Command, _ arguments: Arguments, _ reach: Reach, isOrdered: Bool) {
+    private func admits(_ precedence: Precedence) -> Bool {
+        let isOff = client.options.ordered.map { $0 == .off } ?? isOrderingOff
+        let isOrdered = precedence.ordering == .always || precedence.ordering == .unlessOff && !isOff
+        return isOrdered ? answers.admitsOrdered(precedence.reach) : answers.admits(precedence.reach)
+    }
+
+    private func begin(_ command: Command, _ arguments: Arguments, _ precedence: Precedence) {
         client.statistics.commands.add(1, ordering: .relaxed)
         let step: Step
         do throws(RESPError) {
@@ -122,13 +126,15 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             step = .answer(.error(error))
         }
         // HELLO is answered in the version that it has chosen.
-        perform(step, ticket(for: reach, bytes: arguments.bytes, isOrdered: isOrdered))
+        perform(step, ticket(for: precedence.reach, bytes: arguments.bytes, precedence.ordering))
+        let growth = client.transaction.bytes - exchange(&transactionBytes, with: client.transaction.bytes)
+        if growth != 0, session.isOpen, !session.hold.addResults(growth) { session.closeOverBudget() }
     }
 
     @inline(__always)
-    private func ticket(for reach: Reach, bytes: Int = 0, isOrdered: Bool = false) -> Ticket {
+    private func ticket(for reach: Reach, bytes: Int = 0, _ ordering: Precedence.Ordering = .never) -> Ticket {
         let timeLeft = client.timeLimit - stall.timeLost(byCommandReceivedAt: session.lastHeard, now: now)
-        let state = CommandState(version: client.version, timeLeft: timeLeft, isOrdered: isOrdered)
+        let state = CommandState(version: client.version, timeLeft: timeLeft, ordering: ordering)
         return answers.begin(reach, state, bytes: bytes)
     }
 
@@ -139,7 +145,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         let waiting = reader.waiting
         guard waiting > 0, ahead.isEmpty else { return }
         while ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
-            if !transaction.isOpen, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
+            if !client.transaction.isOpen, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
             do throws(ProtocolFault) {
                 guard let words = try reader.next() else {
                     if ahead.isEmpty, access.isTooLongForStranger(reader.waiting) {
@@ -148,11 +154,12 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                     }
                     break
                 }
-                if let answer = transaction.answer(to: words) {
-                    ahead.append(.answer(answer))
-                } else {
-                    ahead.append(Turn(words, session.roster))
+                let command = Command.named(words[0])
+                if let command, command.keys == .first, words.count > 1, !client.transaction.isOpen {
+                    session.roster.expect(client.database.key(words[1]), isWrite: command.isWrite)
                 }
+                ahead.append(Turn(words, as: command))
+                if command?.manners.contains(.endsReadAhead) == true { break }
             } catch {
                 ahead.append(.end(.bad("\(error)")))
                 break
@@ -163,7 +170,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     /// A `GET`, or with a value a `SET`.
     @inline(__always)
     private func readAhead(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer?) {
-        let key = ObjectKey(in: RESPClient.bucket, key: name)
+        let key = ObjectKey(in: client.database.bucket, key: name)
         session.roster.expect(key, isWrite: value != nil)
         if let value { ahead.append(.set(key, ByteBuffer(copying: value))) } else { ahead.append(.get(key)) }
     }
@@ -192,7 +199,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             answer(ticket, value)
             session.stopReading()
         case .ask(let request, let then): _ = ask(request, ticket, then)
-        case .part(let request, let then): _ = ask(request, ticket, spendsTime: false, then)
+        case .call(let begin): begin { next in self.goOn(ticket, next) }
         case .write(let request, let then): if ask(request, ticket, then) { release(ticket) }
         case .askAll(let requests, let then):
             ask(Gathering(requests, hold: session.hold, limit: longestAnswer), ticket, then)
@@ -213,19 +220,20 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         }
     }
 
-    /// The node has made the write itself. If the command is ordered by default, then `ordered` is off, and all later ones are plain.
+    /// The node has made the write itself.
     @inline(__always)
     private func release(_ ticket: Ticket) {
-        if answers[ticket].isOrdered { answers.release(ticket) } else { answers.releaseToPlain(ticket) }
+        if answers[ticket].ordering == .unlessOff { isOrderingOff = true }
+        answers.releaseToPlain(ticket)
     }
 
     private func ask(
-        _ request: consuming ClientRequest, _ ticket: Ticket, spendsTime: Bool = true,
+        _ request: consuming ClientRequest, _ ticket: Ticket,
         _ then: consuming @escaping @Sendable (ClientReply) throws(RESPError) -> Step
     ) -> Bool {
         client.node.perform(limited(request, ticket), from: session.hold.flow) { [then = consume then] reply in
             self.note(reply)
-            if spendsTime { self.spend(reply.receipt.duration, of: ticket) }
+            self.spend(reply.receipt.duration, of: ticket)
             self.goOn(ticket) { () throws(RESPError) in try then(reply) }
         }
     }
@@ -265,6 +273,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     @inline(__always)
     private func note(_ reply: ClientReply) {
         client.lastReceipt = reply.receipt
+        if isOrderingOff, reply.receipt.isOrdered { isOrderingOff = false }
         entries += reply.result.entries
         stall.note(reply, now: now)
     }

@@ -1,12 +1,12 @@
 // What a client's words come to, before anything is done about them.
 
-import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisCommands
 import NIOCore
 
 /// One command of a pipeline, read and waiting for its turn.
 enum Turn: ~Copyable {
-    case command(Command, Arguments, Reach)
+    case command(Command, Arguments)
     case get(ObjectKey)
     /// Of a short value, without options.
     case set(ObjectKey, ByteBuffer)
@@ -15,28 +15,24 @@ enum Turn: ~Copyable {
     /// And nothing behind it is looked at.
     case end(RESPError)
 
-    /// - Parameters:
-    ///   - words: one at least.
-    ///   - roster: is told the key of a command that has one.
-    init(_ words: consuming [ByteBuffer], _ roster: borrowing Roster) {
-        let (count, named) = (words.count, Command.named(words[0]))
-        var arguments = Arguments(words)
+    /// - Parameter words: one at least.
+    init(_ words: [ByteBuffer], as named: Command?) {
+        let (count, arguments) = (words.count, Arguments(words))
         guard let command = named else {
             self =
                 Self.isBrowser(arguments)
                 ? .end(.bad("this is no HTTP server")) : .answer(.error(Refused.error(for: arguments)))
             return
         }
-        if !command.words.contains(count) {
-            self = .answer(.error(.bad("wrong number of arguments for '\(command.name.lowercased())' command")))
-        } else if count > Self.mostKeys, command.hasManyKeys {
+        // An `EXEC` ends its transaction in any case.
+        if !command.words.contains(count), command.name != "EXEC" {
+            self = .answer(.error(.wrongCount(for: command.name)))
+        } else if count > Self.mostKeys, command.keys.last < 0 || command.keys.places(in: arguments).count > Self.mostKeys {
             self = .answer(
                 .error(.bad("too many keys for '\(command.name.lowercased())' command: at most \(Self.mostKeys) words"))
             )
         } else {
-            let reach = command.reach(of: &arguments)
-            if let key = arguments.key { roster.expect(key, isWrite: command.isWrite) }
-            self = .command(command, arguments, reach)
+            self = .command(command, arguments)
         }
     }
 

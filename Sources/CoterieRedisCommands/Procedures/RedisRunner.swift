@@ -41,3 +41,27 @@ package final class RedisRunner: ProcedureRunner {
         return answer
     }
 }
+
+extension RedisRunner {
+    /// Runs a command over values that were gathered from several slots.
+    /// - Returns: the reply, and what is to replace the destination; nil if that stays as it is.
+    package func run(
+        _ arguments: Arguments, over given: [(name: ByteBuffer, value: RedisValue)], destination: ByteBuffer?,
+        _ terms: SpaceTerms, seed: UInt64
+    ) throws(RESPError) -> (reply: RESPValue, result: RedisValue?) {
+        var terms = terms
+        terms.occasion.minter = terms.occasion.minter.ordered
+        let space = MemorySpace([:], terms, .all)
+        let keys = Keyspace(Records(space), isWrite: true, seed: seed)
+        for (name, value) in given { try keys.store(value, as: name) }
+        try keys.closeAll()
+        let before = space.nextDot
+        let reply = try Execution(keys, rights: .all, isWrite: true, scripts: nil).run(RedisProcedure(.commands([arguments])))
+            .replies[0]
+        if case .error(let error) = reply { throw error }
+        guard let destination, space.nextDot != before || !given.contains(where: { $0.name == destination }) else {
+            return (reply, nil)
+        }
+        return (reply, try keys.value(of: destination))
+    }
+}

@@ -1,0 +1,5 @@
+// CLUSTER.
+
+extension Command {
+    static let cluster: [Command] = []
+}

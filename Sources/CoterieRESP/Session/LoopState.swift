@@ -1,0 +1,24 @@
+// What the connections of one event loop have in common.
+
+import CoterieGateway
+import CoterieRedisCommands
+
+/// Confined to its event loop.
+final class LoopState: @unchecked Sendable {
+    /// For commands that only read, over what a plain read has found.
+    let runner: RedisRunner
+    /// Keys that were lately found to lie in pages. A read of one goes straight to its holder.
+    private var paged: Set<KeyMark> = []
+
+    private static let mostPaged = 16_384
+
+    init(settings: RESPListener.Settings) { runner = RedisRunner(rankings: Rankings(limit: settings.rankingBytes)) }
+
+    func isPaged(_ key: @autoclosure () -> KeyMark) -> Bool { !paged.isEmpty && paged.contains(key()) }
+
+    func note(_ key: KeyMark, isPaged: Bool) {
+        guard isPaged else { return _ = paged.remove(key) }
+        if paged.count >= Self.mostPaged { paged = [] }
+        paged.insert(key)
+    }
+}

@@ -1,0 +1,41 @@
+// Which of a connection's earlier commands a command must wait for (design, section 10, rule 18).
+
+import CoterieAccess
+import CoterieGateway
+import CoteriePrimitives
+import CoterieRedisCommands
+import CoterieRedisTypes
+
+/// A command's keys, and whether it may run at another node.
+struct Precedence {
+    enum Ordering { case never, unlessOff, always }
+
+    let reach: Reach
+    /// An ordered command finds a plain write only once that is acknowledged.
+    let ordering: Ordering
+
+    init(_ command: Command, _ arguments: Arguments, for client: RESPClient) {
+        if client.transaction.isOpen, !command.manners.contains(.neverQueues) {
+            (reach, ordering) = (.nothing, .never)
+            return
+        }
+        // A login may change the user, and a command of several steps must end as the user that began it.
+        if command.manners.contains(.runsAlone) || !command.needsLogin && client.node.session.control.requiresLogin {
+            (reach, ordering) = (.everything, .never)
+            return
+        }
+        let marks = command.keys.places(in: arguments).map { KeyMark(client.database.key(arguments[$0])) }
+        reach =
+            switch marks.count {
+            case 0: .nothing
+            case 1: .key(marks[0], isWrite: command.isWrite)
+            default: .keys(marks, isWrite: command.isWrite)
+            }
+        if command.isWrite {
+            let route = command.data.map { $0.route(arguments) } ?? .conditional
+            ordering = route == nil ? .always : route == .assignment ? .never : .unlessOff
+        } else {
+            ordering = marks.count > 1 ? .unlessOff : marks.contains { client.loop.isPaged($0) } ? .always : .never
+        }
+    }
+}
