@@ -187,30 +187,6 @@ public struct ObjectKey: Hashable, Comparable, Sendable {
     }
 }
 
-extension ObjectKey {
-    /// The end of the type's name, and a bucket's name that is no UTF-8.
-    private static let reservedBucket: [UInt8] = [0, 1, 0xff] + "coterie-reserved".utf8 + [0, 1]
-    private static let reservedBucketSize = 21
-    private static let reservedKeySize = 8
-
-    /// One of the keys of a bucket type that the store keeps for itself.
-    package init(reservedIn type: ByteBuffer, number: UInt32) {
-        let digits = String(UInt64(number) | 1 << 32, radix: 16).utf8.suffix(Self.reservedKeySize)
-        self.init(
-            type: type, bucket: ByteBuffer(bytes: Self.reservedBucket.dropFirst(2).dropLast(2)),
-            key: ByteBuffer(bytes: digits))
-    }
-
-    /// Whether the store keeps the key for itself: clients can neither use nor list it. O(1).
-    package var isReserved: Bool {
-        bytes.withUnsafeReadableBytes { raw in
-            let end = raw.count - 2 - Self.reservedKeySize
-            return end >= Self.reservedBucketSize && raw[end - Self.reservedBucketSize + 2] == 0xff
-                && raw[..<end].suffix(Self.reservedBucketSize).elementsEqual(Self.reservedBucket)
-        }
-    }
-}
-
 extension ObjectKey: CustomStringConvertible {
     public var description: String {
         "\(String(buffer: type))/\(String(buffer: bucket))/\(String(buffer: key))"
