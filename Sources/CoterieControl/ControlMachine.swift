@@ -237,6 +237,7 @@ package final class ControlMachine: NodePart {
 
     /// The random id that all members of this cluster share; 0 until this node has learnt it.
     package var clusterID: UInt64 { rounds.clusterID }
+    package var isPlacementUnconfirmed: Bool { layouts.isPlacementUnconfirmed }
     package var stagedChanges: [StagedChange] { staging.changes }
 
     /// How the other members are seen, in order of their numbers.

@@ -105,6 +105,9 @@ extension NodeMachine {
     /// The random id that all members of this cluster share; 0 until this node has learnt it.
     public var clusterID: UInt64 { control.clusterID }
 
+    /// Whether the node would still take another placement of Redis' keys from a member that tells its layout.
+    public var isPlacementUnconfirmed: Bool { control.isPlacementUnconfirmed }
+
     /// How the other members are seen, in order of their numbers.
     public var standings: [Standing] { control.standings }
     public var seesAllAlive: Bool { control.seesAllAlive }

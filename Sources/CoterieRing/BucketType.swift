@@ -42,6 +42,10 @@ public struct TypeKind: RawRepresentable, Hashable, Sendable, CustomStringConver
     /// Marks the entry that a dropped bucket type leaves in the layout (`Layout.droppedTypes`). It is a well-formed name, so
     /// that older clients read such a layout.
     package static let dropped = TypeKind(rawValue: "coterie-dropped-bucket-type")
+    /// The same for a type of the kind `redis`, which decides where its keys lie (`KeyPlacement`).
+    static let droppedRedis = TypeKind(rawValue: "coterie-dropped-redis-type")
+
+    package var isDropped: Bool { self == .dropped || self == .droppedRedis }
 
     /// Whether a key of this type holds values that clients put and get as they are, and no operations.
     public var holdsContents: Bool { self == .siblings || self == .lww }

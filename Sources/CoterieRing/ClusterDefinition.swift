@@ -15,6 +15,9 @@ public struct ClusterDefinition: Hashable, Sendable {
     public var bucketTypes: [BucketType]
     /// The key of the hash that places keys; nil takes `HashKey(clusterName:)`.
     public var hashKey: HashKey?
+    /// False makes the cluster as earlier releases did, for tests and the simulator. No file sets it: the nodes of such a cluster take
+    /// the placement from their stores, or from each other.
+    package var placesRedisBySlot = true
 
     /// `bucketTypes` nil takes `standardBucketTypes(replicas:)`.
     public init(
@@ -46,7 +49,7 @@ public struct ClusterDefinition: Hashable, Sendable {
         for kind in merging { types.append(BucketType(name: "\(kind)s", n: replicas, kind: kind)) }
         types.append(BucketType(name: "maxima", n: replicas, kind: .max))
         types.append(BucketType(name: "minima", n: replicas, kind: .min))
-        types.append(BucketType(name: "redis", n: replicas, kind: .redis))
+        types.append(BucketType(name: RedisDatabase.typeName, n: replicas, kind: .redis))
         for n in stride(from: 1, through: min(replicas, LayoutLimits.replicas.upperBound), by: 1) {
             types.append(BucketType(name: "n\(n)", n: n, kind: .siblings))
             types.append(BucketType(name: "lww_n\(n)", n: n, kind: .lww))

@@ -20,12 +20,13 @@ extension Layout {
         var partitionsAtOnce: Int?
         var dropped: [DroppedSlot]
         var nextMember: MemberNumber
+        var placesRedisBySlot: Bool
 
         /// `nextMember` nil takes the one behind the greatest there is.
         init(
             clusterName: String, hashKey: HashKey, epoch: Epoch, partitionCount: Int, replicas: Int,
             members: [Member], bucketTypes: [BucketType], owners: [MemberNumber], moves: [SlotMove],
-            partitionsAtOnce: Int?, dropped: [DroppedSlot], nextMember: MemberNumber?
+            partitionsAtOnce: Int?, dropped: [DroppedSlot], nextMember: MemberNumber?, placesRedisBySlot: Bool
         ) {
             self.clusterName = clusterName
             self.hashKey = hashKey
@@ -39,6 +40,7 @@ extension Layout {
             self.partitionsAtOnce = partitionsAtOnce
             self.dropped = dropped.sorted()
             self.nextMember = nextMember ?? Self.number(behind: self.members)
+            self.placesRedisBySlot = placesRedisBySlot
         }
 
         /// What is still to be handed over, and of how many partitions at a time; nil: of all.

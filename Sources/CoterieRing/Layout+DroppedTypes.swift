@@ -29,8 +29,9 @@ extension Layout {
             throw .lastTypeDropped(type.name, n: type.n)
         }
         var next = following()
+        let mark: TypeKind = type.kind == .redis ? .droppedRedis : .dropped
         next.bucketTypes = next.bucketTypes.map {
-            $0.name == type.name ? BucketType(name: $0.name, n: $0.n, kind: .dropped) : $0
+            $0.name == type.name ? BucketType(name: $0.name, n: $0.n, kind: mark) : $0
         }
         return try Layout(next)
     }

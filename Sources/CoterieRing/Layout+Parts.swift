@@ -16,6 +16,8 @@ extension Layout {
         @usableFromInline let bucketTypes: [BucketType]
         @usableFromInline let droppedTypes: [BucketType]
         let typeIndex: NameTable
+        /// Whether the bucket type `redis` has the kind `redis`. Its keys keep their places while it is being dropped.
+        let hasRedisType: Bool
         let voters: [MemberNumber]
         let presentCount: Int
         /// The bytes of `layout.proto`.
@@ -29,9 +31,12 @@ extension Layout {
                 owners: content.owners, partitions: content.partitionCount, replicas: content.replicas,
                 members: content.members)
             underWay = content.movesInTurn
-            bucketTypes = content.bucketTypes.filter { $0.kind != .dropped }
-            droppedTypes = content.bucketTypes.filter { $0.kind == .dropped }
+            bucketTypes = content.bucketTypes.filter { !$0.kind.isDropped }
+            droppedTypes = content.bucketTypes.filter(\.kind.isDropped)
             typeIndex = NameTable(bucketTypes.map(\.name))
+            hasRedisType = content.bucketTypes.contains {
+                $0.name == RedisDatabase.typeName && ($0.kind == .redis || $0.kind == .droppedRedis)
+            }
             let present = content.members.filter { $0.standing != .lost }
             voters = Layout.voters(among: present)
             presentCount = present.count

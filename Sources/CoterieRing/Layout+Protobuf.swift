@@ -70,6 +70,7 @@ extension Layout.Content {
         proto.dropped = pairs(dropped.map { (position($0.partition, $0.slot), $0.member) })
         proto.nextMember = UInt64(nextMember.rawValue)
         if let partitionsAtOnce { proto.partitionsAtOnce = UInt64(partitionsAtOnce) }
+        proto.placesRedisBySlot = placesRedisBySlot
         return proto
     }
 
@@ -89,17 +90,25 @@ extension Layout.Content {
                 partitionsAtOnce: proto.hasPartitionsAtOnce
                     ? narrow(proto.partitionsAtOnce, "partitions_at_once") : nil,
                 dropped: proto.slots(proto.dropped, field: 12, of: members).map(DroppedSlot.init),
-                nextMember: proto.hasNextMember ? MemberNumber(narrow(proto.nextMember, "next_member")) : nil)
+                nextMember: proto.hasNextMember ? MemberNumber(narrow(proto.nextMember, "next_member")) : nil,
+                placesRedisBySlot: proto.placesRedisBySlot)
         }
     }
 }
 
 extension Layout {
-    /// The digest that a client computes if it does not know the property `ordered`, and so drops it. O(size of the layout).
-    package var digestWithoutOrdered: UInt64 {
+    /// Whether a client that sends this digest has this layout. O(size of the layout).
+    ///
+    /// The placement of Redis' keys does not count: to a client it is only advice on whom to ask, and a node with an empty store may
+    /// have told the wrong one. Older clients drop it, and the property `ordered` too.
+    package func matches(clientDigest: UInt64) -> Bool {
         var known = parts.content.proto
+        for bySlot in [true, false] {
+            known.placesRedisBySlot = bySlot
+            if known.digest == clientDigest { return true }
+        }
         for index in known.bucketTypes.indices { known.bucketTypes[index].properties.ordered = 0 }
-        return known.digest
+        return known.digest == clientDigest
     }
 }
 

@@ -18,13 +18,15 @@ public struct Layout: Sendable {
     public init(
         clusterName: String, hashKey: HashKey, epoch: Epoch, partitionCount: Int, replicas: Int, members: [Member],
         bucketTypes: [BucketType], owners: [MemberNumber], moves: [SlotMove] = [],
-        partitionsAtOnce: Int? = nil, dropped: [DroppedSlot] = [], nextMember: MemberNumber? = nil
+        partitionsAtOnce: Int? = nil, dropped: [DroppedSlot] = [], nextMember: MemberNumber? = nil,
+        placesRedisBySlot: Bool = false
     ) throws(LayoutError) {
         try self.init(
             Content(
                 clusterName: clusterName, hashKey: hashKey, epoch: epoch, partitionCount: partitionCount,
                 replicas: replicas, members: members, bucketTypes: bucketTypes, owners: owners, moves: moves,
-                partitionsAtOnce: partitionsAtOnce, dropped: dropped, nextMember: nextMember))
+                partitionsAtOnce: partitionsAtOnce, dropped: dropped, nextMember: nextMember,
+                placesRedisBySlot: placesRedisBySlot))
     }
 
     init(_ content: Content) throws(LayoutError) {
@@ -55,14 +57,9 @@ public struct Layout: Sendable {
 
     // MARK: From a key to its members. O(1) but for the key's hash; nothing is allocated.
 
-    /// The partition of a key. O(length of the key).
+    /// The partition of a key, by its `KeyPlacement`. O(length of the key).
     @inlinable public func partition(for key: ObjectKey) -> PartitionIndex {
         key.bytes.withUnsafeReadableBytes { partition(ofKey: $0) }
-    }
-
-    /// The same of a key's bytes.
-    @inlinable package func partition(ofKey key: UnsafeRawBufferPointer) -> PartitionIndex {
-        partition(forHash: stableHash(key, key: hashKey))
     }
 
     /// The arc in which a hash lies.

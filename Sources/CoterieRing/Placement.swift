@@ -98,6 +98,7 @@ extension Layout {
         try self.init(
             clusterName: definition.name, hashKey: definition.hashKey ?? HashKey(clusterName: definition.name),
             epoch: Epoch(1), partitionCount: definition.partitions, replicas: definition.replicas, members: members,
-            bucketTypes: bucketTypes, owners: problem.firstOwners(among: members).map { members[$0].number })
+            bucketTypes: bucketTypes, owners: problem.firstOwners(among: members).map { members[$0].number },
+            placesRedisBySlot: definition.placesRedisBySlot)
     }
 }

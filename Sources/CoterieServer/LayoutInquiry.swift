@@ -1,6 +1,9 @@
 // A node that reaches no other member asks them for their layout, as a client does. While it was away it may have been declared
 // lost: then they let it in no more, and nobody would tell it. Whoever is answered that it is no member ends, instead of
 // answering for ever from what it held then. And all that it knows may be gone: so it asks its seeds too, which may have joined since.
+//
+// A node with an empty store also asks until a majority has answered it. Members of an older cluster refuse its first layout, and only
+// so does it learn theirs, even while it is connected to other empty nodes.
 
 import CoteriePrimitives
 import CoterieRing
@@ -34,6 +37,7 @@ final class LayoutInquiry: @unchecked Sendable {
         guard timer == nil, core.machineLayout.members.count > 1 else { return }
         timer = core.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
             timer = nil
+            guard core.needsInquiry else { return hangUp() }
             ask()
             begin()
         }

@@ -108,6 +108,9 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// The same, for whoever is on the event loop.
     var machineLayout: Layout { machine.layout }
 
+    /// Whether members may know a layout that none of them can tell over a member's connection.
+    var needsInquiry: Bool { !network.reachesMembers || machine.isPlacementUnconfirmed }
+
     /// Starts the machine; calls back once when it serves.
     func start(whenServing: @escaping @Sendable () -> Void) {
         self.whenServing = whenServing
@@ -330,7 +333,7 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
 
     func memberConnected(_ member: MemberNumber, hello: Hello) {
         guard case .member(_, _, let nonce) = hello.speaker else { return }
-        inquiry.end()
+        if !needsInquiry { inquiry.end() }
         feed(.memberConnected(member, nonce: nonce))
         network.touch()
     }

@@ -96,7 +96,7 @@ struct Handshake {
         guard hello.epoch == layout.epoch, hello.layoutDigest != 0, hello.layoutDigest != layout.digest else {
             return nil
         }
-        if case .client = hello.speaker, hello.layoutDigest == layout.digestWithoutOrdered { return nil }
+        if case .client = hello.speaker, layout.matches(clientDigest: hello.layoutDigest) { return nil }
         return Refusal(
             .differentLayout,
             "the layouts of \(layout.epoch) differ: \(String(hello.layoutDigest, radix: 16)) there, "

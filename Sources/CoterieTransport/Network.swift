@@ -143,10 +143,16 @@ public final class Network: @unchecked Sendable {
 
     // MARK: Changes
 
-    /// Acts on another layout: new members are reached, those that left are disconnected. Standing connections stand.
+    /// Acts on another layout: new members are reached, those that left are disconnected. Standing connections stand,
+    /// unless the placement of keys changes: then the hellos must be compared again.
     public func updateLayout(_ layout: Layout) {
         eventLoop.preconditionInEventLoop()
         guard layout != self.layout else { return }
+        if layout.placesRedisBySlot != self.layout.placesRedisBySlot {
+            for connection in sortedPeers.flatMap(\.allConnections) {
+                connection.doom(.lost("this node has taken its cluster's placement of keys"))
+            }
+        }
         self.layout = layout
         for peer in sortedPeers where layout.member(peer.number) == nil { remove(peer) }
         adoptMembers()

@@ -55,7 +55,7 @@ package final class FakeNode: AdminGateway {
     /// - Parameter types: a program's own ones beside the built-in ones; each has a bucket type of its name.
     package init(
         limits: Limits = Limits(), defaultKind: TypeKind = .siblings, allowsFaults: Bool = false,
-        types: TypeRegistry = .standard
+        types: TypeRegistry = .standard, placesRedisBySlot: Bool = true
     ) {
         self.allowsFaults = allowsFaults
         self.types = types
@@ -67,9 +67,10 @@ package final class FakeNode: AdminGateway {
                 peer: Endpoint(host: "127.0.0.1", port: 7100 + number),
                 http: Endpoint(host: "127.0.0.1", port: 8100 + number))
         }
-        let definition = ClusterDefinition(
+        var definition = ClusterDefinition(
             name: "test", partitions: 64, replicas: 3, members: members,
             bucketTypes: Self.bucketTypes(defaultKind) + own)
+        definition.placesRedisBySlot = placesRedisBySlot
         do {
             newest = Mutex(try Layout(first: definition))
         } catch {

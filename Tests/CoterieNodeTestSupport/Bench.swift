@@ -23,9 +23,9 @@ package final class Bench {
     package static let peers = [MemberNumber(2), MemberNumber(3)]
 
     /// Both peers are connected.
-    package init(service: Service = .serving) throws {
+    package init(service: Service = .serving, placesRedisBySlot: Bool = false) throws {
         let node = NodeContext(me: MemberNumber(1), nonce: 1, settings: .init(), limits: .init(), types: .standard)
-        view = ClusterView(node, layout: try Layout(nodes: 3))
+        view = ClusterView(node, layout: try Layout(nodes: 3, placesRedisBySlot: placesRedisBySlot))
         controlStore.service = service
         try controlStore.record([MetadataName.store, MetadataName.round].map { MetadataChange(name: $0, number: 1) })
         control = ControlMachine(view, store: controlStore)
@@ -68,15 +68,18 @@ extension [Effect] {
 
 extension Layout {
     /// The first layout of the members n1, n2 and so on.
-    package init(nodes: Int, replicas: Int = 3, zones: Int = 1, types: [BucketType]? = nil) throws {
+    package init(
+        nodes: Int, replicas: Int = 3, zones: Int = 1, types: [BucketType]? = nil, placesRedisBySlot: Bool = false
+    ) throws {
         let members = (1 ... nodes).map { i in
             Member(
                 number: MemberNumber(UInt32(i)), name: "n\(i)", zone: "z\(i % zones)",
                 peer: Endpoint(host: "127.0.0.1", port: 7100 + i), http: Endpoint(host: "127.0.0.1", port: 8100 + i))
         }
-        try self.init(
-            first: ClusterDefinition(
-                name: "test", partitions: 16, replicas: replicas, members: members, bucketTypes: types))
+        var definition = ClusterDefinition(
+            name: "test", partitions: 16, replicas: replicas, members: members, bucketTypes: types)
+        definition.placesRedisBySlot = placesRedisBySlot
+        try self.init(first: definition)
     }
 }
 

@@ -16,13 +16,15 @@ func makeMembers(
     }
 }
 
-/// A layout of equal members, or of those given.
+/// A layout of equal members, or of those given. Its digest is that of earlier releases, which tests pin.
 func makeLayout(
-    members: [Member], partitions: Int = 256, replicas: Int = 3, name: String = "test", types: [BucketType]? = nil
+    members: [Member], partitions: Int = 256, replicas: Int = 3, name: String = "test", types: [BucketType]? = nil,
+    placesRedisBySlot: Bool = false
 ) throws -> Layout {
-    try Layout(
-        first: ClusterDefinition(
-            name: name, partitions: partitions, replicas: replicas, members: members, bucketTypes: types))
+    var definition = ClusterDefinition(
+        name: name, partitions: partitions, replicas: replicas, members: members, bucketTypes: types)
+    definition.placesRedisBySlot = placesRedisBySlot
+    return try Layout(first: definition)
 }
 
 /// A cluster drawn from a seed: small numbers, so that ties, tight capacities and empty shares are common.

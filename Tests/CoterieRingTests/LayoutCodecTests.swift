@@ -39,7 +39,7 @@ import Testing
             ])
         }
         #expect(try layout(.all).digest != layout(nil).digest)
-        #expect(try layout(.all).digestWithoutOrdered == layout(nil).digest)
+        #expect(try layout(.all).matches(clientDigest: layout(nil).digest))
     }
 
     /// Stores of earlier releases hold these bytes, and clients of those releases send these digests in their hello.

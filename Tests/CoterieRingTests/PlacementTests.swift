@@ -70,10 +70,8 @@ import Testing
             generator.shuffle(&members)
             var types = ClusterDefinition.standardBucketTypes(replicas: cluster.replicas)
             generator.shuffle(&types)
-            let again = try Layout(
-                first: ClusterDefinition(
-                    name: "test", partitions: cluster.partitions, replicas: cluster.replicas, members: members,
-                    bucketTypes: types))
+            let again = try makeLayout(
+                members: members, partitions: cluster.partitions, replicas: cluster.replicas, types: types)
             #expect(again == layout, "\(cluster)")
             #expect(again.digest == layout.digest, "\(cluster)")
         }

@@ -44,7 +44,8 @@ package struct Manifest: Codable, Hashable, Sendable {
             layout.clusterName, began, layout.partitionCount, overrides
         )
         let probes = (0 ..< 4).map { ObjectKey(type: "", bucket: "", key: "\($0)").hash(with: layout.hashKey) }
-        placement = SHA256.hash(data: Data("\(layout.partitionCount) \(probes)".utf8)).hexadecimal
+        let slots = layout.placesRedisBySlot ? " by slot" : ""
+        placement = SHA256.hash(data: Data("\(layout.partitionCount) \(probes)\(slots)".utf8)).hexadecimal
         bucketTypes = layout.bucketTypes.map {
             StoredType(name: $0.name, n: $0.n, type: $0.kind.rawValue, properties: StoredProperties($0.properties))
         }

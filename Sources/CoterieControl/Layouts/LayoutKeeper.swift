@@ -4,6 +4,9 @@
 // A member that the next version leaves out ends, and takes its vote with it. What must hold: **it ends only when a majority of
 // that version's voters has the version durably.** The version may have been decided by the leaving member and one other. If only
 // that one had learnt it and then lost its disk, the rest would keep the version before, and wait for the member that has gone.
+//
+// A founder with an empty store begins with the first layout of a new cluster, but its cluster may be older, and place Redis' keys
+// otherwise. What must hold: **a store changes its placement only before it serves, and before a majority of the others has answered it.**
 
 import CoterieNodeBase
 import CoteriePrimitives
@@ -105,9 +108,15 @@ final class LayoutKeeper: NodePart {
     func learn(_ bytes: ByteBuffer, from member: MemberNumber, _ effects: inout Effects) {
         guard let newer = decode(bytes) else { return }
         if member == me { decidedHere = newer.epoch }
+        if newer.isOlderTwin(of: layout) { return takeOlderTwin(newer, &effects) }
         guard newer.epoch > layout.epoch, newer.epoch > learning, newer.clusterName == layout.clusterName,
             newer.partitionCount == layout.partitionCount, !mustOutstay(newer, toldBy: member, &effects)
         else { return }
+        if newer.placesRedisBySlot != layout.placesRedisBySlot, !mayChangePlacement {
+            let reason = "it places Redis' keys otherwise than this store: start this node on an empty directory"
+            if log.store.service != .starting { effects.append(.note(.layoutRefused(newer.epoch, reason: reason))) }
+            return
+        }
         if let objection = view.node.types.objection(to: newer) {
             return effects.append(.note(.layoutRefused(newer.epoch, reason: objection)))
         }
@@ -116,6 +125,21 @@ final class LayoutKeeper: NodePart {
         guard log.store.record([change], &effects) else { return }
         learning = newer.epoch
         log.whenDurableTwice(change, .layout(newer))
+    }
+
+    /// Whether the cluster may still turn out to place keys otherwise than this node's layout does.
+    var isPlacementUnconfirmed: Bool { log.store.service != .serving && !view.isAcquainted }
+
+    /// A replica that is starting has not told yet whether it has served.
+    private var mayChangePlacement: Bool { isPlacementUnconfirmed && log.store.service != .starting }
+
+    /// The owners are the same, so nothing else follows from the change. The record precedes the mark that the replica serves, and
+    /// so is durable with it.
+    private func takeOlderTwin(_ twin: Layout, _ effects: inout Effects) {
+        guard mayChangePlacement, learning <= layout.epoch,
+            log.store.record([MetadataChange(name: MetadataName.layout, value: twin.encoded())], &effects)
+        else { return }
+        adopt(twin, &effects)
     }
 
     /// A member that this node does not know yet tells its layout on a client's connection. The layout counts if it is newer, and

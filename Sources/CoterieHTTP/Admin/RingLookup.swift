@@ -9,7 +9,7 @@ public struct RingLookup: Codable, Hashable, Sendable {
     public var type: String
     public var bucket: String
     public var key: String
-    /// The hash that places the key, 16 hexadecimal digits.
+    /// The key's position on the ring, 16 hexadecimal digits.
     public var hash: String
     public var partition: Int
     /// How many replicas the key has.
@@ -58,7 +58,7 @@ public struct RingLookup: Codable, Hashable, Sendable {
         self.type = type.name
         bucket = String(buffer: key.bucket)
         self.key = String(buffer: key.key)
-        let digits = String(key.hash(with: layout.hashKey), radix: 16)
+        let digits = String(layout.position(of: key), radix: 16)
         hash = String(repeating: "0", count: 16 - digits.count) + digits
         partition = Int(group.partition.rawValue)
         n = type.n

@@ -170,6 +170,10 @@ package nonisolated struct ProtoLayout: Sendable {
   /// Clears the value of `partitionsAtOnce`. Subsequent reads from it will return its default value.
   package mutating func clearPartitionsAtOnce() {self._partitionsAtOnce = nil}
 
+  /// Redis' database 0 is placed by hash slot (KeyPlacement.swift). It raises no format, because older clients must read the
+  /// layout; they only route worse without it. Older nodes cannot connect at all.
+  package var placesRedisBySlot: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -405,7 +409,7 @@ nonisolated extension ProtoKind: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension ProtoLayout: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Layout"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{3}cluster_name\0\u{3}hash_key_0\0\u{3}hash_key_1\0\u{1}epoch\0\u{3}partition_count\0\u{1}replicas\0\u{1}members\0\u{3}bucket_types\0\u{1}owners\0\u{1}moves\0\u{1}dropped\0\u{3}next_member\0\u{3}partitions_at_once\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{3}cluster_name\0\u{3}hash_key_0\0\u{3}hash_key_1\0\u{1}epoch\0\u{3}partition_count\0\u{1}replicas\0\u{1}members\0\u{3}bucket_types\0\u{1}owners\0\u{1}moves\0\u{1}dropped\0\u{3}next_member\0\u{3}partitions_at_once\0\u{3}places_redis_by_slot\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -427,6 +431,7 @@ nonisolated extension ProtoLayout: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 12: try { try decoder.decodeRepeatedUInt64Field(value: &self.dropped) }()
       case 13: try { try decoder.decodeSingularUInt64Field(value: &self._nextMember) }()
       case 14: try { try decoder.decodeSingularUInt64Field(value: &self._partitionsAtOnce) }()
+      case 15: try { try decoder.decodeSingularBoolField(value: &self.placesRedisBySlot) }()
       default: break
       }
     }
@@ -479,6 +484,9 @@ nonisolated extension ProtoLayout: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._partitionsAtOnce {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 14)
     } }()
+    if self.placesRedisBySlot != false {
+      try visitor.visitSingularBoolField(value: self.placesRedisBySlot, fieldNumber: 15)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -497,6 +505,7 @@ nonisolated extension ProtoLayout: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.dropped != rhs.dropped {return false}
     if lhs._nextMember != rhs._nextMember {return false}
     if lhs._partitionsAtOnce != rhs._partitionsAtOnce {return false}
+    if lhs.placesRedisBySlot != rhs.placesRedisBySlot {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -32,6 +32,8 @@ public struct RunPlan: Hashable, Sendable {
     public var replicas = 3
     public var partitions = 8
     public var bucketTypes: [BucketType] = []
+    /// Whether Redis' database 0 is placed as in a new cluster. No seed draws it.
+    public var placesRedisBySlot = false
     public var replication = ReplicationSettings()
     public var limits = Limits()
     public var storage: LogEngine.Settings = {
@@ -82,9 +84,11 @@ extension RunPlan {
 
     /// The cluster as its operator would define it.
     var definition: ClusterDefinition {
-        ClusterDefinition(
+        var definition = ClusterDefinition(
             name: "simulated", partitions: partitions, replicas: replicas, members: (1 ... nodes).map(member),
             bucketTypes: bucketTypes.isEmpty ? nil : bucketTypes)
+        definition.placesRedisBySlot = placesRedisBySlot
+        return definition
     }
 
     /// The same without the types that are created later.

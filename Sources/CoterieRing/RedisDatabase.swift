@@ -1,0 +1,60 @@
+// Redis' numbered databases as buckets, and the hash slots of Redis Cluster.
+
+import NIOCore
+
+/// Where the keys of Redis' clients are stored.
+package enum RedisDatabase {
+    package static let count = 16
+    package static let typeName = "redis"
+    /// As in Redis Cluster.
+    package static let hashSlotCount = 16_384
+
+    /// `redis` for database 0, `redis.1` to `redis.15` for the others.
+    package static func bucketName(_ number: Int) -> String { number == 0 ? "redis" : "redis.\(number)" }
+
+    /// What `CLUSTER KEYSLOT` answers: the CRC16 of the name, or of its `{tag}`. O(length), no allocation.
+    package static func hashSlot(of name: ByteBuffer) -> Int {
+        name.withUnsafeReadableBytes { hashSlot(of: $0, isEscaped: false) }
+    }
+
+    /// - Parameter isEscaped: the name is as an `ObjectKey` holds it, with one more byte behind each zero.
+    static func hashSlot(of name: UnsafeRawBufferPointer, isEscaped: Bool) -> Int {
+        var hashed = name.indices
+        if let open = name.firstIndex(of: UInt8(ascii: "{")),
+            let close = name[open...].firstIndex(of: UInt8(ascii: "}")), close > open + 1
+        {
+            hashed = open + 1 ..< close
+        }
+        // CRC-16/XMODEM, a byte at a time. Its polynomial has so few terms that shifts replace a table.
+        var crc: UInt16 = 0
+        var place = hashed.lowerBound
+        while place < hashed.upperBound {
+            let byte = name[place]
+            var top = (crc >> 8) ^ UInt16(byte)
+            top ^= top >> 4
+            crc = (crc << 8) ^ (top << 12) ^ (top << 5) ^ top
+            place += isEscaped && byte == 0 ? 2 : 1
+        }
+        return Int(crc) % hashSlotCount
+    }
+
+    /// Of the bytes of an `ObjectKey`, the database and the escaped name; nil for a key of any other bucket. O(1).
+    @inline(__always)
+    static func parts(ofKey key: UnsafeRawBufferPointer) -> (number: Int, name: UnsafeRawBufferPointer)? {
+        // "redis", a terminator and "redis" as two words: nearly all other keys fail the first comparison.
+        guard key.count >= 16, key.loadUnaligned(as: UInt64.self).bigEndian == 0x7265_6469_7300_0172,
+            key.loadUnaligned(fromByteOffset: 8, as: UInt32.self).bigEndian == 0x6564_6973
+        else { return nil }
+        var (number, place) = (0, 12)
+        if key[place] == UInt8(ascii: ".") {
+            place += 1
+            while place < 15, key[place] &- UInt8(ascii: "0") < 10 {
+                number = number * 10 + Int(key[place] - UInt8(ascii: "0"))
+                place += 1
+            }
+            guard number > 0, number < count, key[13] != UInt8(ascii: "0") else { return nil }
+        }
+        guard place + 4 <= key.count, key[place] == 0, key[place + 1] == 1 else { return nil }
+        return (number, UnsafeRawBufferPointer(rebasing: key[place + 2 ..< key.count - 2]))
+    }
+}
