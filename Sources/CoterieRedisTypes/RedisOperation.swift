@@ -313,7 +313,7 @@ extension RedisCell: Canonical {
 }
 
 extension TypeReader {
-    fileprivate mutating func family() throws(TypeFault) -> RedisFamily {
+    mutating func family() throws(TypeFault) -> RedisFamily {
         guard let family = RedisFamily(rawValue: try byte("family")) else { throw fault("no such family") }
         return family
     }
