@@ -50,6 +50,11 @@ func optimisation(of name: String) -> [SwiftSetting] {
     return [.unsafeFlags(flags, .when(configuration: .debug))]
 }
 
+/// Lua and its two libraries. On Linux their archives are linked, so that the binary runs on hosts without them.
+let lua: [LinkerSetting] = ["lua5.1-cjson", "lua5.1-bitop", "lua5.1"].flatMap {
+    [.linkedLibrary(":lib\($0).a", .when(platforms: [.linux])), .linkedLibrary($0, .when(platforms: [.macOS]))]
+}
+
 /// A library target of ours. `uses` are our own modules, without the prefix.
 func module(
     _ name: String, uses: [String] = [], _ external: [Target.Dependency] = [], exclude: [String] = []
@@ -111,6 +116,8 @@ let package = Package(
         .systemLibrary(name: "CCoteriePrefetch"),
         .target(name: "CCoterieSystem"),
         .target(name: "CCoterieChecksum", dependencies: ["CZlib"]),
+        // All that touches the stack of the system's Lua, whose errors must not unwind through Swift.
+        .target(name: "CCoterieLua", linkerSettings: lua + [.linkedLibrary("m")]),
         // A target of its own, so that a new commit compiles one line.
         .target(name: "CCoterieCommit", cSettings: [.define("COTERIE_COMMIT", to: "\"\(commit)\"")]),
 
@@ -191,6 +198,7 @@ let package = Package(
         module(
             "Gateway", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access"],
             [nioCore, logging, deque]),
+        module("Scripting", uses: ["RedisCommands", "C_CCoterieLua"], [nioCore, crypto]),
         module("RiakConventions", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
         module(
             "HTTP",
@@ -354,6 +362,7 @@ let package = Package(
             "Transport",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Credentials"],
             [nioCore, nioPosix, logging, embedded]),
+        tests("Scripting", uses: ["RedisCommands", "Scripting"], [nioCore]),
         tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
         // A node in memory, for the tests of the protocols.
         .target(

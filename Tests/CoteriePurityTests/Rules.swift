@@ -21,8 +21,8 @@ enum Rules {
     /// Modules without IO, clocks, randomness and Foundation.
     static let pureModules =
         [
-            "Primitives", "Protobuf", "Causality", "Types", "RedisTypes", "Laws", "Ring", "Membership", "Wire",
-            "Storage",
+            "Primitives", "Protobuf", "Causality", "Types", "RedisTypes", "RedisCommands", "Laws", "Ring", "Membership",
+            "Wire", "Storage",
             "ClientMachine", "Simulation", "History", "Latency", "Lab",
         ].map { "Coterie\($0)" } + nodeModules
 
