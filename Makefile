@@ -102,14 +102,16 @@ help:
 
 # Building
 
+LIBRARIES := zlib1g-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev
+
 deps:
-	@$(SCRIPTS)/packages offer zlib1g-dev libjemalloc-dev $(WITH)
-	@$(NEED) zlib1g-dev $(WITH)
+	@$(SCRIPTS)/packages offer $(LIBRARIES) libjemalloc-dev $(WITH)
+	@$(NEED) $(LIBRARIES) $(WITH)
 
 toolchain:
 	@$(SWIFT) --version 2>/dev/null | grep -E 'Swift version (6\.([2-9]|[1-9][0-9])|[7-9]|[1-9][0-9])' >/dev/null || { \
 	    echo "Swift 6.2 or later is needed: see https://www.swift.org/install" >&2; exit 1; }
-	@$(NEED) zlib1g-dev
+	@$(NEED) $(LIBRARIES)
 
 # One object, not the archive: the static runtime hides archives' symbols from libc, whose strdup would then use another allocator.
 $(PRODUCTS)/jemalloc.o: $(JEMALLOC)
@@ -218,7 +220,7 @@ define all-tests
 endef
 
 test:
-	@$(SCRIPTS)/packages offer zlib1g-dev libjemalloc-dev curl redis-tools
+	@$(SCRIPTS)/packages offer $(LIBRARIES) libjemalloc-dev curl redis-tools
 	@$(MAKE) --no-print-directory test-build
 	$(call all-tests,$(DEBUG_SCRATCH)/debug/coterie-dev,100)
 	@$(MAKE) --no-print-directory sim
