@@ -46,7 +46,7 @@ public enum RedisOperation: Hashable, Sendable {
         }
 
         /// Whether a deadline may replace the present one. Nil is later than any deadline.
-        func allows(deadline: WallTime?, over known: WallTime?) -> Bool {
+        package func allows(deadline: WallTime?, over known: WallTime?) -> Bool {
             if contains(known == nil ? .present : .absent) { return false }
             let (new, old) = (deadline?.milliseconds ?? .max, known?.milliseconds ?? .max)
             return (!contains(.greater) || new > old) && (!contains(.less) || known == nil || new < old)

@@ -71,6 +71,19 @@ package final class DataCommand: Sendable {
         (self.summary, self.run, words) = (summary, run, wordCounts(of: syntax))
     }
 
+    /// A command that uses only its keys.
+    static func onKeys(
+        _ name: String, _ syntax: String, _ group: CommandGroup, _ access: Access, keys: KeyPlaces = .first,
+        destination: Int? = nil, acrossSlots: AcrossSlots = .refused, setsTTL: (@Sendable (Arguments) -> Bool)? = nil,
+        timeout: Int? = nil, _ summary: String,
+        _ run: @escaping @Sendable (Keyspace, Arguments) throws(RESPError) -> RESPValue
+    ) -> DataCommand {
+        DataCommand(
+            name, syntax, group, access, keys: keys, destination: destination, acrossSlots: acrossSlots,
+            setsTTL: setsTTL, timeout: timeout, summary
+        ) { (execution, arguments) throws(RESPError) in try run(execution.keys, arguments) }
+    }
+
     package var isWrite: Bool { if case .writes = access { true } else { false } }
 
     package func writes(keyAt place: Int) -> Bool { isWrite && (destination == nil || destination == place) }

@@ -66,7 +66,7 @@ struct InlineMembers: MemberStore {
         try perform(.take(ElementList(pairs.map(\.name)), from: family))
     }
 
-    private mutating func perform(_ operation: RedisOperation) throws(RESPError) {
+    mutating func perform(_ operation: RedisOperation) throws(RESPError) {
         try records.perform(operation, on: key)
         object = try records.object(key)
     }

@@ -37,6 +37,12 @@ package final class Keyspace {
     /// An answer may have about so many bytes.
     package var maxAnswerBytes: Int { records.terms.maxBytes }
 
+    /// Refuses a string or an element of this length. A command that makes several changes asks before the first.
+    package func check(length: Int) throws(RESPError) { try records.check(length: length) }
+
+    /// The number of the database. Its bucket's name ends with a point and that number, unless it is 0.
+    package var database: Int { Int(String(buffer: records.terms.home.bucket).split(separator: ".").last ?? "") ?? 0 }
+
     /// It stands still during a transaction or a script.
     package func now() throws(RESPError) -> WallTime {
         guard records.terms.isClockAgreed else { throw records.stop(.needsClock) }
@@ -55,11 +61,15 @@ package final class Keyspace {
     /// Nil where the key is absent.
     package func family(of name: ByteBuffer) throws(RESPError) -> RedisFamily? { try head(name).state?.family }
 
+    package func has(_ name: ByteBuffer) throws(RESPError) -> Bool { try head(name).state != nil }
+
     /// Nil where the key is absent or does not expire.
     package func deadline(of name: ByteBuffer) throws(RESPError) -> WallTime? { try head(name).state?.until }
 
     /// Of a key that is there. A deadline that has come removes the key.
     package func setDeadline(_ deadline: WallTime?, of name: ByteBuffer) throws(RESPError) {
+        // Only a plain write must restate that there is no deadline, in order to win over a concurrent `EXPIRE`.
+        if deadline == nil, records.isOrdered, try self.deadline(of: name) == nil { return }
         let hasCome = try deadline.map { (deadline) throws(RESPError) in try deadline <= now() } ?? false
         try perform(hasCome ? .remove : .setLifetime(deadline), on: name)
     }
@@ -67,7 +77,7 @@ package final class Keyspace {
     /// Returns whether the key was there. Pages are removed in the background.
     @discardableResult
     package func remove(_ name: ByteBuffer) throws(RESPError) -> Bool {
-        guard try head(name).state != nil else { return false }
+        guard try has(name) else { return false }
         try perform(.remove, on: name)
         return true
     }

@@ -97,7 +97,13 @@ package final class Members: OpenCollection {
     }
 
     func put(_ pair: RedisPair, or increment: RedisOperation) throws(RESPError) {
-        if records.isOrdered { try put([pair]) } else { try records.perform(increment, on: key) }
+        guard !records.isOrdered, var inline = store as? InlineMembers else {
+            try put([pair])
+            return
+        }
+        try records.check(length: pair.name.readableBytes + pair.value.readableBytes)
+        try inline.perform(increment)
+        store = inline
     }
 
     /// Returns how many of the names were there.

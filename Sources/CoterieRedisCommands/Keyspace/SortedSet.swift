@@ -19,8 +19,10 @@ package struct SortedSet {
     package func put(_ scores: [RedisScore]) throws(RESPError) -> Int { try members.put(scores.map(\.pair)) }
 
     /// Assigns the `sum` of a score and an `amount`. A plain write adds the amount instead, so that concurrent ones all count.
-    package func put(_ sum: RedisScore, adding amount: Double) throws(RESPError) {
+    /// - Returns: the score. A plain write adds decimals, so its sum may differ in the last place.
+    package func put(_ sum: RedisScore, adding amount: Double) throws(RESPError) -> Double {
         try members.put(sum.pair, or: .addToScore(of: sum.member, amount, []))
+        return try scores(of: [sum.member])[0] ?? sum.score
     }
 
     package func rank(of name: ByteBuffer) throws(RESPError) -> Int? {

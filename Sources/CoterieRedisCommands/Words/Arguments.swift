@@ -26,27 +26,54 @@ package struct Arguments: Sendable {
         return number
     }
 
+    /// A position or a count that may be negative.
+    func index(_ place: Int) throws(RESPError) -> Int { Int(try whole(place)) }
+
     /// At least 0.
     package func size(_ place: Int, _ what: String) throws(RESPError) -> Int {
-        let number = try whole(place)
-        guard number >= 0 else { throw .bad("\(what) is out of range, must be positive") }
-        return Int(number)
+        try words[place].number(atLeast: 0, or: "\(what) is out of range, must be positive")
     }
 
     package func double(_ place: Int) throws(RESPError) -> Double {
-        guard place < count, let number = Self.double(words[place]) else {
+        guard place < count, let number = Double(redisText: words[place]) else {
             throw RESPError(RedisUnion.Refusal.notNumber)
         }
         return number
     }
 
-    package static func double(_ word: ByteBuffer) -> Double? {
-        let text = String(buffer: word)
-        // Swift reads "nan" and hexadecimal digits, too, and takes what is too great for infinite.
-        guard let number = Double(text), !number.isNaN, !text.lowercased().contains("x"),
-            number.isFinite || text.lowercased().contains("inf")
-        else { return nil }
-        return number
+    /// A scan's cursor. As with `strtoul`, a negative one counts from 2^64 and an empty one is 0.
+    package func cursor(_ place: Int) throws(RESPError) -> UInt64 {
+        let text = text(place)
+        if text.isEmpty { return 0 }
+        guard let number = Int128(text), number.magnitude <= UInt64.max else { throw .bad("invalid cursor") }
+        return UInt64(truncatingIfNeeded: number)
+    }
+
+    /// The words from this place on, two by two.
+    func pairs(from place: Int) throws(RESPError) -> [RedisPair] {
+        guard (count - place) % 2 == 0 else { throw .wrongCount(for: text(0)) }
+        return stride(from: place, to: count, by: 2).map { RedisPair(words[$0], words[$0 + 1]) }
+    }
+}
+
+extension ByteBuffer {
+    /// What follows the mark; nil if the word does not begin with it.
+    func dropping(_ mark: Unicode.Scalar) -> ByteBuffer? {
+        var rest = self
+        return rest.readInteger(as: UInt8.self) == UInt8(ascii: mark) ? rest : nil
+    }
+
+    /// Redis has one complaint both for too small a number and for a word that is none.
+    func number(atLeast least: Int64, or complaint: @autoclosure () -> String) throws(RESPError) -> Int {
+        guard let number = wholeNumber, number >= least else { throw .bad(complaint()) }
+        return Int(number)
+    }
+
+    /// A number whose sign gives a direction, so that it must have a magnitude.
+    func signedCount() throws(RESPError) -> Int {
+        guard let number = wholeNumber else { throw RESPError(RedisUnion.Refusal.notWhole) }
+        guard number != .min else { throw .bad("value is out of range, value must between \(-Int64.max) and \(Int64.max)") }
+        return Int(number)
     }
 }
 
@@ -65,6 +92,9 @@ package struct OptionReader {
         position += 1
         return arguments.word(position - 1)
     }
+
+    /// How many words are left.
+    package var remaining: Int { arguments.count - position }
 
     /// What was read last, as it was sent.
     package var text: String { arguments.text(position - 1) }
