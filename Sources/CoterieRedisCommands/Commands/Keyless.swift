@@ -1,5 +1,6 @@
 // Commands without a key that transactions and scripts may use.
 
+import CoteriePrimitives
 import CoterieTypes
 import NIOCore
 

@@ -74,7 +74,9 @@ struct InlineMembers: MemberStore {
     // MARK: Order
 
     private func ranking() throws(RESPError) -> RedisRanking {
-        try records.decoding { () throws(TypeFault) in try rankings?.ranking(of: object, key: key.bytes) ?? RedisRanking(object) }
+        try records.decoding { () throws(TypeFault) in
+ if let rankings { try rankings.ranking(of: object, key: key.bytes) } else { try RedisRanking(object) }
+ }
     }
 
     func rank(of member: RedisScore) throws(RESPError) -> Int {

@@ -1,5 +1,6 @@
 // Whole keys: reading, replacing and moving them.
 
+import CoterieCausality
 import CoteriePrimitives
 import CoterieRedisTypes
 import CoterieTypes

@@ -6,6 +6,7 @@
 
 import CoteriePrimitives
 import CoterieRedisTypes
+import CoterieTypes
 import NIOCore
 
 /// A collection in pages. An element, a count, a rank or a page of a scan takes one page of each level.

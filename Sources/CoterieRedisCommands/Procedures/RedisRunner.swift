@@ -1,5 +1,6 @@
 // Runs the procedures of one node, or of one event loop's listeners.
 
+import CoterieCausality
 import CoteriePrimitives
 import CoterieRedisTypes
 import CoterieTypes
