@@ -31,6 +31,7 @@ private final class Founders {
             Member(number: MemberNumber(UInt32($0)), name: "n\($0)", peer: free[$0 - 1], http: free[$0 + 2])
         }
         definition = ClusterDefinition(name: "test", partitions: 4, members: members)
+        try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true)
     }
 
     deinit { try? FileManager.default.removeItem(atPath: root) }
