@@ -44,6 +44,15 @@ public protocol NodeGateway: AnyObject, Sendable {
     /// Replaces a bucket's overrides; nil removes them. Durable on this node and sent to all peers before it calls back.
     func setProperties(
         _ properties: BucketProperties?, bucket: ByteBuffer, _ done: @escaping @Sendable (ClientReply) -> Void)
+
+    /// Tells the receivers of this node and of every connected member: in the order of the calls, and at most once.
+    /// - Parameter answers: gets one answer from each receiver that gave one in time, in no order; nil asks for none. It is never
+    ///   called before this returns.
+    func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?)
+
+    /// Adds a receiver of all broadcasts, this node's too, for the node's life. It is called where the gateway calls back.
+    /// Safe from any thread.
+    func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver)
 }
 
 extension NodeGateway {

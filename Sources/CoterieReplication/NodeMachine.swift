@@ -194,7 +194,7 @@ public final class NodeMachine {
             .introduce, .introduceReply, .joinRequest,
             .roundReport, .handoverDone, .transitionReport:
             tell(control: .message(message, from: member), now, &effects)
-        case .hello, .refused, .heartbeat: break  // They are the transport's matter.
+        case .hello, .refused, .heartbeat, .broadcastRequest, .broadcastReply: break  // They are the transport's matter.
         }
     }
 

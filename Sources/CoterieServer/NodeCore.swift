@@ -177,6 +177,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
         network.touch()
     }
 
+    var broadcasts: Broadcaster { network.broadcasts }
+
     var lostRecords: [ObjectKey] { machine.lostRecords }
 
     /// Accepts that what only the lost record of the key had is gone.

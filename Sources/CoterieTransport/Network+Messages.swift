@@ -34,6 +34,8 @@ extension Network: ConnectionOwner {
             } else {
                 answer(heartbeat, connection)
             }
+        case .broadcastRequest(let request): broadcasts.receive(request, on: connection)
+        case .broadcastReply(let reply): broadcasts.receive(reply, from: peer.number)
         default:
             tick.touch()
             receiver?.received(message, from: .member(peer.number))
@@ -115,6 +117,7 @@ extension Network: ConnectionOwner {
         peer.traffic += connection.traffic
         peer.state = .absent
         peer.lastEnd = end
+        broadcasts.forget(peer.number)
         logger.debug(
             "member disconnected",
             metadata: ["member": "\(peer.member.name)", "number": "\(peer.number)", "reason": "\(end)"])

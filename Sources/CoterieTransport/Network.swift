@@ -36,6 +36,8 @@ public final class Network: @unchecked Sendable {
     /// Inbound connections that have not said who they are.
     var strangers: [ObjectIdentifier: Connection] = [:]
 
+    public private(set) lazy var broadcasts = Broadcaster(self)
+
     let heldByClients: ByteBudget
     var lastClient: UInt64 = 0
     var clientTraffic = Traffic()
@@ -222,6 +224,7 @@ public final class Network: @unchecked Sendable {
         peers[peer.number] = nil
         let wasConnected = peer.isConnected
         peer.state = .removed
+        broadcasts.forget(peer.number)
         for connection in connections { connection.drain(.closed) }
         if wasConnected { tell { $0.memberDisconnected(peer.number, .closed) } }
     }

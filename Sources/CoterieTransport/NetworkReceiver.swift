@@ -22,7 +22,7 @@ public enum MessageOrigin: Hashable, Sendable {
 /// The node behind a network. All calls come on the event loop, and none from within a call of the network's own
 /// functions: a node may send while it handles, and is never entered twice.
 public protocol NetworkReceiver: AnyObject {
-    /// From a member any message but hello and refused; from a client a request or a layout request.
+    /// From a member any message but hello, refused and broadcasts; from a client a request or a layout request.
     func received(_ message: Message, from origin: MessageOrigin)
     /// Both hellos are exchanged: from now on messages to and from it pass.
     func memberConnected(_ member: MemberNumber, hello: Hello)

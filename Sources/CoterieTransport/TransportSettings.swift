@@ -22,6 +22,8 @@ public struct TransportSettings: Sendable {
     public var probeTimeout = TimeSpan.milliseconds(1_000)
     /// How long a connection that is being closed may take to send what is left.
     public var lingerTimeout = TimeSpan.milliseconds(1_000)
+    /// How long the sender of a broadcast waits for answers.
+    public var broadcastTimeout = TimeSpan.milliseconds(500)
     /// Bytes of the longest frame before both hellos are exchanged.
     public var maxHelloBytes = 65_536
     /// How long a client may take for one message; it is disconnected after twice that at the latest.

@@ -75,6 +75,8 @@ extension Message {
         case .transitionReport(let report): out.writeFrame(.transitionReport) { report.encode(into: &$0) }
         case .listPage(let page): out.writeFrame(.listPage) { page.encode(into: &$0) }
         case .listedPage(let page): out.writeFrame(.listedPage) { page.encode(into: &$0) }
+        case .broadcastRequest(let request): out.writeFrame(.broadcastRequest) { request.encode(into: &$0) }
+        case .broadcastReply(let reply): out.writeFrame(.broadcastReply) { reply.encode(into: &$0) }
         }
     }
 
@@ -122,6 +124,8 @@ extension Message {
             case .transitionReport: return .transitionReport(try TransitionReport(decoding: reader))
             case .listPage: return .listPage(try ListPage(decoding: reader))
             case .listedPage: return .listedPage(try ListedPage(decoding: reader))
+            case .broadcastRequest: return .broadcastRequest(try BroadcastRequest(decoding: reader))
+            case .broadcastReply: return .broadcastReply(try BroadcastReply(decoding: reader))
             }
         } catch {
             throw WireError(kind: kind, problem: error)

@@ -61,6 +61,9 @@ public indirect enum Message: Hashable, Sendable {
     // A slot's successor to its owner; members among each other, while slots are handed over.
     case handoverDone(HandoverDone)
     case transitionReport(TransitionReport)
+    // Members among each other, for their listeners.
+    case broadcastRequest(BroadcastRequest)
+    case broadcastReply(BroadcastReply)
 }
 
 /// Who is speaking.

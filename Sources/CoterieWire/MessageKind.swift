@@ -40,6 +40,8 @@ public enum MessageKind: UInt8, Hashable, Sendable, CaseIterable {
     case transitionReport = 51
     case listPage = 60
     case listedPage = 61
+    case broadcastRequest = 62
+    case broadcastReply = 63
 }
 
 extension Message {
@@ -83,6 +85,8 @@ extension Message {
         case .transitionReport: .transitionReport
         case .listPage: .listPage
         case .listedPage: .listedPage
+        case .broadcastRequest: .broadcastRequest
+        case .broadcastReply: .broadcastReply
         }
     }
 }

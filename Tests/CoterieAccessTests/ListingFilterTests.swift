@@ -43,6 +43,12 @@ private final class PagingNode: NodeGateway {
     ) {
         fake.setProperties(properties, bucket: bucket, done)
     }
+
+    func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+        fake.broadcast(broadcast, answers: answers)
+    }
+
+    func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver) { fake.receiveBroadcasts(receiver) }
 }
 
 @Suite struct ListingFilterTests {

@@ -26,6 +26,7 @@ package final class FakeNode: AdminGateway {
         /// Answered instead of the next request's own result.
         package var nextFailure: Failure?
         package var requests: [ClientRequest] = []
+        package var receivers: [BroadcastReceiver] = []
         package var durability = "fsync"
         package var faults = FaultTable()
         package var merges: [ReplicaView.Merge] = []
@@ -189,6 +190,16 @@ package final class FakeNode: AdminGateway {
             $0.merging(overrides: $1)
         }
         done((effective, overrides[bucket] ?? BucketProperties()))
+    }
+
+    /// Delivers to this node alone, and answers, before it returns.
+    package func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+        let given = state.withLock { $0.receivers }.compactMap { $0(broadcast) }
+        answers?(given)
+    }
+
+    package func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver) {
+        state.withLock { $0.receivers.append(receiver) }
     }
 
     package func setProperties(

@@ -132,5 +132,11 @@
         ) {
             fake.setProperties(properties, bucket: bucket, done)
         }
+
+        func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+            loop.execute { self.fake.broadcast(broadcast, answers: answers) }
+        }
+
+        func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver) { fake.receiveBroadcasts(receiver) }
     }
 #endif

@@ -120,6 +120,12 @@ final class ScriptedGateway: NodeGateway {
         fake.setProperties(properties, bucket: bucket, done)
     }
 
+    func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+        waiting.withLock { $0.append { [fake] in fake.broadcast(broadcast, answers: answers) } }
+    }
+
+    func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver) { fake.receiveBroadcasts(receiver) }
+
     func change(_ change: (inout State) -> Void) { state.withLock { change(&$0) } }
     func pass(milliseconds: Int64) { change { $0.time += milliseconds } }
 

@@ -70,6 +70,12 @@ final class ScriptedGateway: NodeGateway {
     ) {
         fake.setProperties(properties, bucket: bucket, done)
     }
+
+    func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+        fake.broadcast(broadcast, answers: answers)
+    }
+
+    func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver) { fake.receiveBroadcasts(receiver) }
 }
 
 /// One connection.

@@ -236,6 +236,11 @@ struct RandomMessages {
             .roundReport,
             .handoverDone, .transitionReport, .listPage, .listedPage:
             return nextOfReplicas(kind)
+        case .broadcastRequest:
+            let broadcast = Broadcast(topic: UInt8(truncatingIfNeeded: number()), name: bytes(), payload: bytes())
+            return .broadcastRequest(BroadcastRequest(correlationID: number(), broadcast: broadcast))
+        case .broadcastReply:
+            return .broadcastReply(BroadcastReply(correlationID: number(), answers: list { $0.bytes() }))
         case .prepare, .promised, .accept, .accepted, .joinRequest, .stagedUpdate: return nextOfChain(kind)
         }
     }

@@ -9,6 +9,8 @@ import NIOCore
 
 enum Samples {
     static let key = ObjectKey(type: "default", bucket: "carts", key: "ann")
+    static let broadcast = Broadcast(topic: 2, name: ByteBuffer(string: "news"), payload: ByteBuffer(string: "hi"))
+    static let broadcastAnswers = [ByteBuffer(string: "3"), ByteBuffer()]
     static let group = Group(partition: PartitionIndex(17), n: 3)
     static let minter = ReplicaID(member: MemberNumber(2), incarnation: Incarnation(nonce: 0x0102_0304_0506_0708))
     static let other = ReplicaID(
@@ -316,6 +318,8 @@ enum Samples {
                         answers: [object.context, VersionVector(), nil].map { .init(request: 300, context: $0) }))
             ),
             ("ordering", .ordering(ordering)),
+            ("broadcast", .broadcastRequest(BroadcastRequest(correlationID: 300, broadcast: broadcast))),
+            ("broadcast-reply", .broadcastReply(BroadcastReply(correlationID: 300, answers: broadcastAnswers))),
             ("scan", .scan(Scan(exchange: 1, epoch: e, group: group, start: ByteBuffer(), maxBytes: 65_536))),
             ("scan-from", .scan(Scan(exchange: 1, epoch: e, group: group, start: key.bytes, maxBytes: 1))),
             (

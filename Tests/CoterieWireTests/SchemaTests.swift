@@ -86,6 +86,8 @@ extension MessageKind {
         case .transitionReport: ProtoTransitionReport.self
         case .listPage: ProtoListPage.self
         case .listedPage: ProtoListedPage.self
+        case .broadcastRequest: ProtoBroadcastRequest.self
+        case .broadcastReply: ProtoBroadcastReply.self
         }
     }
 }

@@ -51,4 +51,13 @@ final class DirectGateway: NodeGateway {
     ) {
         core.list(page, until: deadline, done)
     }
+
+    func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+        core.broadcasts.send(broadcast, answers: answers)
+    }
+
+    func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver) {
+        // A listener makes its gateways, and may register, before it runs on their loops.
+        core.eventLoop.execute { [core] in core.broadcasts.register(on: core.eventLoop, receiver) }
+    }
 }

@@ -67,6 +67,12 @@ final class HTTPGateway: AdminGateway {
         core.eventLoop.execute { self.direct.setProperties(properties, bucket: bucket, done) }
     }
 
+    func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+        core.eventLoop.execute { self.direct.broadcast(broadcast, answers: answers) }
+    }
+
+    func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver) { direct.receiveBroadcasts(receiver) }
+
     var faults: (any FaultInjection)? {
         settings.transport.allowsFaults ? NodeFaults(network: network) : nil
     }

@@ -69,6 +69,14 @@ final class RelayedGateway: NodeGateway {
         core.eventLoop.execute { [self] in direct.list(page, until: deadline, here(done)) }
     }
 
+    func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+        core.eventLoop.execute { [self] in direct.broadcast(broadcast, answers: answers.map { here($0) }) }
+    }
+
+    func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver) {
+        core.eventLoop.execute { [self] in core.broadcasts.register(on: eventLoop, receiver) }
+    }
+
     /// The same function, for the machine's loop to call.
     private func here<Value: Sendable>(_ done: @escaping @Sendable (Value) -> Void) -> @Sendable (Value) -> Void {
         { [eventLoop] value in eventLoop.execute { done(value) } }

@@ -59,6 +59,8 @@ extension Message {
             case .refused(let code): "#\(comparison.exchange) refused: \(code)"
             }
         case .listPage(let page): "#\(page.exchange) \(page.group)"
+        case .broadcastRequest(let request): "#\(request.correlationID)"
+        case .broadcastReply(let reply): "#\(reply.correlationID)"
         case .listedPage(let page): "#\(page.exchange)"
         case .roundReport(let report): "\(report.round), heard \(report.heard), wanted \(report.wanted)"
         case .prepare(let prepare): "\(prepare.epoch) in \(prepare.ballot)\(prepare.restores ? " for its vote" : "")"
