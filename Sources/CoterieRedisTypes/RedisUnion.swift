@@ -137,7 +137,8 @@ public enum RedisUnion: ReplicatedType {
         switch operation {
         case .assign, .append, .overwrite, .addToScore, .setFields, .setScores, .pop, .guarded: true
         case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
-        case .procedure(let route): route != .addition && route != .increment
+        // Its answer must rest on what a majority holds.
+        case .procedure: true
         default: false
         }
     }

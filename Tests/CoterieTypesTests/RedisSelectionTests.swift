@@ -129,7 +129,7 @@ import Testing
                         page == Array(all.filter { -50_000 ... 1 ~= $0.score }.dropFirst(offset).prefix(limit)))
                 }
             }
-        case .nothing, .string, .sketch: break
+        case .nothing, .string, .sketch, .list: break
         }
     }
 

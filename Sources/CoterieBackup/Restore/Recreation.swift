@@ -105,7 +105,7 @@ enum Recreation {
         }
         let filling: [RecreatingStep]
         switch value.content {
-        case .nothing: return []
+        case .nothing, .list: return []
         case .string(let text): return one(.assign(text, value.until.map { .until($0) } ?? .forEver))
         case .hash(let pairs):
             filling = steps(pairs, { $0.name.readableBytes + $0.value.readableBytes }, RedisOperation.fields)

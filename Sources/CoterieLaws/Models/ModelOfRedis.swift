@@ -113,7 +113,7 @@ private struct RedisModel {
         case .setScores(let pairs): return pairs.map { part(.sortedSet, $0.name, .assigned($0.value)) }
         case .addMembers(let members, _): return members.elements.map { part(.set, $0, .member) }
         case .count(let sketch, _): return [part(.sketch, ByteBuffer(), .sketch(sketch))]
-        case .overwrite, .addToScore, .take, .pop, .remove, .end, .setLifetime, .guarded: return []
+        case .overwrite, .addToScore, .take, .pop, .remove, .end, .setLifetime, .guarded, .procedure: return []
         }
     }
 
@@ -132,6 +132,7 @@ private struct RedisModel {
             var all = DistinctSketch()
             for part in parts { if case .sketch(let sketch) = part.kind { all.merge(sketch) } }
             return .sketch(all)
+        case .list: preconditionFailure("no operation makes a list")
         }
     }
 
@@ -187,7 +188,7 @@ extension RedisOperation {
         case .addMembers(let members, _): place.family != .set || members.elements.contains(place.name)
         case .count: place.family != .sketch
         case .take(let names, let family): place.family != family || names.elements.contains(place.name)
-        case .addToScore, .pop, .end, .setLifetime, .guarded: false
+        case .addToScore, .pop, .end, .setLifetime, .guarded, .procedure: false
         }
     }
 }

@@ -66,10 +66,14 @@ struct DataCall: Sendable {
     }
 
     private func write(_ route: RedisOperation.Route, _ then: @escaping Then) -> Step {
-        .write(requests.running(procedure, at: home, isWrite: true, .write(route))) { (reply) throws(RESPError) in
+        let request = requests.running(procedure, at: home, isWrite: true, .write(route))
+        let next: @Sendable (ClientReply) throws(RESPError) -> Step = { (reply) throws(RESPError) in
             if let answer = try Requests.answer(reply, isWrite: true) { return try finish(answer, then) }
             return keys.count > 1 && command.acrossSlots == .keyByKey ? try SlotCrossing(self).begin(then) : order(then)
         }
+        // Any other write may come back, to be ordered. Later commands must not pass it meanwhile.
+        let isLast = keys.count == 1 && (command.group == .string || command.group == .generic)
+        return isLast ? .write(request, then: next) : .ask(request, then: next)
     }
 
     private func order(_ then: @escaping Then) -> Step {

@@ -137,7 +137,7 @@ struct ExpiryCase {
 
     private func holds(_ element: Int, _ content: RedisValue.Content) -> Bool {
         switch content {
-        case .nothing: return false
+        case .nothing, .list: return false
         case .string(let text) where shape == .number: return (text.wholeNumber ?? 0) & (Int64(1) << element) != 0
         case .string(let text): return String(buffer: text).contains(Character("\(element)"))
         case .hash(let pairs): return pairs.contains { $0.name == name(element) }

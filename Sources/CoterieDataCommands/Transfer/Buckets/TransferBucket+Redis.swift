@@ -17,7 +17,7 @@ extension TransferBucket {
         let handle = bucket.key(key, RedisUnion.self)
         let additions: [RedisOperation]
         switch value.content(at: .present) {
-        case .nothing: return .gone
+        case .nothing, .list: return .gone
         case .string(let text):
             try await handle.update(.assign(text, value.until.map { .until($0) } ?? .forEver), options: options)
             return .written

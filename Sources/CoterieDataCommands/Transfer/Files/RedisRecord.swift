@@ -17,6 +17,7 @@ enum RedisRecord {
             case .string(let text): ("string", JSONValue(bytes: text))
             case .hash(let pairs): ("hash", table(pairs.map { ($0.name, JSONValue(bytes: $0.value)) }))
             case .set(let members): ("set", .array(members.map(JSONValue.init(bytes:))))
+            case .list(let elements): ("list", .array(elements.map(JSONValue.init(bytes:))))
             case .sortedSet(let scores): ("zset", table(scores.map { ($0.member, .number($0.score)) }))
             case .sketch(let sketch): ("hyperloglog", JSONValue(base64: sketch.canonicalBytes()))
             }
