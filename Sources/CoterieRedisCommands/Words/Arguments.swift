@@ -72,7 +72,9 @@ extension ByteBuffer {
     /// A number whose sign gives a direction, so that it must have a magnitude.
     func signedCount() throws(RESPError) -> Int {
         guard let number = wholeNumber else { throw RESPError(RedisUnion.Refusal.notWhole) }
-        guard number != .min else { throw .bad("value is out of range, value must between \(-Int64.max) and \(Int64.max)") }
+        guard number != .min else {
+            throw .bad("value is out of range, value must between \(-Int64.max) and \(Int64.max)")
+        }
         return Int(number)
     }
 }

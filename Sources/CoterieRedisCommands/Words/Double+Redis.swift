@@ -25,7 +25,8 @@ extension Double {
         case -4 ..< 0: return "0." + String(repeating: "0", count: -exponent - 1) + text(digits)
         case 0 ..< Self.significantDigits: return text(pointAfter: exponent + 1)
         default:
-            return text(pointAfter: 1) + (exponent < 0 ? "e-" : "e+") + (abs(exponent) < 10 ? "0" : "") + "\(abs(exponent))"
+            return text(pointAfter: 1) + (exponent < 0 ? "e-" : "e+") + (abs(exponent) < 10 ? "0" : "")
+                + "\(abs(exponent))"
         }
     }
 
@@ -78,7 +79,9 @@ extension Double {
             self.init(whole)
             return
         }
-        guard !word.readableBytesView.contains(0), let number = Double(String(buffer: word)), !number.isNaN else { return nil }
+        guard !word.readableBytesView.contains(0), let number = Double(String(buffer: word)), !number.isNaN else {
+            return nil
+        }
         if !rounded, number == 0 || number.isInfinite {
             let letters = word.readableBytesView.map { $0 | 0x20 }
             let exponentMark = letters.contains(UInt8(ascii: "x")) ? UInt8(ascii: "p") : UInt8(ascii: "e")
