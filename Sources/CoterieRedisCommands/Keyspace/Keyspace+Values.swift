@@ -30,6 +30,8 @@ extension Keyspace {
     /// Replaces a key and its TTL. An empty collection removes the key. Elements may come in any order.
     package func store(_ value: RedisValue, as name: ByteBuffer) throws(RESPError) {
         if case .string(let text) = value.content { return try assign(text, to: name, value.until.map { .until($0) } ?? .forEver) }
+        // A refusal must come before the first change.
+        try check(length: value.content.longestElement)
         try remove(name)
         switch value.content {
         case .nothing, .string: break
@@ -64,5 +66,17 @@ extension Keyspace {
         try records.perform(.tree(family, id: id), on: moved.owner)
         if let until = state.until { try setDeadline(until, of: target) }
         if family == .list || family == .sortedSet { ready(target) }
+    }
+}
+
+extension RedisValue.Content {
+    /// In bytes, with its value or score.
+    fileprivate var longestElement: Int {
+        switch self {
+        case .nothing, .string, .sketch: 0
+        case .hash(let pairs): pairs.reduce(0) { max($0, $1.name.readableBytes + $1.value.readableBytes) }
+        case .set(let elements), .list(let elements): elements.reduce(0) { max($0, $1.readableBytes) }
+        case .sortedSet(let scores): scores.reduce(0) { max($0, $1.member.readableBytes + MemoryLayout<Double>.size) }
+        }
     }
 }
