@@ -370,7 +370,7 @@ let package = Package(
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire",
-                "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieSeeds", nioCore, logging,
+                "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieRedisCommands", "CoterieSeeds", nioCore, logging,
             ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
         tests("Access", uses: ["Primitives", "Ring", "Wire", "Transport", "Access", "Gateway", "FakeNode"], [nioCore]),
         tests(
@@ -385,7 +385,7 @@ let package = Package(
             "RESP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Access", "Gateway",
-                "RESP",
+                "RESP", "RedisCommands",
                 "FakeNode",
             ],
             [nioCore, logging, embedded],

@@ -5,6 +5,7 @@ import CoterieCausality
 import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieRing
 import CoterieTransport
@@ -40,6 +41,9 @@ package final class FakeNode: AdminGateway {
         /// What the node predicts.
         package var freshness: FreshnessReport?
         package var measurements = Measurements()
+        /// Makes what runs scripts; nil: none are run.
+        package var scripts: (@Sendable () -> any ScriptEngine)?
+        package var isClockAgreed = true
 
         package init() {}
     }
@@ -156,7 +160,7 @@ package final class FakeNode: AdminGateway {
         let live = state.withLock { state in
             let time = WallTime(milliseconds: state.clock)
             return state.objects.filter { key, object in
-                guard !object.siblings.isEmpty, layout.partition(for: key) == page.group.partition else { return false }
+                guard !object.siblings.isEmpty, !key.isReserved, layout.partition(for: key) == page.group.partition else { return false }
                 let kind = layout.bucketType(named: key.type)?.kind ?? .siblings
                 return kind.holdsContents || (try? types[kind.rawValue].isThere(object, at: time)) ?? true
             }
@@ -308,6 +312,7 @@ extension FakeNode {
                         .insufficientReplicas, "\(state.reachable) of \(type.n) replicas answered",
                         outcome: unknown ? .unknown : .notApplied)), receipt: receipt)
         }
+        if let reply = run(procedureOf: request, type, receipt, &state) { return reply }
         var object = state.objects[request.key] ?? CausalObject()
         var previous: CausalObject?
         switch request.operation {
@@ -346,7 +351,7 @@ extension FakeNode {
         return ClientReply(result: .stored(context: object.context, object: shown), receipt: receipt)
     }
 
-    private func isOrdered(_ operation: ByteBuffer, _ options: RequestOptions, _ type: BucketType) -> Bool {
+    func isOrdered(_ operation: ByteBuffer, _ options: RequestOptions, _ type: BucketType) -> Bool {
         switch options.ordered ?? .default {
         case .all: true
         case .default: (try? types[type.kind.rawValue].traits(of: operation))?.ordering == .ordered
@@ -416,7 +421,7 @@ extension FakeNode {
             responders: responders, duration: .microseconds(412))
     }
 
-    private func failed(_ code: ErrorCode, _ message: String, unmet: UnmetCondition? = nil) -> ClientReply {
+    func failed(_ code: ErrorCode, _ message: String, unmet: UnmetCondition? = nil) -> ClientReply {
         ClientReply(
             result: .failed(Failure(code, message, unmet: unmet)),
             receipt: Receipt(coordinator: member, epoch: layout.epoch))

@@ -3,6 +3,7 @@
 import CoterieAccess
 import CoterieFakeNode
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieWire
 import NIOCore
 import NIOEmbedded

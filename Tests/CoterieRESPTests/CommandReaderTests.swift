@@ -1,6 +1,7 @@
 // Bytes that are commands, in whatever pieces they come, and bytes that are none.
 
 import CoteriePrimitives
+import CoterieRedisCommands
 import NIOCore
 import Testing
 

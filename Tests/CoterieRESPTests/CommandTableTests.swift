@@ -1,6 +1,7 @@
 // The table of commands, what clients are told of it, and the documentation.
 
 import CoteriePrimitives
+import CoterieRedisCommands
 import Foundation
 import NIOCore
 import Testing

@@ -2,6 +2,7 @@
 
 import CoterieFakeNode
 import CoteriePrimitives
+import CoterieRedisCommands
 import NIOCore
 import NIOEmbedded
 import Testing

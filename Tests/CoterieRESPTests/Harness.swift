@@ -55,11 +55,12 @@ final class ScriptedGateway: NodeGateway {
         -> Bool
     {
         let clock = state.withLock { $0.time + $0.minterAhead }
-        fake.state.withLock { $0.clock = clock }
+        fake.state.withLock { [isClockAgreed] in ($0.clock, $0.isClockAgreed) = (clock, isClockAgreed) }
         var reply = Self.least(of: performInTime(request), for: request)
         if request.options.head, case .object(let object) = reply.result {
             reply.result = .object(RedisUnion.omittingValues(of: object))
         }
+        change { $0.returnedBytes += reply.answer?.readableBytes ?? 0 }
         switch reply.result {
         case .object(let object), .stored(_, let object?): change { $0.returnedBytes += object.encodedSize }
         case .stored, .failed: break
@@ -162,7 +163,7 @@ final class Conversation {
         // What is drawn is always the first.
         client = RESPClient(
             node: ClientGateway(node, for: session, on: loop), statistics: ListenerStatistics { 0 },
-            rankings: Rankings(limit: settings.rankingBytes), id: 7
+            loop: other?.client.loop ?? LoopState(settings: settings), id: 7
         ) { _ in 0 }
         channel = EmbeddedChannel(
             handler: RESPHandler(

@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoterieFakeNode
+import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieTypes
 import CoterieWire

@@ -1,6 +1,7 @@
 // Patterns mean what the C library's do, and their length has a limit.
 
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieWire
 import Foundation
 import NIOCore

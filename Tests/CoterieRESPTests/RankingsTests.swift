@@ -1,5 +1,6 @@
 // What is kept of large sorted sets shows in no answer, and has a limit.
 
+import CoterieRedisCommands
 import NIOCore
 import Testing
 
