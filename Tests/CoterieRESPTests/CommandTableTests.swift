@@ -15,7 +15,7 @@ import Testing
             .deletingLastPathComponent()
         let page = try String(
             contentsOf: root.appending(path: "docs/clients/redis.md"), encoding: .utf8)
-        for group in Command.Group.allCases {
+        for group in CommandGroup.allCases {
             let names = Command.all.filter { $0.group == group }.map { "`\($0.name)`" }.joined(separator: " ")
             #expect(page.contains("| \(group.rawValue) | \(names) |"), "| \(group.rawValue) | \(names) |")
         }
@@ -40,11 +40,13 @@ import Testing
     func aritiesAndPlacesOfKeysAreThoseOfRedis(_ name: String, _ arity: Int, _ places: (Int, Int, Int)) throws {
         let command = try #require(Command.named(ByteBuffer(string: name.lowercased())))
         #expect(command.arity == arity)
-        #expect(command.keyPlaces == places)
+        #expect((command.keys.first, command.keys.last, command.keys.step) == places)
     }
 
     /// Whatever words follow: one answer, and the connection goes on.
-    @Test(arguments: Command.all.map(\.name).filter { $0 != "QUIT" })
+    @Test(
+        arguments: Command.all.filter { $0.data?.timeout == nil && !$0.name.hasSuffix("SUBSCRIBE") }.map(\.name)
+            .filter { $0 != "QUIT" && $0 != "MULTI" })
     func anyWordsAreAnswered(_ name: String) throws {
         let client = try Conversation()
         var random = SeededGenerator(seed: name.utf8.reduce(0) { $0 &* 31 &+ UInt64($1) })

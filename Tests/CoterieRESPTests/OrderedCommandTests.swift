@@ -22,12 +22,12 @@ import Testing
         "INCRBYFLOAT t 2", "DEL t", "UNLINK t", "EXPIRE t 9 NX", "PEXPIRE t 9", "EXPIREAT t 9", "PEXPIREAT t 9",
         "PERSIST t", "HSET h f 2", "HMSET h f 2", "HSETNX h f 2", "HDEL h f", "HINCRBY h f 1", "HINCRBYFLOAT h f 1",
         "SADD s c", "SREM s a", "SPOP s", "SPOP s 2", "ZADD z 2 m", "ZADD z GT CH 2 m", "ZADD z XX INCR 2 m",
-        "ZINCRBY z inf m", "ZREM z m", "PFADD p a",
-        "COTERIE.PUT a v CONTEXT " + CausalContext(VersionVector(), of: RESPClient.key(ByteBuffer(string: "a"))).text,
+        "ZINCRBY z inf m", "ZREM z m", "PFADD p a", "GETEX t", "SETRANGE t 1 \"\"",
+        "COTERIE.PUT a v CONTEXT " + CausalContext(VersionVector(), of: Database.all[0].key(ByteBuffer(string: "a"))).text,
     ]
-    private static let reading = [
-        "SMOVE s d a", "SUNIONSTORE d s", "SINTERSTORE d s", "SDIFFSTORE d s", "PFMERGE p", "GETEX t",
-        "SETRANGE t 1 \"\"",
+    /// These are ordered also where `ordered` is off.
+    private static let alwaysOrdered = [
+        "SMOVE s {s}d a", "SUNIONSTORE {s}d s", "PFMERGE p", "RPUSH l a", "RENAME t {t}2", "MSETNX n 1", "ZPOPMIN z",
     ]
 
     /// A connection to a node that has a key of each family.
@@ -38,9 +38,12 @@ import Testing
         return talk
     }
 
-    @Test func everyWriteCommandIsCovered() {
-        let names = (Self.plain + Self.ordered + Self.reading).map { String($0.prefix { $0 != " " }) }
-        #expect(Set(names) == Set(Command.all.filter(\.isWrite).map(\.name)))
+    @Test func everyWriteThatCanBePlainIsCovered() {
+        let names = Set((Self.plain + Self.ordered).map { String($0.prefix { $0 != " " }) })
+        let plain = DataCommand.all.filter { command in
+            command.route(Arguments(Array(repeating: ByteBuffer(string: "1"), count: command.words.lowerBound))) != nil
+        }
+        #expect(names == Set(plain.map(\.name) + ["COTERIE.PUT"]))
     }
 
     @Test(arguments: plain + ordered) func aWriteIsOneRequestWhoseTraitsAgreeWithTheTable(line: String) throws {
@@ -54,15 +57,29 @@ import Testing
         let isOrdered = Self.ordered.contains(line)
         let traits = RedisUnion.traits(of: try RedisOperation(decoding: bytes, as: "an operation"))
         #expect(traits.ordering == (isOrdered ? .ordered : .ownersOnly))
-        let words = line.split(separator: " ").map { ByteBuffer(string: String($0)) }
-        #expect(Command.named(words[0])?.isOrdered(Arguments(words)) == isOrdered)
     }
 
-    @Test(arguments: reading) func theReadsOfAWriteAreOrderedWithIt(line: String) throws {
+    @Test(arguments: alwaysOrdered) func whatCannotMergeIsAlwaysOrdered(line: String) throws {
         let talk = try filled()
-        #expect(try !talk.say(line + "\r\n").hasPrefix("-"))
-        let reads = talk.node.fake.requests.filter { !$0.operation.isWrite }
-        #expect(!reads.isEmpty && reads.allSatisfy(\.options.decidesWrite))
+        #expect(try !talk.say("COTERIE.OPT ORDERED off\r\n\(line)\r\n").contains("-"))
+        #expect(talk.node.fake.requests.map(\.options.ordered) == [.all])
+    }
+
+    @Test(arguments: [("SADD s new", ":1"), ("SCARD s", ":2000"), ("SISMEMBER s 7", ":1")])
+    func soIsACommandThatComesToPages(line: String, answer: String) throws {
+        let talk = try Conversation()
+        _ = try talk.say(Conversation.command(["SADD", "s"] + (0 ..< 2_000).map { "\($0)" }))
+        let other = try Conversation(ScriptedGateway(talk.node.fake))
+        #expect(try other.say("COTERIE.OPT ORDERED off\r\n\(line)\r\n") == "+OK\r\n\(answer)\r\n")
+        #expect(talk.node.fake.requests.suffix(2).map(\.options.ordered) == [.off, .all])
+    }
+
+    @Test func aKeyThatIsKnownToBeInPagesIsReadAtItsHolderAtOnce() throws {
+        let talk = try Conversation()
+        _ = try talk.say(Conversation.command(["SADD", "s"] + (0 ..< 2_000).map { "\($0)" }))
+        _ = try talk.say("SCARD s\r\nSET s text\r\nGET s\r\nSTRLEN s\r\nSTRLEN s\r\n")
+        #expect(talk.node.fake.requests.map { $0.options.procedure != nil }.prefix(2) == [true, true])
+        #expect(talk.node.fake.requests.last?.options.procedure == nil)
     }
 
     @Test(arguments: ordered, [Failure.Outcome.notApplied, .unknown])
@@ -73,13 +90,10 @@ import Testing
         #expect(try talk.say(line + "\r\n") == "-NOREPLICAS 1 of 2 (the write \(end))\r\n")
     }
 
-    @Test func aFailureAfterTheFirstPartSaysThatSomethingWasWritten() throws {
+    @Test func anAdditionOfManyMembersIsOneRequest() throws {
         let talk = try Conversation()
-        talk.node.change { $0.isHeld = true }
-        _ = try talk.say(Conversation.command(["SADD", "s"] + (0 ..< 600).map { "\($0)" }))
-        talk.node.fake.state.withLock { $0.nextFailure = Failure(.timeout, "late") }
-        talk.node.change { $0.isHeld = false }
-        #expect(try talk.heard() == "-NOREPLICAS late (the write may have been applied)\r\n")
+        #expect(try talk.say(Conversation.command(["SADD", "s"] + (0 ..< 5_000).map { "\($0)" })) == ":5000\r\n")
+        #expect(talk.node.fake.requests.count == 1)
     }
 
     /// The listener's clock says the opposite.

@@ -22,7 +22,7 @@ import Testing
         for _ in 0 ..< 50 {
             let drawn = (0 ..< length).map { _ in draws.pick(parts)! }
             let text = drawn.map(\.0).joined()
-            let pattern = try Pattern(ByteBuffer(string: text), Limits())
+            let pattern = try Pattern(ByteBuffer(string: text))
             var pieces = drawn.map(\.1) + [""]
             for _ in 0 ..< 4 {
                 let name = pieces.joined()
@@ -38,6 +38,6 @@ import Testing
         let talk = try Conversation()
         #expect(try talk.say("\(command) \(String(repeating: "a", count: 8_000))\r\n").hasPrefix("*"))
         let refusal = try talk.say("\(command) \(String(repeating: "a", count: 8_193))\r\n")
-        #expect(refusal == "-ERR a pattern has at most 8192 bytes (twice limits.maxKeyBytes)\r\n")
+        #expect(refusal == "-ERR a pattern has at most 8192 bytes\r\n")
     }
 }

@@ -28,26 +28,13 @@ import Testing
         #expect(text(.string(value)) == "$\(length)\r\n\(value)\r\n")
     }
 
-    @Test(arguments: [RESPVersion.two, .three])
-    func aTableIsWrittenAndMeasuredAsItsPartsAre(version: RESPVersion) throws {
-        let (name, value) = (ByteBuffer(repeating: 110, count: 100), ByteBuffer(repeating: 118, count: 300))
-        let minter = ReplicaID(member: MemberNumber(1), incarnation: Incarnation(nonce: 1))
-        var object = CausalObject()
-        let event = try RedisUnion.event(
-            of: .fields([RedisPair(name, value)]), on: object, first: Dot(minter, 1),
-            Occasion(minter: minter, now: WallTime(milliseconds: 1)))
-        object.perform(try #require(event))
-        let table = try RedisTable(of: .hash, in: object)
-        let both: [RESPValue] = [.bulk(name), .bulk(value)]
-        let forms: [TableAnswer.Form: RESPValue] = [
-            .names: .array([both[0]]), .texts: .array([both[1]]), .pairs: .array(both), .set: .set([both[0]]),
-            .map: .map(both),
-        ]
-        for (form, parts) in forms {
-            let answer = RESPValue.table(TableAnswer(table: table, form: form, numbers: [0]))
-            let written = text(answer, version)
-            #expect(written == text(parts, version))
-            #expect((written.utf8.count ... written.utf8.count + 72).contains(answer.length))
-        }
+    @Test func pairsAreFlatInTheSecondVersionAndNestedInTheThird() {
+        let pairs = RESPValue.pairs([.string("a"), .double(1.5)])
+        #expect(text(pairs) == "*2\r\n$1\r\na\r\n$3\r\n1.5\r\n")
+        #expect(text(pairs, .three) == "*1\r\n*2\r\n$1\r\na\r\n,1.5\r\n")
+    }
+
+    @Test func aScriptsStatusCannotEndItsLine() {
+        #expect(text(.simple("a\r\n+OK")) == "+a  +OK\r\n")
     }
 }

@@ -1,5 +1,6 @@
 // What is kept of large sorted sets shows in no answer, and has a limit.
 
+import CoteriePrimitives
 import CoterieRedisCommands
 import NIOCore
 import Testing
@@ -7,6 +8,10 @@ import Testing
 @testable import CoterieRESP
 
 @Suite struct RankingsTests {
+    private func isKept(_ key: String, _ talk: Conversation) -> Bool {
+        talk.client.loop.rankings.has(talk.client.database.key(ByteBuffer(string: key)).bytes)
+    }
+
     private func rank(_ key: String, _ talk: Conversation) throws {
         _ = try talk.say(Conversation.command(["ZADD", key] + (0 ..< 200).flatMap { ["\($0)", "m\($0)"] }))
         #expect(try talk.say("ZRANK \(key) m7\r\n") == ":7\r\n")
@@ -19,7 +24,7 @@ import Testing
     func whatOthersWriteShowsAtOnce(command: String, answers: String) throws {
         let talk = try Conversation()
         try rank("z", talk)
-        try #require(talk.client.rankings.has(ByteBuffer(string: "z")))
+        try #require(isKept("z", talk))
         _ = try Conversation(talk.node).say(command + "\r\n")
         #expect(try talk.say("ZRANK z m7\r\nZCARD z\r\n").hasPrefix(answers))
     }
@@ -45,6 +50,6 @@ import Testing
     {
         let talk = try Conversation { $0.rankingBytes = bytes }
         for key in "abcddd" { try rank("\(key)", talk) }
-        #expect("abcd".filter { talk.client.rankings.has(ByteBuffer(string: "\($0)")) } == kept)
+        #expect("abcd".filter { isKept("\($0)", talk) } == kept)
     }
 }

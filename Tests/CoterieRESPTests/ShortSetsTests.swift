@@ -19,7 +19,12 @@ import Testing
         let sets = (0 ..< 50).map { ["SET", "k\0\0\0\($0 % 7)", String(repeating: "v", count: $0 * $0)] }
         let client = try Conversation()
         #expect(try client.say(pipeline(sets)) == String(repeating: "+OK\r\n", count: sets.count))
-        let expected = sets.map { client.client.writing(ByteBuffer(string: $0[1]), .assign(ByteBuffer(string: $0[2]))) }
+        let expected = sets.map {
+            ClientRequest(
+                key: Database.all[0].key(ByteBuffer(string: $0[1])),
+                operation: .update(RedisOperation.assign(ByteBuffer(string: $0[2])).canonicalBytes(), context: nil, id: nil),
+                options: client.client.options)
+        }
         #expect(client.node.fake.requests == expected)
     }
 

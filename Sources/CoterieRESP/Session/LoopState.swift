@@ -7,12 +7,16 @@ import CoterieRedisCommands
 final class LoopState: @unchecked Sendable {
     /// For commands that only read, over what a plain read has found.
     let runner: RedisRunner
+    let rankings: Rankings
     /// Keys that were lately found to lie in pages. A read of one goes straight to its holder.
     private var paged: Set<KeyMark> = []
 
     private static let mostPaged = 16_384
 
-    init(settings: RESPListener.Settings) { runner = RedisRunner(rankings: Rankings(limit: settings.rankingBytes)) }
+    init(settings: RESPListener.Settings) {
+        rankings = Rankings(limit: settings.rankingBytes)
+        runner = RedisRunner(rankings: rankings)
+    }
 
     func isPaged(_ key: @autoclosure () -> KeyMark) -> Bool { !paged.isEmpty && paged.contains(key()) }
 
