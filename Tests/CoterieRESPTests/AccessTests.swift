@@ -4,6 +4,7 @@ import CoterieAccess
 import CoterieFakeNode
 import CoteriePrimitives
 import CoterieRedisCommands
+import CoterieTypes
 import CoterieWire
 import NIOCore
 import NIOEmbedded
@@ -18,16 +19,20 @@ import Testing
         if command.name == "ACL" { return ["ACL", "WHOAMI"] }
         if command.name == "SCAN" { return ["SCAN", "0"] }
         var words = [command.name] + Array(repeating: "1", count: command.words.lowerBound - 1)
-        if command.keyPlaces.first > 0 { words[1] = "k" }
-        if command.keys == .firstTwo || command.keys == .destinationAndSources, words.count > 2 { words[2] = "k2" }
+        if let counter = command.keys.counter, words.count == counter + 1 { words.append("1") }
+        for place in keys(of: command, words) { words[place] = "k" }
         return words
+    }
+
+    private func keys(of command: Command, _ words: [String]) -> [Int] {
+        command.keys.places(in: Arguments(words.map { ByteBuffer(string: $0) }))
     }
 
     private func refusal(of command: Command, for persona: Persona) -> String? {
         let listsKeys = ["SCAN", "KEYS", "RANDOMKEY", "DBSIZE"].contains(command.name)
         switch persona {
         case .stranger: return ["QUIT", "RESET"].contains(command.name) ? nil : "-NOAUTH"
-        case .guest, .monitor, .outsider: return command.keyPlaces.first > 0 || listsKeys ? "-NOPERM" : nil
+        case .guest, .monitor, .outsider: return command.keys != .none || listsKeys ? "-NOPERM" : nil
         case .reader: return command.isWrite ? "-NOPERM" : nil
         case .writer, .admin: return nil
         }
@@ -73,6 +78,24 @@ import Testing
         node.fake.state.withLock { $0.requests = [] }
         #expect(try client.say(command + "\r\n").hasPrefix("-NOPERM guest may not"))
         #expect(node.fake.requests.isEmpty)
+    }
+
+    @Test func aTransactionWithOneForbiddenKeyDoesNothing() async throws {
+        let node = ScriptedGateway()
+        let client = try await client(with: Grant(.write, prefix: "app:"), on: node)
+        let heard = try client.say("SELECT 1\r\nMULTI\r\nSET app:1 a\r\nSET other b\r\nEXEC\r\n")
+        #expect(heard.contains("-NOPERM") && heard.contains("-EXECABORT") && node.fake.requests.isEmpty)
+    }
+
+    @Test func aProcedureTakesTheUsersRightsAlong() async throws {
+        let node = ScriptedGateway()
+        let grants = (Grant(.write, prefix: "app:"), Grant(.read, bucket: "redis"), Grant(.write, bucket: "redis.1"))
+        _ = try await client(with: grants.0, grants.1, grants.2, on: node).say("INCR app:n\r\n")
+        let (all, own) = (ByteBuffer(), ByteBuffer(string: "app:"))
+        let rights = try #require(node.fake.requests.last?.options.procedure?.rights)
+        #expect(Set(rights.readable) == [own, all] && rights.writable == [own])
+        // A native client that stated them itself would be refused.
+        #expect(node.fake.requests.last.map { Action($0) } == .unknown)
     }
 
     @Test func sourcesNeedOnlyBeReadableAndListingsShowOnlyWhatIs() async throws {

@@ -4,6 +4,7 @@ import CoterieCausality
 import CoterieFakeNode
 import CoterieRedisCommands
 import CoterieRedisTypes
+import CoterieRing
 import CoterieTypes
 import CoterieWire
 import NIOCore

@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoterieFakeNode
+import CoterieRing
 import CoterieWire
 import Testing
 

@@ -1,8 +1,10 @@
 // A transaction is one ordered request, or none.
 
 import CoterieFakeNode
+import CoterieRing
 import CoterieWire
 import NIOCore
+import Synchronization
 import Testing
 
 @Suite struct TransactionTests {
