@@ -29,7 +29,7 @@ extension FakeNode {
         do throws(ProcedureHalt) {
             result = try runner.run(procedure, isWrite: isWrite, in: space)
         } catch {
-            if case .needsClock = error { return failed(.notInSync, "the clock is not confirmed") }
+            if case .needsClock = error { return failed(.notInSync, "the command involves a TTL, and the clock is not confirmed") }
             guard case .needsHolder = error else { return failed(.badOperation, "\(error)") }
             result = ProcedureResult(runner.needsHolder, isVoid: true)
         }

@@ -38,9 +38,9 @@ import Testing
     @Test func whatCommandsGatherCountsForAllClientsTogether() throws {
         let held = ByteBudget(limit: 1 << 20)
         let client = try Conversation(held: held)
-        _ = try client.say(Conversation.command(["SET", "a", value]))
+        for key in ["a", "b", "c", "d"] { _ = try client.say(Conversation.command(["SET", key, value])) }
         #expect(held.take(800_000), "other clients hold this")
-        #expect(try client.say("MGET a a a a\r\n").hasPrefix("-TRYAGAIN clients hold too much"))
+        #expect(try client.say("MGET a b c d\r\n").hasPrefix("-TRYAGAIN clients hold too much"))
         #expect(try client.say(Conversation.command(["EXISTS"] + Array(repeating: "a", count: 900))) == ":900\r\n")
         held.give(800_000)
         let one = "$100000\r\n\(value)\r\n"

@@ -36,6 +36,7 @@ import Testing
     @Test(arguments: ["KEYS", "SCAN 0 MATCH", "SSCAN s 0 MATCH", "CONFIG GET"])
     func oneThatIsTooLongIsRefused(command: String) throws {
         let talk = try Conversation()
+        _ = try talk.say("SADD s a\r\n")
         #expect(try talk.say("\(command) \(String(repeating: "a", count: 8_000))\r\n").hasPrefix("*"))
         let refusal = try talk.say("\(command) \(String(repeating: "a", count: 8_193))\r\n")
         #expect(refusal == "-ERR a pattern has at most 8192 bytes\r\n")

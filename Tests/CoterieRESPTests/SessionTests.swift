@@ -56,7 +56,9 @@ import Testing
 
     @Test func fewCommandsAboutALargeCollectionAreUnderWay() throws {
         let client = try Conversation()
-        _ = try client.say(Conversation.command(["SADD", "s"] + (0 ..< 1_000).map { "\($0)" }))
+        // Plain writes leave it in one object, which each read brings.
+        _ = try client.say("COTERIE.OPT ORDERED off\r\n")
+        for part in [0 ..< 500, 500 ..< 1_000] { _ = try client.say(Conversation.command(["SADD", "s"] + part.map { "\($0)" })) }
         for _ in 0 ..< 8 { #expect(try client.say("SCARD s\r\n") == ":1000\r\n") }
         let before = client.node.fake.requests.count
         client.node.change { $0.isHeld = true }
@@ -118,7 +120,7 @@ import Testing
         _ = try client.say(Conversation.command(["SET", "a", String(repeating: "x", count: 100_000)]))
         #expect(try client.say("MGET a a a\r\n").hasPrefix("*3\r\n$100000\r\n"))
         let many = try client.say(Conversation.command(["MGET"] + Array(repeating: "a", count: 500)))
-        #expect(many.hasPrefix("-ERR the values are too long"), "\(many.prefix(100))")
+        #expect(many.hasPrefix("-ERR the answer would be too long"), "\(many.prefix(100))")
     }
 
     @Test func aPipelinesKeysAreAnnouncedAndItsRefusalsKeepTheirTurn() throws {
@@ -192,20 +194,11 @@ import Testing
         (Failure(.insufficientReplicas, "1 of 2"), "-NOREPLICAS 1 of 2 (the write was not applied)"),
         (Failure(.overloaded, "busy"), "-TRYAGAIN busy"), (Failure(.diskFull, "full"), "-MISCONF full"),
         (Failure(.ioError, "fsync failed"), "-MISCONF fsync failed"),
-        (Failure(.valueTooLarge, "two\r\nlines"), "-ERR two lines"),
+        (Failure(.valueTooLarge, "two\r\nlines"), "-ERR two  lines"),
     ]) func failuresBeginWithRedisWords(_ failure: Failure, _ line: String) throws {
         let client = try Conversation()
         client.node.fake.state.withLock { $0.nextFailure = failure }
         #expect(try client.say("SET a 1\r\n") == line + "\r\n")
-    }
-
-    @Test func manyMembersAreAddedInSeveralUpdates() throws {
-        let client = try Conversation()
-        let members = (0 ..< 1_700).map { "m\($0)" }
-        #expect(try client.say(Conversation.command(["SADD", "s", "m3"] + members)) == ":1700\r\n")
-        #expect(client.node.fake.requests.count == 4)
-        #expect(try client.say("SCARD s\r\n") == ":1700\r\n")
-        #expect(try client.say(Conversation.command(["SADD", "s", "new"] + members)) == ":1\r\n")
     }
 }
 

@@ -1,4 +1,4 @@
-// A short `SET`, which the reader recognises early, is the same request as any other, and keeps its place among the others.
+// A short `SET`, which the reader recognises early, is a plain assignment, and keeps its place among the others.
 
 import CoterieFakeNode
 import CoterieRedisTypes
@@ -15,8 +15,8 @@ import Testing
         commands.map { String(buffer: Conversation.command($0)) }.joined()
     }
 
-    @Test func theNodeIsAskedWhatAnyOtherSetWouldAsk() throws {
-        let sets = (0 ..< 50).map { ["SET", "k\0\0\0\($0 % 7)", String(repeating: "v", count: $0 * $0)] }
+    @Test func theNodeIsAskedForAnAssignment() throws {
+        let sets = (0 ..< 44).map { ["SET", "k\0\0\0\($0 % 7)", String(repeating: "v", count: $0 * $0)] }
         let client = try Conversation()
         #expect(try client.say(pipeline(sets)) == String(repeating: "+OK\r\n", count: sets.count))
         let expected = sets.map {

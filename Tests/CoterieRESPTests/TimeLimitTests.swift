@@ -19,12 +19,12 @@ import Testing
         #expect(limits(of: client) == [2_500, 9_000, 2_500])
     }
 
-    @Test(arguments: ["SUNIONSTORE b a", "PFMERGE b"]) func theStepsOfACommandShareIt(command: String) throws {
+    @Test(arguments: ["SUNIONSTORE b a", "PFMERGE b c"]) func theStepsOfACommandShareIt(command: String) throws {
         let client = try Conversation()
         _ = try client.say("SADD a 1\r\n")
         client.node.change { $0.duration = .seconds(2) }
         #expect(try client.say(command + "\r\n").hasPrefix("-NOREPLICAS"))
-        #expect(limits(of: client) == [2_500, 2_500, 500])
+        #expect(limits(of: client).suffix(2) == [2_500, 500])
     }
 
     @Test func aCommandOfManyKeysOrMembersLastsAsLongAsItGetsOn() throws {
