@@ -60,7 +60,7 @@ public struct KeyMark: Hashable, Sendable {
     /// Whether a request may begin now. O(its keys + held keys); the latter do not count for a read among reads.
     @usableFromInline func admits(_ reach: Reach) -> Bool {
         switch reach {
-        case .nothing: return true
+        case .nothing: return touchingEverything == nil
         case .everything: return unanswered == 0
         case .key(let key, let isWrite): return admits(isWrite: isWrite) { $0 == key }
         case .keys(let keys, let isWrite):

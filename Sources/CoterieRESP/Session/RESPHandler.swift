@@ -86,6 +86,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                 // Whether a command is known is told only after a login.
                 answer(access.denial(of: .connect).map { .error(RESPError($0)) } ?? value)
             case .end(let error):
+                guard answers.admits(.nothing) else { return ahead.prepend(.end(error)) }
                 answer(.error(error))
                 session.stopReading()
             case .command(let command, let arguments):
