@@ -43,11 +43,14 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
     /// Whether `next` has an answer.
     @inlinable public var isReady: Bool { !places.isEmpty && places[0].isAnswered }
 
+    /// The ticket of the next request to begin.
+    @inlinable public var nextTicket: Ticket { first + Ticket(places.count) }
+
     /// The connection's backlog, given what its protocol has received and not begun.
     @inlinable public func backlog(unreadBytes: Int, hasParsed: Bool) -> Backlog {
         Backlog(
             unreadBytes: unreadBytes, hasParsed: hasParsed, inProgress: places.count,
-            begun: first + Ticket(places.count), hasRoom: hasRoom, hasAnswer: isReady)
+            begun: nextTicket, hasRoom: hasRoom, hasAnswer: isReady)
     }
 
     /// Whether a request may begin now, as far as its keys go.
@@ -65,7 +68,7 @@ public struct AnswerQueue<State, Answer>: ~Copyable {
 
     /// - Parameter bytes: what the request holds until it is answered.
     @inlinable public mutating func begin(_ reach: Reach, _ state: State, bytes: Int = 0) -> Ticket {
-        let ticket = first + Ticket(places.count)
+        let ticket = nextTicket
         places.append(Place(state: state, bytes: bytes))
         keys.begin(reach, ticket)
         hold.addRequests(bytes)

@@ -6,6 +6,12 @@ import NIOCore
 public protocol PipelineHandler: AnyObject {
     var backlog: Backlog { get }
 
+    /// Whether a request waits for other clients. Reading then goes on, so that the client's leaving is noticed.
+    var isWaiting: Bool { get }
+
+    /// Whether the client listens for frames that it has not asked for. Its silence is then no idleness.
+    var isListening: Bool { get }
+
     /// Keeps bytes from the client.
     /// - Returns: how many bytes are unread now.
     func receive(_ bytes: ByteBuffer) -> Int
@@ -25,9 +31,19 @@ public protocol PipelineHandler: AnyObject {
 
     /// The client has stopped or resumed taking its answers.
     func writabilityChanged()
+
+    /// The client has closed its side, or the node stops.
+    func inputEnded()
+
+    /// The last call.
+    func connectionEnded()
 }
 
 extension PipelineHandler {
+    public var isWaiting: Bool { false }
+    public var isListening: Bool { false }
+    public func inputEnded() {}
+    public func connectionEnded() {}
     public func readAhead() {}
     public func writabilityChanged() {}
 }

@@ -55,7 +55,7 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
     public let hold: ClientHold
     /// Answers that are written and not flushed; kept for its memory.
     public var output = ByteBuffer()
-    /// When bytes last came.
+    /// When bytes last came, or the client was last kept waiting.
     public private(set) var lastHeard = NIODeadline.uptimeNanoseconds(0)
 
     private let settings: Settings
@@ -86,6 +86,11 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     @inlinable public var isOpen: Bool { context != nil }
+    /// Whether further requests may come.
+    public var isReading: Bool { isOpen && phase == .reading }
+
+    /// The client has been silent because it was kept waiting. Timeouts count from now.
+    public func excuseSilence() { lastHeard = roster.eventLoop.now }
 
     // MARK: The channel
 
@@ -110,7 +115,7 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
 
     private func tearDown() {
         context = nil
-        handler = nil
+        handler.take()?.connectionEnded()
         timer.take()?.cancel()
         frameTimer.take()?.end()
         hold.end()
@@ -130,6 +135,7 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
         } else {
             return context.fireUserInboundEventTriggered(event)
         }
+        handler?.inputEnded()
         runTurn()
     }
 
@@ -143,6 +149,9 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
         if backlog.hasAnswer { scheduleTurn() }
         watchFrame(backlog)
         if !hold.holdsRequest(backlog.unreadBytes) { closeOverBudget() }
+        if handler.isWaiting, backlog.unreadBytes > settings.bytesReadWhileBlocked {
+            disconnect("it sent too much behind a request that waits")
+        }
     }
 
     /// Reads on only while there is room for more.
@@ -161,7 +170,7 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
 
     private func mayRead(_ backlog: Backlog) -> Bool {
         guard isWritable else { return backlog.unreadBytes < settings.bytesReadWhileBlocked }
-        return !isResting && !backlog.hasParsed && backlog.hasRoom && !hold.isFull
+        return !isResting && !backlog.hasParsed && backlog.hasRoom && !hold.isFull || handler?.isWaiting == true
     }
 
     // MARK: Turns
@@ -219,6 +228,25 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
         flushIfLong()
     }
 
+    /// Writes a frame that no request has asked for, behind the answers that are ready. Not to be called from within a turn.
+    /// - Parameter limit: a client is disconnected that has more bytes than this left to take.
+    /// - Returns: false if the client will not get the frame.
+    public func push(_ frame: ByteBuffer, unsentAtMost limit: Int) -> Bool {
+        guard phase < .draining, let handler else { return false }
+        // Sending may call back, and a turn would write into the middle of an answer.
+        isInTurn = true
+        _ = handler.writeAnswers()
+        write(frame)
+        isInTurn = false
+        scheduleTurn()
+        if !isWritable, unsentBytes > limit { disconnect("it does not take its messages") }
+        return isOpen
+    }
+
+    private var unsentBytes: Int {
+        output.readableBytes + ((try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0)
+    }
+
     /// To be called after writing to `output`.
     @inlinable public func flushIfLong() {
         if output.readableBytes >= Self.pieceBytes { flush() }
@@ -252,8 +280,10 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     /// The listener's clients hold too much together, and this one wants more.
-    public func closeOverBudget() {
-        logger.warning("a client is disconnected: clients hold too much (limits.maxHeldBytes)")
+    public func closeOverBudget() { disconnect("clients hold too much (limits.maxHeldBytes)") }
+
+    private func disconnect(_ reason: String) {
+        logger.warning("a client is disconnected: \(reason)")
         context?.close(promise: nil)
     }
 
@@ -275,7 +305,8 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
     private func watchIdleness() {
         guard let backlog = handler?.backlog else { return }
         let silence = TimeSpan(nanoseconds: (roster.eventLoop.now - lastHeard).nanoseconds)
-        let left = backlog.isSettled && backlog.unreadBytes == 0 ? settings.idleTimeout - silence : settings.idleTimeout
+        let isIdle = backlog.isSettled && backlog.unreadBytes == 0 && handler?.isListening == false
+        let left = isIdle ? settings.idleTimeout - silence : settings.idleTimeout
         if left > .zero { setTimer(left) { self.watchIdleness() } } else { timeOut("it was idle") }
     }
 

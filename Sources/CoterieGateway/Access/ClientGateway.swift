@@ -88,6 +88,11 @@ public final class ClientGateway: Sendable {
         }
     }
 
+    /// See `NodeGateway.broadcast`. The caller checks the rights.
+    public func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+        node.broadcast(broadcast, answers: answers)
+    }
+
     /// The answer to a request that was denied.
     public func reply(_ denial: Failure) -> ClientReply {
         ClientReply(result: .failed(denial), receipt: Receipt(coordinator: info.member, epoch: layout.epoch))
