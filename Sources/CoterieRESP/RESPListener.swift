@@ -24,6 +24,10 @@ public struct RESPListener: Sendable {
         public var maxCommandBytes = 64 << 20
         /// Words of one command.
         public var maxArguments = 1 << 20
+        /// Channels and patterns of one connection.
+        public var maxSubscriptions = 65_536
+        /// A subscriber with more bytes than this left to take is disconnected.
+        public var maxSubscriberBytes = 32 << 20
         /// Bytes that each event loop keeps of large sorted sets that were ranked lately, about; 0: none.
         public var rankingBytes = 32 << 20
         /// How long a command may wait for replicas. Clients that hear nothing send the command again, go-redis after 3 s and redis-py
@@ -67,6 +71,7 @@ public struct RESPListener: Sendable {
         try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
             let roster = Roster(node: node(loop), on: loop)
             let state = LoopState(settings: settings)
+            roster.node.receiveBroadcasts(state.receive)
             return { channel in
                 let id = statistics.accepted.add(1, ordering: .relaxed).newValue
                 let gateway = ClientGateway(roster.node, for: try control.accept(channel, speaking: "resp"), on: loop)

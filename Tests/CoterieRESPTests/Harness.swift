@@ -41,6 +41,9 @@ final class ScriptedGateway: NodeGateway {
         var expected: [Bool] = []
         /// How long each request says that it has taken.
         var duration: TimeSpan?
+        var losesBroadcasts = false
+        /// On their way, the oldest first.
+        var broadcasts: [@Sendable () -> Void] = []
     }
 
     init(_ fake: FakeNode) { self.fake = fake }
@@ -122,7 +125,10 @@ final class ScriptedGateway: NodeGateway {
     }
 
     func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
-        waiting.withLock { $0.append { [fake] in fake.broadcast(broadcast, answers: answers) } }
+        guard !state.withLock({ $0.losesBroadcasts }) else { return }
+        change { $0.broadcasts.append { [fake] in fake.broadcast(broadcast, answers: answers) } }
+        // Answers are given in any order, but broadcasts keep theirs.
+        waiting.withLock { $0.append { self.state.withLock { $0.broadcasts.removeFirst() }() } }
     }
 
     func receiveBroadcasts(_ receiver: @escaping BroadcastReceiver) { fake.receiveBroadcasts(receiver) }
@@ -165,6 +171,7 @@ final class Conversation {
             node: ClientGateway(node, for: session, on: loop), statistics: ListenerStatistics { 0 },
             loop: other?.client.loop ?? LoopState(settings: settings), id: 7
         ) { _ in 0 }
+        if other == nil { node.receiveBroadcasts(client.loop.receive) }
         channel = EmbeddedChannel(
             handler: RESPHandler(
                 client, roster: roster, settings: settings, held: held ?? ByteBudget(limit: node.limits.maxHeldBytes),

@@ -54,6 +54,9 @@ final class Command: Sendable {
 
     var needsLogin: Bool { !manners.contains(.needsNoLogin) }
 
+    /// `PUBLISH` or `SPUBLISH`.
+    var publishes: Bool { group == .pubsub && data != nil }
+
     /// As Redis counts: negative where there may be more.
     var arity: Int { words.upperBound == .max ? -words.lowerBound : words.lowerBound }
 }

@@ -14,6 +14,7 @@ extension RESPClient {
     /// Refuses a command as a whole, as Redis does. The gateway checks each request again, but by then a command of several keys would be
     /// half done.
     func checkRights(_ command: Command, _ arguments: Arguments) throws(RESPError) {
+        if command.publishes { return try checkPublishing(arguments[2], to: arguments[1]) }
         guard node.session.control.requiresLogin else { return }
         for action in command.actions(arguments, in: database) {
             do throws(Failure) { try node.session.check(action) } catch { throw RESPError(error) }

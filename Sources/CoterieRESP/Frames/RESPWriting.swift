@@ -12,9 +12,16 @@ enum RESPVersion: Int, Sendable {
 }
 
 /// What holds several answers.
-enum RESPAggregate { case array, set, map }
+enum RESPAggregate { case array, set, map, push }
 
 extension ByteBuffer {
+    /// A message to a subscriber, or the confirmation of a subscription.
+    init(push parts: [RESPValue], _ version: RESPVersion) {
+        self.init()
+        reserveCapacity(RESPValue.array(parts).length)
+        write(parts, as: .push, version)
+    }
+
     mutating func write(_ value: RESPValue, _ version: RESPVersion) {
         switch value {
         case .ok: writeStaticString("+OK\r\n")
@@ -52,6 +59,7 @@ extension ByteBuffer {
         switch (aggregate, version) {
         case (.map, .three): writeHead("%", Int64(parts / 2))
         case (.set, .three): writeHead("~", Int64(parts))
+        case (.push, .three): writeHead(">", Int64(parts))
         default: writeHead("*", Int64(parts))
         }
     }

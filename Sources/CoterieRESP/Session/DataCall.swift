@@ -34,6 +34,11 @@ struct DataCall: Sendable {
     }
 
     var requests: Requests { client.requests }
+    var crossesSlots: Bool {
+        guard keys.count > 1 else { return false }
+        let layout = client.node.layout
+        return !keys.dropFirst().allSatisfy { layout.areTogether(keys[0], $0) }
+    }
     /// A script without keys runs where the empty key lies.
     private var home: ObjectKey { keys.first ?? client.database.key(ByteBuffer()) }
     private var procedure: RedisProcedure { RedisProcedure(.commands([arguments]), seed: requests.seed) }
@@ -48,10 +53,21 @@ struct DataCall: Sendable {
         }
     }
 
-    private func route(_ then: @escaping Then) throws(RESPError) -> Step {
-        if keys.count > 1, case let layout = client.node.layout, !keys.dropFirst().allSatisfy({ layout.areTogether(keys[0], $0) }) {
-            return try SlotCrossing(self).begin(then)
+    /// One try of a blocking command within a slot.
+    /// - Parameter then: gets every answer, also an error; nil if nothing was applied and a later try may succeed.
+    func attempt(then: @escaping @Sendable (RESPValue?) -> Step) -> Step {
+        .ask(requests.running(procedure, at: home, isWrite: true, .always)) { reply in
+            if let failure = reply.result.failure, failure.isTransient, failure.outcome == .notApplied { return then(nil) }
+            do throws(RESPError) {
+                return try finish(Requests.orderedAnswer(reply, isWrite: true)) { then($0) }
+            } catch {
+                return then(.error(error))
+            }
         }
+    }
+
+    private func route(_ then: @escaping Then) throws(RESPError) -> Step {
+        if crossesSlots { return try SlotCrossing(self).begin(then) }
         switch command.access {
         case .writes(let route): return route(arguments).map { write($0, then) } ?? order(then)
         case .reads(.holder): return order(then)

@@ -8,6 +8,9 @@ final class LoopState: @unchecked Sendable {
     /// For commands that only read, over what a plain read has found.
     let runner: RedisRunner
     let rankings: Rankings
+    let subscriptions = Subscriptions()
+    let waitingRoom = WaitingRoom()
+    let subscriberLimits: Subscriber.Limits
     /// Keys that were lately found to lie in pages. A read of one goes straight to its holder.
     private var paged: Set<KeyMark> = []
 
@@ -16,6 +19,7 @@ final class LoopState: @unchecked Sendable {
     init(settings: RESPListener.Settings) {
         rankings = Rankings(limit: settings.rankingBytes)
         runner = RedisRunner(rankings: rankings)
+        subscriberLimits = (settings.maxSubscriptions, settings.maxSubscriberBytes)
     }
 
     func isPaged(_ key: @autoclosure () -> KeyMark) -> Bool { !paged.isEmpty && paged.contains(key()) }

@@ -13,6 +13,8 @@ struct Precedence {
     let reach: Reach
     /// An ordered command finds a plain write only once that is acknowledged.
     let ordering: Ordering
+    /// It waits for all earlier commands, so that a subscriber finds what they have written. Later ones do not wait for it.
+    private(set) var isPublish = false
 
     init(_ command: Command, _ arguments: Arguments, for client: RESPClient) {
         if client.transaction.isOpen, !command.manners.contains(.neverQueues) {
@@ -20,10 +22,13 @@ struct Precedence {
             return
         }
         // A login may change the user, and a command of several steps must end as the user that began it.
-        if command.manners.contains(.runsAlone) || !command.needsLogin && client.node.session.control.requiresLogin {
+        // A subscriber's `HELLO` changes the form of its messages, which must not pass the answer.
+        let changesClient = !command.needsLogin && (client.node.session.control.requiresLogin || client.subscriber != nil)
+        if command.manners.contains(.runsAlone) || changesClient || command.data?.timeout != nil {
             (reach, ordering) = (.everything, .never)
             return
         }
+        isPublish = command.publishes
         let marks = command.keys.places(in: arguments).map { KeyMark(client.database.key(arguments[$0])) }
         reach =
             switch marks.count {

@@ -33,6 +33,11 @@ final class RESPClient: @unchecked Sendable {
     var lastReceipt: Receipt?
     var database = Database.all[0]
     var transaction = Transaction()
+    /// Set while the client has a subscription.
+    var subscriber: Subscriber?
+    /// Set while a blocking command is in progress.
+    var waiter: Waiter?
+    weak var connection: PipelinedSession?
 
     init(
         node: ClientGateway, statistics: ListenerStatistics, loop: LoopState, id: Int,
@@ -55,6 +60,7 @@ final class RESPClient: @unchecked Sendable {
         name = ByteBuffer()
         options = defaultOptions
         (database, transaction) = (Database.all[0], Transaction())
+        subscriber?.end()
         node.session.logOut()
     }
 
@@ -65,9 +71,13 @@ final class RESPClient: @unchecked Sendable {
     func dispatch(_ command: Command, _ arguments: Arguments) throws(RESPError) -> Step {
         if transaction.isOpen, !command.manners.contains(.neverQueues) { return try queue(command, arguments) }
         try checkRights(command, arguments)
+        if subscriber != nil, version == .two, let answer = try answerAsSubscriber(command, arguments) {
+            return .answer(answer)
+        }
         if let perform = command.perform { return try perform(self)(arguments) }
         guard let data = command.data else { preconditionFailure("\(command.name) is performed by nothing") }
-        return try DataCall(data, arguments, for: self).begin()
+        let call = DataCall(data, arguments, for: self)
+        return data.timeout == nil ? try call.begin() : try Waiter.begin(call)
     }
 
     var requests: Requests { Requests(client: self) }

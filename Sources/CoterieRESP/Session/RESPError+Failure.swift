@@ -5,6 +5,15 @@ import CoterieRedisTypes
 import CoterieTypes
 import CoterieWire
 
+extension Failure {
+    var lacksReplicas: Bool { [.insufficientReplicas, .timeout, .ownerLost].contains(code) }
+
+    /// Whether the same request may succeed a little later.
+    var isTransient: Bool {
+        lacksReplicas || [.overloaded, .notInSync, .wrongEpoch, .notOwner, .shuttingDown].contains(code)
+    }
+}
+
 extension RESPError {
     static let unconfirmedClock = Self(
         "TRYAGAIN the command involves a TTL, and a majority of the members has not confirmed this node's clock")
@@ -15,10 +24,10 @@ extension RESPError {
         switch failure.code {
         // What the type refuses is in Redis' words.
         case .operationRefused: self.init(failure.message)
-        case .insufficientReplicas, .timeout, .ownerLost:
+        case _ where failure.lacksReplicas:
             let outcome = isWrite && outcome.isEmpty ? " (the write was not applied)" : outcome
             self.init("NOREPLICAS \(failure.message)\(outcome)")
-        case .overloaded, .notInSync, .wrongEpoch, .notOwner, .shuttingDown:
+        case _ where failure.isTransient:
             self.init("TRYAGAIN \(failure.message)\(outcome)")
         case .unauthenticated: self.init("NOAUTH Authentication required: \(failure.message)")
         case .forbidden: self.init("NOPERM \(failure.message)")

@@ -21,6 +21,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         /// How long the command may still wait for replicas.
         var timeLeft = TimeSpan.zero
         var ordering = Precedence.Ordering.never
+        /// Each part of the answer is a push frame.
+        var isConfirmation = false
     }
 
     let session: PipelinedSession
@@ -38,6 +40,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     private var transactionBytes = 0
     /// The last write that is ordered by default was plain, so the bucket has `ordered` off.
     private var isOrderingOff = false
+    /// The ticket that follows that of the last `PUBLISH`.
+    private var behindPublish: Ticket?
     /// What a GET makes of its reply: made once, not for each.
     private let answerString: @Sendable (ClientReply) throws(RESPError) -> Step
     private var stall = Stall()
@@ -55,10 +59,21 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         longestAnswer = min(held.limit, Int(UInt32.max) / 2)
         answers = AnswerQueue(hold: session.hold, maxPipelined: settings.maxPipelined)
         session.handler = self
+        client.connection = session
     }
 
     var backlog: Backlog {
         answers.backlog(unreadBytes: reader.waiting, hasParsed: !ahead.isEmpty || access.isLoggingIn)
+    }
+
+    var isWaiting: Bool { client.waiter?.hasTried == true }
+    var isListening: Bool { client.subscriber != nil }
+
+    func inputEnded() { client.waiter?.rouse() }
+
+    func connectionEnded() {
+        client.waiter?.end()
+        client.subscriber?.end()
     }
 
     /// Commands have waited for the client, not for replicas.
@@ -113,6 +128,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     }
 
     private func admits(_ precedence: Precedence) -> Bool {
+        // All that came before the previous `PUBLISH` is answered, and broadcasts keep their order.
+        if precedence.isPublish { return answers.nextTicket == behindPublish || answers.admits(.everything) }
         let isOff = client.options.ordered.map { $0 == .off } ?? isOrderingOff
         let isOrdered = precedence.ordering == .always || precedence.ordering == .unlessOff && !isOff
         return isOrdered ? answers.admitsOrdered(precedence.reach) : answers.admits(precedence.reach)
@@ -128,6 +145,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         }
         // HELLO is answered in the version that it has chosen.
         perform(step, ticket(for: precedence.reach, bytes: arguments.bytes, precedence.ordering))
+        if precedence.isPublish { behindPublish = answers.nextTicket }
         let growth = client.transaction.bytes - exchange(&transactionBytes, with: client.transaction.bytes)
         if growth != 0, session.isOpen, !session.hold.addResults(growth) { session.closeOverBudget() }
     }
@@ -146,7 +164,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         let waiting = reader.waiting
         guard waiting > 0, ahead.isEmpty else { return }
         while ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
-            if !client.transaction.isOpen, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
+            if !client.transaction.isOpen, !isListening, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
             do throws(ProtocolFault) {
                 guard let words = try reader.next() else {
                     if ahead.isEmpty, access.isTooLongForStranger(reader.waiting) {
@@ -201,6 +219,12 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             session.stopReading()
         case .ask(let request, let then): _ = ask(request, ticket, then)
         case .call(let begin): begin { next in self.goOn(ticket, next) }
+        case .anew(let next):
+            answers[ticket].timeLeft = client.timeLimit
+            goOn(ticket, next)
+        case .confirm(let frames):
+            answers[ticket].isConfirmation = true
+            answer(ticket, .array(frames.map(RESPValue.array)))
         case .write(let request, let then): if ask(request, ticket, then) { release(ticket) }
         case .askAll(let requests, let then):
             ask(Gathering(requests, hold: session.hold, limit: longestAnswer), ticket, then)
@@ -299,7 +323,13 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
 
     func writeAnswers() -> Bool {
         guard answers.isReady else { return false }
-        while let (value, command) = answers.next() { write(value, command.version) }
+        while let (value, command) = answers.next() {
+            if command.isConfirmation, case .array(let frames) = value {
+                for case .array(let parts) in frames { session.write(ByteBuffer(push: parts, command.version)) }
+            } else {
+                write(value, command.version)
+            }
+        }
         answers.resizeWindow(extraBytes: Self.bytesOfEntry * exchange(&entries, with: 0))
         return true
     }

@@ -20,6 +20,10 @@ enum Step: ~Copyable {
     /// Anything else that takes time. The closure is given a function to call once, later and on the connection's event loop, with the
     /// way to go on.
     case call(@Sendable (_ resume: @escaping @Sendable (@escaping Continuation) -> Void) -> Void)
+    /// Goes on with the whole request timeout, whatever earlier steps have used.
+    case anew(Continuation)
+    /// The answer is these push frames.
+    case confirm([[RESPValue]])
     /// Goes on only if the login succeeds.
     case logIn(Login, then: @Sendable () throws(RESPError) -> Step)
     /// The connection ends behind this answer.

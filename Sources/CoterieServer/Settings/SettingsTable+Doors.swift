@@ -107,6 +107,12 @@ extension SettingsTable {
             "The most commands in flight per connection."),
         .size("resp.maxCommandBytes", \.resp.maxCommandBytes, 1 << 10 ... 1 << 30, "The largest command."),
         .count("resp.maxArguments", \.resp.maxArguments, 16 ... 1 << 20, "The most arguments in a command."),
+        .count(
+            "resp.maxSubscriptions", \.resp.maxSubscriptions, 1 ... 1 << 24,
+            "The most channels and patterns per connection."),
+        .size(
+            "resp.maxSubscriberBytes", \.resp.maxSubscriberBytes, 1 << 16 ... 1 << 36,
+            "A subscriber with more than this left to read is disconnected."),
         .size(
             "resp.rankingBytes", \.resp.rankingBytes, 0 ... 1 << 36,
             "Each event loop's cache of recently ranked large sorted sets; 0: none."),

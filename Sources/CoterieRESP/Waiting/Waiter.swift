@@ -1,0 +1,175 @@
+// A blocking command. Each try is an ordinary ordered call that answers nil if there is nothing, so the key's holder knows of no waiter, and
+// a takeover loses none.
+//
+// What must hold:
+//   - **No wake-up is lost.** The waiter stands in its lines before the first try, and keeps a wake-up that comes during a try. When it
+//     leaves, it passes on those that it has not found to be vain.
+//   - **No element is dropped.** A try that has begun is awaited, also beyond the timeout. None but the first begins for a client that
+//     has closed its side.
+
+import CoterieCausality
+import CoterieGateway
+import CoteriePrimitives
+import CoterieRedisCommands
+import CoterieRedisTypes
+import CoterieTransport
+import CoterieWire
+import NIOCore
+
+/// One blocking command, from its first try to its answer. Confined to the event loop.
+final class Waiter: @unchecked Sendable {
+    private let call: DataCall
+    private let session: PipelinedSession
+    private let deadline: NIODeadline?
+    /// The keys that it takes from. They are named by their indices below.
+    private let sources: [ObjectKey]
+    private var places: [WaitingRoom.Place] = []
+    /// Sources that may have an element.
+    private var woken: Set<Int> = []
+    /// The source of the try in progress.
+    private var tried: Int?
+    private var lookedAt: Set<Int> = []
+    /// Set while it sleeps.
+    private var resume: (@Sendable (@escaping Step.Continuation) -> Void)?
+    private var timer: Scheduled<Void>?
+    private var hasTimedOut = false
+    /// The whole command has answered nil. From then on Redis minds only the key that becomes ready.
+    private var hasFoundNothing = false
+    /// Whether the first try is over.
+    private(set) var hasTried = false
+
+    private static let bytesOfPlace = 256
+    /// In milliseconds: decades, and far from an overflow.
+    private static let longestTimeout: Int64 = 1 << 40
+
+    static func begin(_ call: DataCall) throws(RESPError) -> Step {
+        let timeout: Int64?
+        // The command itself says which of its arguments' faults comes first.
+        do throws(RESPError) { timeout = try call.command.timeout(in: call.arguments) } catch { return try call.begin() }
+        guard !call.keys.isEmpty, !call.crossesSlots, let session = call.client.connection, session.isOpen else {
+            return try call.begin()
+        }
+        let waiter = Waiter(call, timeout: timeout, on: session)
+        try waiter.enter()
+        return waiter.attempt(call)
+    }
+
+    private init(_ call: DataCall, timeout: Int64?, on session: PipelinedSession) {
+        (self.call, self.session) = (call, session)
+        deadline = timeout.map { session.roster.eventLoop.now + .milliseconds(min($0, Self.longestTimeout)) }
+        sources = call.command.keys == .firstTwo ? [call.keys[0]] : call.keys
+    }
+
+    private var room: WaitingRoom { call.client.loop.waitingRoom }
+    private var isList: Bool { call.command.group == .list }
+    /// Whether its second key is a destination.
+    private var moves: Bool { call.command.keys == .firstTwo }
+    private var memory: Int { sources.reduce(0) { $0 + $1.bytes.readableBytes + Self.bytesOfPlace } }
+
+    private func enter() throws(RESPError) {
+        try session.hold.take(memory)
+        call.client.waiter = self
+        places = sources.enumerated().map {
+            room.enter(self, for: $1, isList: isList, source: $0, on: session.roster.eventLoop)
+        }
+    }
+
+    /// Leaves all lines.
+    func end() {
+        guard !places.isEmpty else { return }
+        let left = exchange(&places, with: [])
+        (call.client.waiter, resume) = (nil, nil)
+        timer.take()?.cancel()
+        session.hold.addResults(-memory)
+        if hasTried { session.excuseSilence() }
+        left.forEach(room.leave)
+        // A push to a key that is there sends no hint, so whoever has got an element wakes the next.
+        if let tried { woken.insert(tried) }
+        for source in woken { room.wakeNext(after: left[source]) }
+    }
+
+    // MARK: Being woken
+
+    func wake(for source: Int) {
+        woken.insert(source)
+        rouse()
+    }
+
+    /// If it sleeps, it decides anew what to do.
+    func rouse() { resume.take()?({ self.advance() }) }
+
+    /// Makes up for a lost hint with a plain read, which is much cheaper than a try.
+    func look(at source: Int) {
+        guard resume != nil, lookedAt.insert(source).inserted else { return }
+        call.client.node.perform(reading(source), from: nil) { reply in
+            self.lookedAt.remove(source)
+            guard !self.places.isEmpty else { return }
+            // A lasting failure, such as a revoked right, is left for the try to report.
+            if reply.result.failure.map({ !$0.isTransient }) ?? self.findsElements(reply) { self.wake(for: source) }
+        }
+    }
+
+    private func reading(_ source: Int) -> ClientRequest {
+        call.requests.reading(sources[source], names: [], needsValues: false)
+    }
+
+    private func findsElements(_ reply: ClientReply) -> Bool {
+        guard case .object(let object) = reply.result, !object.siblings.isEmpty else { return false }
+        return (try? call.requests.reply(of: "TYPE", to: object, omitsValues: true)) == .simple(isList ? "list" : "zset")
+    }
+
+    // MARK: Trying
+
+    /// What follows a try that has got nothing, or a sleep.
+    private func advance() -> Step {
+        (hasTried, tried) = (true, nil)
+        guard session.isReading else {
+            end()
+            // The commands behind it expect that it has waited, so they are dropped.
+            return .end(.nullArray)
+        }
+        guard !hasTimedOut else { return answer(.nullArray) }
+        startTimer()
+        guard let source = woken.min() else { return .call { self.resume = $0 } }
+        tried = woken.remove(source)
+        return .anew { self.attempt(self.hasFoundNothing ? self.narrowed(to: source) : self.call) }
+    }
+
+    private func startTimer() {
+        guard timer == nil, let deadline else { return }
+        timer = session.roster.eventLoop.scheduleTask(deadline: deadline) {
+            self.hasTimedOut = true
+            self.rouse()
+        }
+    }
+
+    private func attempt(_ call: DataCall) -> Step {
+        call.attempt { [self] value in
+            guard let value else { return advance() }
+            switch value {
+            case .null, .nullArray:
+                hasFoundNothing = true
+                return advance()
+            case .error(RESPError(RedisUnion.Refusal.wrongType)) where hasFoundNothing:
+                // A source of another type is waited out. A destination of another type is an error.
+                guard moves else { return advance() }
+                return .ask(reading(0)) { self.findsElements($0) ? self.answer(value) : self.advance() }
+            default: return answer(value)
+            }
+        }
+    }
+
+    private func answer(_ value: RESPValue) -> Step {
+        end()
+        return .answer(value)
+    }
+
+    /// The command with this one source.
+    private func narrowed(to source: Int) -> DataCall {
+        guard sources.count > 1, let first = call.places.first, let last = call.places.last else { return call }
+        var words = call.arguments.words
+        words.replaceSubrange(first ... last, with: [sources[source].key])
+        if let counter = call.command.keys.counter { words[counter] = ByteBuffer(string: "1") }
+        return DataCall(call.command, Arguments(words), for: call.client)
+    }
+}

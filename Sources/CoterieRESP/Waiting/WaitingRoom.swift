@@ -1,0 +1,97 @@
+// The clients of one event loop that wait for elements, in a line for each key.
+//
+// A hint says that a key was created, and wakes the first of its line. Nothing depends on a hint alone: one is lost if its node dies, so
+// the first of each line also looks at the key now and then.
+
+import CoteriePrimitives
+import CoterieRedisCommands
+import NIOCore
+
+/// Confined to its event loop.
+final class WaitingRoom {
+    /// Those who wait for a list do not stand behind those who wait for a sorted set of the same name.
+    fileprivate struct LineName: Hashable {
+        let key: ObjectKey
+        let isList: Bool
+    }
+
+    /// A link in a line, so that a waiter leaves in O(1).
+    final class Place {
+        fileprivate let line: LineName
+        fileprivate let waiter: Waiter
+        /// Which of the waiter's keys it is.
+        fileprivate let source: Int
+        fileprivate var next: Place?
+        fileprivate weak var previous: Place?
+
+        fileprivate init(_ line: LineName, _ waiter: Waiter, _ source: Int) {
+            (self.line, self.waiter, self.source) = (line, waiter, source)
+        }
+    }
+
+    private var lines: [LineName: (first: Place, last: Place)] = [:]
+    /// The lines that have not been looked after in this round.
+    private var round: [LineName] = []
+    private var isTicking = false
+
+    private static let tick = TimeAmount.milliseconds(500)
+    /// Bounds what idle waiters cost. With more keys than this, a lost hint takes longer to make up for.
+    static let looksPerTick = 128
+
+    var isEmpty: Bool { lines.isEmpty }
+
+    func enter(_ waiter: Waiter, for key: ObjectKey, isList: Bool, source: Int, on loop: any EventLoop) -> Place {
+        let place = Place(LineName(key: key, isList: isList), waiter, source)
+        let line = lines[place.line]
+        place.previous = line?.last
+        line?.last.next = place
+        lines[place.line] = (line?.first ?? place, place)
+        keepTicking(on: loop)
+        return place
+    }
+
+    func leave(_ place: Place) {
+        guard let line = lines[place.line] else { return }
+        let (previous, next) = (place.previous, place.next.take())
+        previous?.next = next
+        next?.previous = previous
+        if let first = previous == nil ? next : line.first, let last = next == nil ? previous : line.last {
+            lines[place.line] = (first, last)
+        } else {
+            lines[place.line] = nil
+        }
+    }
+
+    func hint(_ key: ObjectKey) {
+        wake(LineName(key: key, isList: true))
+        wake(LineName(key: key, isList: false))
+    }
+
+    /// Wakes the first of the line that this place was in.
+    func wakeNext(after place: Place) { wake(place.line) }
+
+    private func wake(_ line: LineName) {
+        if let first = lines[line]?.first { first.waiter.wake(for: first.source) }
+    }
+
+    private func keepTicking(on loop: any EventLoop) {
+        guard !isTicking else { return }
+        isTicking = true
+        loop.assumeIsolated().scheduleTask(in: Self.tick) {
+            self.isTicking = false
+            self.look()
+            if !self.isEmpty { self.keepTicking(on: loop) }
+        }
+    }
+
+    private func look() {
+        while let line = round.last, lines[line] == nil { round.removeLast() }
+        if round.isEmpty { round = Array(lines.keys) }
+        var looks = 0
+        while looks < Self.looksPerTick, let line = round.popLast() {
+            guard let first = lines[line]?.first else { continue }
+            first.waiter.look(at: first.source)
+            looks += 1
+        }
+    }
+}
