@@ -54,6 +54,7 @@ enum Keys {
             case "DB": database = Int(try reader.whole())
             default: throw .syntax
             }
+            guard (0 ..< 16).contains(database) else { throw .bad("DB index is out of range") }
         }
         guard database == keys.database else {
             throw .bad("COPY to another database is not supported: databases lie in different partitions")
