@@ -362,6 +362,9 @@ let package = Package(
             "Transport",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Credentials"],
             [nioCore, nioPosix, logging, embedded]),
+        tests(
+            "RedisCommands", uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Seeds"],
+            [nioCore]),
         tests("Scripting", uses: ["RedisCommands", "Scripting"], [nioCore]),
         tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
         // A node in memory, for the tests of the protocols.
