@@ -8,13 +8,16 @@ import NIOCore
 enum BitFields {
     static let commands: [DataCommand] = [
         .onKeys(
-            "BITFIELD", "key [GET type offset|SET type offset value|INCRBY type offset increment|OVERFLOW WRAP|SAT|FAIL ...]",
+            "BITFIELD",
+            "key [GET type offset|SET type offset value|INCRBY type offset increment|OVERFLOW WRAP|SAT|FAIL ...]",
             .bitmap, .writes, "Reads and changes integers within a string"
         ) { (keys, arguments) throws(RESPError) in try perform(steps(arguments), on: arguments[1], keys) },
         .onKeys("BITFIELD_RO", "key [GET type offset ...]", .bitmap, .reads, "Reads integers within a string") {
             (keys, arguments) throws(RESPError) in
             let steps = try steps(arguments)
-            guard steps.allSatisfy({ $0.action == .get }) else { throw .bad("BITFIELD_RO only supports the GET subcommand") }
+            guard steps.allSatisfy({ $0.action == .get }) else {
+                throw .bad("BITFIELD_RO only supports the GET subcommand")
+            }
             return try perform(steps, on: arguments[1], keys)
         },
     ]
@@ -35,9 +38,11 @@ enum BitFields {
 
         init(type: ByteBuffer, offset: ByteBuffer) throws(RESPError) {
             isSigned = type.readableBytesView.first == UInt8(ascii: "i")
-            guard let width = type.dropping(isSigned ? "i" : "u")?.wholeNumber.map(Int.init), (1 ... (isSigned ? 64 : 63)).contains(width)
+            guard let width = type.dropping(isSigned ? "i" : "u")?.wholeNumber.map(Int.init),
+                (1 ... (isSigned ? 64 : 63)).contains(width)
             else {
-                throw .bad("Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.")
+                throw .bad(
+                    "Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.")
             }
             let index = offset.dropping("#")
             let start = try Bitmaps.offset((index ?? offset).wholeNumber, times: index == nil ? 1 : width)

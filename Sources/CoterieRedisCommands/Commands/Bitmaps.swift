@@ -10,7 +10,8 @@ enum Bitmaps {
         .onKeys("SETBIT", "key offset value", .bitmap, .writes, "Assigns a bit and returns the old one", setbit),
         .onKeys("GETBIT", "key offset", .bitmap, .reads, "One bit", getbit),
         .onKeys("BITCOUNT", "key [start end [BYTE|BIT]]", .bitmap, .reads, "How many bits are set", bitcount),
-        .onKeys("BITPOS", "key bit [start [end [BYTE|BIT]]]", .bitmap, .reads, "The position of the first 0 or 1", bitpos),
+        .onKeys(
+            "BITPOS", "key bit [start [end [BYTE|BIT]]]", .bitmap, .reads, "The position of the first 0 or 1", bitpos),
         .onKeys(
             "BITOP", "AND|OR|XOR|NOT destination key ...", .bitmap, .writes, keys: KeyPlaces(first: 2, last: -1),
             destination: 2, acrossSlots: .gathered, "Combines strings bit by bit", bitop),
@@ -26,7 +27,9 @@ enum Bitmaps {
 
     private static func setbit(_ keys: Keyspace, _ arguments: Arguments) throws(RESPError) -> RESPValue {
         let offset = try offset(arguments[2].wholeNumber)
-        guard let bit = arguments[3].wholeNumber, bit == 0 || bit == 1 else { throw .bad("bit is not an integer or out of range") }
+        guard let bit = arguments[3].wholeNumber, bit == 0 || bit == 1 else {
+            throw .bad("bit is not an integer or out of range")
+        }
         let old = try keys.string(arguments[1])
         var text = try keys.padded(old, toHold: 1, at: offset / 8)
         let wasSet = text[bit: offset]
@@ -114,7 +117,9 @@ enum Bitmaps {
         var result = [UInt8](repeating: 0, count: lengths.max() ?? 0)
         func combine(_ combined: (UInt8, UInt8) -> UInt8) {
             for source in sources {
-                source.withUnsafeReadableBytes { for place in $0.indices { result[place] = combined(result[place], $0[place]) } }
+                source.withUnsafeReadableBytes {
+                    for place in $0.indices { result[place] = combined(result[place], $0[place]) }
+                }
             }
         }
         switch operation {

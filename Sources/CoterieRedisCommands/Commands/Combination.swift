@@ -41,9 +41,13 @@ struct Combination {
     var limit = Int.max
 
     /// - Parameter takesSortedSets: beside sets.
-    init(_ operation: Operation, of names: ArraySlice<ByteBuffer>, takesSortedSets: Bool, _ keys: Keyspace) throws(RESPError) {
+    init(_ operation: Operation, of names: ArraySlice<ByteBuffer>, takesSortedSets: Bool, _ keys: Keyspace)
+        throws(RESPError)
+    {
         // All families come first: to ask for one closes a collection that is named twice.
-        let areSorted = try names.map { (name) throws(RESPError) in takesSortedSets ? try keys.family(of: name) == .sortedSet : false }
+        let areSorted = try names.map { (name) throws(RESPError) in
+            takesSortedSets ? try keys.family(of: name) == .sortedSet : false
+        }
         self.operation = operation
         sources = try zip(names, areSorted).map { (source) throws(RESPError) in
             Source(members: try keys.members(source.0, source.1 ? .sortedSet : .set), isSorted: source.1)
@@ -85,7 +89,9 @@ struct Combination {
                 try allowance.spend(left.reduce(0) { $0 + $1.member.readableBytes + Self.elementBytes })
                 left = zip(left, try other.members.values(of: left.map(\.member))).compactMap { known, value in
                     guard operation == .intersection else { return value == nil ? known : nil }
-                    return value.map { RedisScore(known.member, aggregate(known.score, other.score(of: RedisPair(known.member, $0)))) }
+                    return value.map {
+                        RedisScore(known.member, aggregate(known.score, other.score(of: RedisPair(known.member, $0))))
+                    }
                 }
             }
             result += left.prefix(limit - result.count)

@@ -17,9 +17,11 @@ enum Combinations {
         ofSortedSets("ZUNION", .union, "The members of any of the sorted sets"),
         ofSortedSets("ZINTER", .intersection, "The members of all of the sorted sets"),
         ofSortedSets("ZDIFF", .difference, "The members of the first sorted set alone"),
-        storeOfSortedSets("ZUNION", .union), storeOfSortedSets("ZINTER", .intersection), storeOfSortedSets("ZDIFF", .difference),
+        storeOfSortedSets("ZUNION", .union), storeOfSortedSets("ZINTER", .intersection),
+        storeOfSortedSets("ZDIFF", .difference),
         .onKeys(
-            "ZINTERCARD", "numkeys key ... [LIMIT limit]", .sortedSet, .reads, keys: .counted(at: 1), acrossSlots: .gathered,
+            "ZINTERCARD", "numkeys key ... [LIMIT limit]", .sortedSet, .reads, keys: .counted(at: 1),
+            acrossSlots: .gathered,
             "Counts what ZINTER returns"
         ) { (keys, arguments) throws(RESPError) in
             .count(try sorted(.intersection, .count, keys, arguments).scores.count)
@@ -29,7 +31,8 @@ enum Combinations {
     // MARK: Sets
 
     private static func ofSets(_ name: String, _ operation: Combination.Operation, _ summary: String) -> DataCommand {
-        .onKeys(name, "key ...", .set, .reads, keys: .all, acrossSlots: .gathered, summary) { (keys, arguments) throws(RESPError) in
+        .onKeys(name, "key ...", .set, .reads, keys: .all, acrossSlots: .gathered, summary) {
+            (keys, arguments) throws(RESPError) in
             let combination = try Combination(operation, of: arguments.dropFirst(1), takesSortedSets: false, keys)
             return .set(try combination.result(keys).map { .bulk($0.member) })
         }
@@ -40,7 +43,8 @@ enum Combinations {
             name + "STORE", "destination key ...", .set, .writes, keys: .all, destination: 1, acrossSlots: .gathered,
             "Stores what \(name) returns"
         ) { (keys, arguments) throws(RESPError) in
-            let result = try Combination(operation, of: arguments.dropFirst(2), takesSortedSets: false, keys).result(keys)
+            let result = try Combination(operation, of: arguments.dropFirst(2), takesSortedSets: false, keys).result(
+                keys)
             try keys.store(RedisValue(.set(result.map(\.member))), as: arguments[1])
             return .count(result.count)
         }
@@ -54,7 +58,8 @@ enum Combinations {
             guard option == "LIMIT" else { throw .syntax }
             most = try limit(reader.value())
         }
-        var combination = try Combination(.intersection, of: arguments.dropFirst(2).prefix(count), takesSortedSets: false, keys)
+        var combination = try Combination(
+            .intersection, of: arguments.dropFirst(2).prefix(count), takesSortedSets: false, keys)
         combination.limit = most
         return .count(try combination.result(keys).count)
     }
@@ -72,9 +77,12 @@ enum Combinations {
         "numkeys key ..." + (operation == .difference ? "" : " [WEIGHTS weight ...] [AGGREGATE SUM|MIN|MAX]")
     }
 
-    private static func ofSortedSets(_ name: String, _ operation: Combination.Operation, _ summary: String) -> DataCommand {
+    private static func ofSortedSets(_ name: String, _ operation: Combination.Operation, _ summary: String)
+        -> DataCommand
+    {
         .onKeys(
-            name, syntax(operation) + " [WITHSCORES]", .sortedSet, .reads, keys: .counted(at: 1), acrossSlots: .gathered, summary
+            name, syntax(operation) + " [WITHSCORES]", .sortedSet, .reads, keys: .counted(at: 1),
+            acrossSlots: .gathered, summary
         ) { (keys, arguments) throws(RESPError) in
             let (scores, showsScores) = try sorted(operation, .answer, keys, arguments)
             return .members(scores.sorted(by: RedisScore.isOrdered), withScores: showsScores)
@@ -83,7 +91,8 @@ enum Combinations {
 
     private static func storeOfSortedSets(_ name: String, _ operation: Combination.Operation) -> DataCommand {
         .onKeys(
-            name + "STORE", "destination " + syntax(operation), .sortedSet, .writes, keys: KeyPlaces(first: 1, last: 1, counter: 2),
+            name + "STORE", "destination " + syntax(operation), .sortedSet, .writes,
+            keys: KeyPlaces(first: 1, last: 1, counter: 2),
             destination: 1, acrossSlots: .gathered, "Stores what \(name) returns"
         ) { (keys, arguments) throws(RESPError) in
             let scores = try sorted(operation, .store, keys, arguments).scores
@@ -98,16 +107,21 @@ enum Combinations {
     ) throws(RESPError) -> (scores: [RedisScore], showsScores: Bool) {
         let first = use == .store ? 3 : 2
         let count = try arguments.index(first - 1)
-        guard count > 0 else { throw .bad("at least 1 input key is needed for '\(arguments.text(0).lowercased())' command") }
+        guard count > 0 else {
+            throw .bad("at least 1 input key is needed for '\(arguments.text(0).lowercased())' command")
+        }
         guard count <= arguments.count - first else { throw .syntax }
-        var combination = try Combination(operation, of: arguments.dropFirst(first).prefix(count), takesSortedSets: true, keys)
+        var combination = try Combination(
+            operation, of: arguments.dropFirst(first).prefix(count), takesSortedSets: true, keys)
         let weighs = operation != .difference && use != .count
         var (reader, showsScores) = (OptionReader(arguments, from: first + count), false)
         while let option = reader.next() {
             switch option {
             case "WEIGHTS" where weighs && reader.remaining >= count:
                 for place in 0 ..< count {
-                    guard let weight = Double(redisText: try reader.value()) else { throw .bad("weight value is not a float") }
+                    guard let weight = Double(redisText: try reader.value()) else {
+                        throw .bad("weight value is not a float")
+                    }
                     combination.sources[place].weight = weight
                 }
             case "AGGREGATE" where weighs: combination.aggregate = try aggregate(Word(reader.value()))

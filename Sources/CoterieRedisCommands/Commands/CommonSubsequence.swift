@@ -34,9 +34,13 @@ enum CommonSubsequence {
         let matches = matches(first, second)
         let length = RESPValue.count(matches.reduce(0) { $0 + $1.length })
         if wantsLength { return length }
-        guard wantsMatches else { return .bulk(ByteBuffer(bytes: matches.reversed().flatMap { first[$0.first...].prefix($0.length) })) }
+        guard wantsMatches else {
+            return .bulk(ByteBuffer(bytes: matches.reversed().flatMap { first[$0.first...].prefix($0.length) }))
+        }
         let shown = matches.filter { $0.length >= shortest }.map { match -> RESPValue in
-            let ranges: [RESPValue] = [match.first, match.second].map { .array([.count($0), .count($0 + match.length - 1)]) }
+            let ranges: [RESPValue] = [match.first, match.second].map {
+                .array([.count($0), .count($0 + match.length - 1)])
+            }
             return .array(showsLengths ? ranges + [.count(match.length)] : ranges)
         }
         return .map([.string("matches"), .array(shown), .string("len"), length])
@@ -57,13 +61,16 @@ enum CommonSubsequence {
             for column in second.indices {
                 let diagonal = row * width + column
                 lengths[diagonal + width + 1] =
-                    first[row] == second[column] ? lengths[diagonal] + 1 : max(lengths[diagonal + 1], lengths[diagonal + width])
+                    first[row] == second[column]
+                    ? lengths[diagonal] + 1 : max(lengths[diagonal + 1], lengths[diagonal + width])
             }
         }
         var (row, column, matches) = (first.count - 1, second.count - 1, [Match]())
         while row >= 0, column >= 0 {
             var length = 0
-            while row >= 0, column >= 0, first[row] == second[column] { (row, column, length) = (row - 1, column - 1, length + 1) }
+            while row >= 0, column >= 0, first[row] == second[column] {
+                (row, column, length) = (row - 1, column - 1, length + 1)
+            }
             if length > 0 {
                 matches.append((row + 1, column + 1, length))
             } else if lengths[row * width + column + 1] > lengths[(row + 1) * width + column] {

@@ -10,7 +10,9 @@ enum Draws {
         draw("SRANDMEMBER", .set, .set, "Random members"),
         draw("HRANDFIELD", .hash, .hash, option: "WITHVALUES", "Random fields"),
         draw("ZRANDMEMBER", .sortedSet, .sortedSet, option: "WITHSCORES", "Random members"),
-        .onKeys("SPOP", "key [count]", .set, .writes(plainly: .conditional), "Removes random members and returns them", spop),
+        .onKeys(
+            "SPOP", "key [count]", .set, .writes(plainly: .conditional), "Removes random members and returns them", spop
+        ),
     ]
 
     /// - Parameter option: asks for the values too.
@@ -18,7 +20,8 @@ enum Draws {
         _ name: String, _ group: CommandGroup, _ family: RedisFamily, option: String? = nil, _ summary: String
     ) -> DataCommand {
         let word = option.map { Word($0) }
-        return .onKeys(name, "key [count\(option.map { " [\($0)]" } ?? "")]", group, .reads, summary) { (keys, arguments) throws(RESPError) in
+        return .onKeys(name, "key [count\(option.map { " [\($0)]" } ?? "")]", group, .reads, summary) {
+            (keys, arguments) throws(RESPError) in
             guard arguments.count > 2 else {
                 return .bulkOrNull(try distinct(1, of: keys.members(arguments[1], family), keys).first?.name)
             }
@@ -28,9 +31,13 @@ enum Draws {
             if showsValues, arguments.count > 4 || arguments.word(3) != word { throw .syntax }
             if showsValues, abs(count) > Int.max / 2 { throw .bad("value is out of range") }
             let members = try keys.members(arguments[1], family)
-            let pairs = count < 0 ? try repeating(-count, of: members, showsValues, keys) : try distinct(count, of: members, keys)
+            let pairs =
+                count < 0
+                ? try repeating(-count, of: members, showsValues, keys) : try distinct(count, of: members, keys)
             if family == .sortedSet { return .members(pairs.map(\.scored), withScores: showsValues) }
-            return showsValues ? .pairs(pairs.flatMap { [RESPValue.bulk($0.name), .bulk($0.value)] }) : .array(pairs.map { .bulk($0.name) })
+            return showsValues
+                ? .pairs(pairs.flatMap { [RESPValue.bulk($0.name), .bulk($0.value)] })
+                : .array(pairs.map { .bulk($0.name) })
         }
     }
 
@@ -71,7 +78,9 @@ enum Draws {
         let positions = Set(drawn).sorted()
         let found = Dictionary(uniqueKeysWithValues: zip(positions, try members.pairs(at: positions)))
         let pairs = drawn.compactMap { found[$0] }
-        for pair in pairs { try allowance.spend(pair.name.readableBytes + (showsValues ? pair.value.readableBytes : 0)) }
+        for pair in pairs {
+            try allowance.spend(pair.name.readableBytes + (showsValues ? pair.value.readableBytes : 0))
+        }
         return pairs
     }
 }

@@ -70,7 +70,9 @@ enum Expiry {
         ) { (keys, arguments) throws(RESPError) in
             let (name, rule) = (arguments[1], try rule(arguments))
             let deadline = try unit.deadline(arguments, at: 2, keys)
-            guard try keys.has(name), rule.allows(deadline: deadline, over: try keys.deadline(of: name)) else { return .flag(false) }
+            guard try keys.has(name), rule.allows(deadline: deadline, over: try keys.deadline(of: name)) else {
+                return .flag(false)
+            }
             try keys.setDeadline(deadline, of: name)
             return .flag(true)
         }
@@ -80,7 +82,9 @@ enum Expiry {
         var rule: RedisOperation.Guard = []
         var reader = OptionReader(arguments, from: 3)
         while let option = reader.next() {
-            guard let next = RedisOperation.Guard(option) else { throw .bad("Unsupported option \(reader.text.prefix(128))") }
+            guard let next = RedisOperation.Guard(option) else {
+                throw .bad("Unsupported option \(reader.text.prefix(128))")
+            }
             rule.insert(next)
         }
         if rule.contains(.absent), rule != .absent {
@@ -92,7 +96,9 @@ enum Expiry {
 
     private static func ttl(_ name: String, _ unit: TimeUnit, _ summary: String) -> DataCommand {
         .onKeys(name, "key", .generic, .reads(.outline), summary) { (keys, arguments) throws(RESPError) in
-            if let deadline = try keys.deadline(of: arguments[1]) { return .integer(try unit.number(of: deadline, keys)) }
+            if let deadline = try keys.deadline(of: arguments[1]) {
+                return .integer(try unit.number(of: deadline, keys))
+            }
             return .integer(try keys.has(arguments[1]) ? -1 : -2)
         }
     }

@@ -9,20 +9,27 @@ enum Hashes {
     static let commands: [DataCommand] = [
         .onKeys("HSET", "key field value ...", .hash, .writes(plainly: .fieldAssignment), "Assigns fields", hset),
         .onKeys("HMSET", "key field value ...", .hash, .writes(plainly: .fieldAssignment), "The same as HSET", hmset),
-        .onKeys("HSETNX", "key field value", .hash, .writes(plainly: .conditional), "Assigns a field if it is absent", hsetnx),
-        .onKeys("HDEL", "key field ...", .hash, .writes(plainly: .conditional), "Removes fields") { (keys, arguments) throws(RESPError) in
+        .onKeys(
+            "HSETNX", "key field value", .hash, .writes(plainly: .conditional), "Assigns a field if it is absent",
+            hsetnx),
+        .onKeys("HDEL", "key field ...", .hash, .writes(plainly: .conditional), "Removes fields") {
+            (keys, arguments) throws(RESPError) in
             .count(try keys.hash(arguments[1]).remove(Array(arguments.dropFirst(2))))
         },
-        .onKeys("HGET", "key field", .hash, .reads(.named), "The value of a field") { (keys, arguments) throws(RESPError) in
+        .onKeys("HGET", "key field", .hash, .reads(.named), "The value of a field") {
+            (keys, arguments) throws(RESPError) in
             .bulkOrNull(try keys.hash(arguments[1]).value(of: arguments[2]))
         },
-        .onKeys("HMGET", "key field ...", .hash, .reads(.named), "The values of several fields") { (keys, arguments) throws(RESPError) in
+        .onKeys("HMGET", "key field ...", .hash, .reads(.named), "The values of several fields") {
+            (keys, arguments) throws(RESPError) in
             .array(try keys.hash(arguments[1]).values(of: Array(arguments.dropFirst(2))).map(RESPValue.bulkOrNull))
         },
-        .onKeys("HEXISTS", "key field", .hash, .reads(.namedLengths), "Whether a field exists") { (keys, arguments) throws(RESPError) in
+        .onKeys("HEXISTS", "key field", .hash, .reads(.namedLengths), "Whether a field exists") {
+            (keys, arguments) throws(RESPError) in
             .flag(try keys.hash(arguments[1]).length(of: arguments[2]) != nil)
         },
-        .onKeys("HSTRLEN", "key field", .hash, .reads(.namedLengths), "The length of a field's value") { (keys, arguments) throws(RESPError) in
+        .onKeys("HSTRLEN", "key field", .hash, .reads(.namedLengths), "The length of a field's value") {
+            (keys, arguments) throws(RESPError) in
             .count(try keys.hash(arguments[1]).length(of: arguments[2]) ?? 0)
         },
         .onKeys("HLEN", "key", .hash, .reads, "The number of fields") { (keys, arguments) throws(RESPError) in

@@ -7,8 +7,12 @@ import NIOCore
 
 enum Increments {
     static let commands: [DataCommand] = [
-        .onKeys("INCR", "key", .string, access, "Adds 1") { (keys, arguments) throws(RESPError) in try add(1, to: arguments[1], keys) },
-        .onKeys("DECR", "key", .string, access, "Subtracts 1") { (keys, arguments) throws(RESPError) in try add(-1, to: arguments[1], keys) },
+        .onKeys("INCR", "key", .string, access, "Adds 1") { (keys, arguments) throws(RESPError) in
+            try add(1, to: arguments[1], keys)
+        },
+        .onKeys("DECR", "key", .string, access, "Subtracts 1") { (keys, arguments) throws(RESPError) in
+            try add(-1, to: arguments[1], keys)
+        },
         .onKeys("INCRBY", "key increment", .string, access, "Adds an integer", incrby),
         .onKeys("DECRBY", "key decrement", .string, access, "Subtracts an integer", decrby),
         .onKeys("INCRBYFLOAT", "key increment", .string, access, "Adds a number", incrbyfloat),
@@ -44,7 +48,9 @@ enum Increments {
         return .integer(sum)
     }
 
-    private static func sum(_ text: ByteBuffer?, _ amount: Int64, or notWhole: @autoclosure () -> RESPError) throws(RESPError) -> Int64 {
+    private static func sum(_ text: ByteBuffer?, _ amount: Int64, or notWhole: @autoclosure () -> RESPError)
+        throws(RESPError) -> Int64
+    {
         guard let text else { return amount }
         guard let (sum, isBeyond) = text.wholeNumber?.addingReportingOverflow(amount) else { throw notWhole() }
         if isBeyond { throw overflow }
@@ -55,7 +61,8 @@ enum Increments {
 
     private static func incrbyfloat(_ keys: Keyspace, _ arguments: Arguments) throws(RESPError) -> RESPValue {
         let old = try keys.string(arguments[1])
-        let amount = try number(arguments[2], or: notNumber, ifInfinite: old.map(isNumber) ?? true ? infiniteSum : notNumber)
+        let amount = try number(
+            arguments[2], or: notNumber, ifInfinite: old.map(isNumber) ?? true ? infiniteSum : notNumber)
         let sum = try sum(old, amount, or: notNumber)
         try keys.assign(sum, to: arguments[1], adding: amount)
         return .bulk(sum)
@@ -69,7 +76,9 @@ enum Increments {
         return .bulk(sum)
     }
 
-    private static func sum(_ text: ByteBuffer?, _ amount: RedisNumber, or complaint: RESPError) throws(RESPError) -> ByteBuffer {
+    private static func sum(_ text: ByteBuffer?, _ amount: RedisNumber, or complaint: RESPError) throws(RESPError)
+        -> ByteBuffer
+    {
         guard let text else { return ByteBuffer(string: amount.description) }
         guard let sum = try number(text, or: complaint, ifInfinite: infiniteSum).adding(amount) else { throw overflow }
         return ByteBuffer(string: sum.description)

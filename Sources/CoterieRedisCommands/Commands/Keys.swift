@@ -7,13 +7,23 @@ import NIOCore
 
 enum Keys {
     static let commands: [DataCommand] = [
-        .onKeys("DEL", "key ...", .generic, .writes(plainly: .conditional), keys: .all, acrossSlots: .keyByKey, "Removes keys", del),
-        .onKeys("UNLINK", "key ...", .generic, .writes(plainly: .conditional), keys: .all, acrossSlots: .keyByKey, "The same as DEL", del),
-        .onKeys("EXISTS", "key ...", .generic, .reads(.outline), keys: .all, acrossSlots: .gathered, "How many of the keys exist", exists),
-        .onKeys("TOUCH", "key ...", .generic, .reads(.outline), keys: .all, acrossSlots: .gathered, "The same as EXISTS", exists),
+        .onKeys(
+            "DEL", "key ...", .generic, .writes(plainly: .conditional), keys: .all, acrossSlots: .keyByKey,
+            "Removes keys", del),
+        .onKeys(
+            "UNLINK", "key ...", .generic, .writes(plainly: .conditional), keys: .all, acrossSlots: .keyByKey,
+            "The same as DEL", del),
+        .onKeys(
+            "EXISTS", "key ...", .generic, .reads(.outline), keys: .all, acrossSlots: .gathered,
+            "How many of the keys exist", exists),
+        .onKeys(
+            "TOUCH", "key ...", .generic, .reads(.outline), keys: .all, acrossSlots: .gathered, "The same as EXISTS",
+            exists),
         .onKeys("TYPE", "key", .generic, .reads(.outline), "The type of a key", type),
         .onKeys("RENAME", "key newkey", .generic, .writes, keys: .firstTwo, "Moves a key in place of another", rename),
-        .onKeys("RENAMENX", "key newkey", .generic, .writes, keys: .firstTwo, "Moves a key if the new name is free", renamenx),
+        .onKeys(
+            "RENAMENX", "key newkey", .generic, .writes, keys: .firstTwo, "Moves a key if the new name is free",
+            renamenx),
         .onKeys(
             "COPY", "source destination [DB index] [REPLACE]", .generic, .writes, keys: .firstTwo, destination: 2,
             acrossSlots: .gatheredWithDestination, "Copies a key within its database", copy),

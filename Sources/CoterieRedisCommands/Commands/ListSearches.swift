@@ -7,7 +7,9 @@ import NIOCore
 
 enum ListSearches {
     static let commands: [DataCommand] = [
-        .onKeys("LPOS", "key element [RANK rank] [COUNT count] [MAXLEN length]", .list, .reads, "The positions of an element", lpos),
+        .onKeys(
+            "LPOS", "key element [RANK rank] [COUNT count] [MAXLEN length]", .list, .reads,
+            "The positions of an element", lpos),
         .onKeys("LINSERT", "key BEFORE|AFTER pivot element", .list, .writes, "Adds an element beside another", linsert),
         .onKeys("LREM", "key count element", .list, .writes, "Removes elements with a value", lrem),
     ]
@@ -40,7 +42,9 @@ enum ListSearches {
         guard isAfter || arguments.word(2) == "BEFORE" else { throw .syntax }
         let list = try keys.list(arguments[1])
         guard list.count > 0 else { return .count(0) }
-        guard let pivot = try positions(of: arguments[3], in: list, from: .first, atMost: 1).first else { return .count(-1) }
+        guard let pivot = try positions(of: arguments[3], in: list, from: .first, atMost: 1).first else {
+            return .count(-1)
+        }
         let position = isAfter ? pivot + 1 : pivot
         try list.replace(position ..< position, with: [arguments[4]])
         return .count(list.count)
@@ -64,7 +68,8 @@ enum ListSearches {
     /// In the order in which they are met.
     /// - Parameter depth: how many elements are compared at most.
     private static func positions(
-        of element: ByteBuffer, in list: List, from end: End, skipping skipped: Int = 0, atMost most: Int, depth: Int = .max
+        of element: ByteBuffer, in list: List, from end: End, skipping skipped: Int = 0, atMost most: Int,
+        depth: Int = .max
     ) throws(RESPError) -> [Int] {
         var (found, matches, sizes) = ([Int](), 0, ChunkSizes())
         var unread = end.range(depth, of: list.count)

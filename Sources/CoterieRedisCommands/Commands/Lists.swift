@@ -10,7 +10,9 @@ enum End {
     case first, last
 
     /// The positions of up to `count` elements at this end.
-    func range(_ count: Int, of size: Int) -> Range<Int> { self == .first ? 0 ..< min(count, size) : max(0, size - count) ..< size }
+    func range(_ count: Int, of size: Int) -> Range<Int> {
+        self == .first ? 0 ..< min(count, size) : max(0, size - count) ..< size
+    }
 
     /// Ascending elements, as they are met from this end.
     func ordered<Element>(_ elements: [Element]) -> [Element] { self == .first ? elements : elements.reversed() }

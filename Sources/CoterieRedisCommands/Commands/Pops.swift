@@ -74,7 +74,8 @@ enum Pops {
     private static func multiPop(_ name: String, _ kind: Kind, blocks: Bool) -> DataCommand {
         let counter = blocks ? 2 : 1
         return .onKeys(
-            name, "\(blocks ? "timeout " : "")numkeys key ... \(kind == .list ? "LEFT|RIGHT" : "MIN|MAX") [COUNT count]",
+            name,
+            "\(blocks ? "timeout " : "")numkeys key ... \(kind == .list ? "LEFT|RIGHT" : "MIN|MAX") [COUNT count]",
             kind.group, .writes, keys: .counted(at: counter), timeout: blocks ? 1 : nil,
             "Pops from the first key that has elements\(blocks ? "; waits for one" : "")"
         ) { (keys, arguments) throws(RESPError) in
@@ -90,7 +91,9 @@ enum Pops {
             if blocks { _ = try arguments.timeout(1) }
             for name in arguments.dropFirst(counter + 1).prefix(keyCount) {
                 let popped = try kind.pop(count ?? 1, at: end, of: name, keys)
-                if !popped.isEmpty { return .array([.bulk(name), .array(popped.map { kind == .list ? $0[0] : .array($0) })]) }
+                if !popped.isEmpty {
+                    return .array([.bulk(name), .array(popped.map { kind == .list ? $0[0] : .array($0) })])
+                }
             }
             return .nullArray
         }
@@ -98,8 +101,10 @@ enum Pops {
 
     private static func move(_ name: String, takesEnds: Bool, blocks: Bool) -> DataCommand {
         .onKeys(
-            name, "source destination\(takesEnds ? " LEFT|RIGHT LEFT|RIGHT" : "")\(blocks ? " timeout" : "")", .list, .writes,
-            keys: .firstTwo, timeout: blocks ? -1 : nil, "Moves an element to another list\(blocks ? "; waits for one" : "")"
+            name, "source destination\(takesEnds ? " LEFT|RIGHT LEFT|RIGHT" : "")\(blocks ? " timeout" : "")", .list,
+            .writes,
+            keys: .firstTwo, timeout: blocks ? -1 : nil,
+            "Moves an element to another list\(blocks ? "; waits for one" : "")"
         ) { (keys, arguments) throws(RESPError) in
             let from = takesEnds ? try Kind.list.end(arguments.word(3)) : End.last
             let to = takesEnds ? try Kind.list.end(arguments.word(4)) : End.first

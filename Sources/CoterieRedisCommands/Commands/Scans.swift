@@ -18,7 +18,8 @@ enum Scans {
         _ name: String, _ group: CommandGroup, _ family: RedisFamily, _ summary: String,
         _ parts: @escaping @Sendable (RedisPair) -> [RESPValue]
     ) -> DataCommand {
-        .onKeys(name, "key cursor [MATCH pattern] [COUNT count]", group, .reads, summary) { (keys, arguments) throws(RESPError) in
+        .onKeys(name, "key cursor [MATCH pattern] [COUNT count]", group, .reads, summary) {
+            (keys, arguments) throws(RESPError) in
             let cursor = try arguments.cursor(2)
             guard try keys.has(arguments[1]) else { return .array([.string("0"), .array([])]) }
             let (members, options) = (try keys.members(arguments[1], family), try options(arguments))

@@ -7,16 +7,21 @@ import NIOCore
 
 enum SortedRanges {
     static let commands: [DataCommand] = [
-        range("ZRANGE", "start stop [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]", nil, nil, "Members by rank, score or name"),
+        range(
+            "ZRANGE", "start stop [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]", nil, nil,
+            "Members by rank, score or name"),
         range("ZREVRANGE", "start stop [WITHSCORES]", .rank, .last, "Members by rank, from the end"),
         range("ZRANGEBYSCORE", "min max [WITHSCORES] [LIMIT offset count]", .score, .first, "Members by score"),
-        range("ZREVRANGEBYSCORE", "max min [WITHSCORES] [LIMIT offset count]", .score, .last, "Members by score, from the end"),
+        range(
+            "ZREVRANGEBYSCORE", "max min [WITHSCORES] [LIMIT offset count]", .score, .last,
+            "Members by score, from the end"),
         range("ZRANGEBYLEX", "min max [LIMIT offset count]", .name, .first, "Members by name"),
         range("ZREVRANGEBYLEX", "max min [LIMIT offset count]", .name, .last, "Members by name, from the end"),
         .onKeys(
             "ZRANGESTORE", "destination source min max [BYSCORE|BYLEX] [REV] [LIMIT offset count]", .sortedSet, .writes,
             keys: .firstTwo, destination: 1, acrossSlots: .gathered, "Stores what ZRANGE returns", zrangestore),
-        count("ZCOUNT", .score, "How many scores lie in a range"), count("ZLEXCOUNT", .name, "How many names lie in a range"),
+        count("ZCOUNT", .score, "How many scores lie in a range"),
+        count("ZLEXCOUNT", .name, "How many names lie in a range"),
         removal("ZREMRANGEBYRANK", "start stop", .rank, "Removes members by rank"),
         removal("ZREMRANGEBYSCORE", "min max", .score, "Removes members by score"),
         removal("ZREMRANGEBYLEX", "min max", .name, "Removes members by name"),
@@ -38,7 +43,8 @@ enum SortedRanges {
             while let option = reader.next() {
                 switch option {
                 case "WITHSCORES" where key == 1: showsScores = true
-                case "LIMIT" where reader.remaining >= 2: (offset, limit) = (Int(try reader.whole()), Int(try reader.whole()))
+                case "LIMIT" where reader.remaining >= 2:
+                    (offset, limit) = (Int(try reader.whole()), Int(try reader.whole()))
                 case "REV" where end == nil: end = .last
                 case "BYSCORE" where measure == nil: measure = .score
                 case "BYLEX" where measure == nil: measure = .name
@@ -52,7 +58,9 @@ enum SortedRanges {
                 }
                 offset = 0
             }
-            if showsScores, measure == .name { throw .bad("syntax error, WITHSCORES not supported in combination with BYLEX") }
+            if showsScores, measure == .name {
+                throw .bad("syntax error, WITHSCORES not supported in combination with BYLEX")
+            }
             let (least, greatest) = end == .last && !isByRank ? (key + 2, key + 1) : (key + 1, key + 2)
             (span, self.end) = (try SortedSpan(by: measure ?? .rank, arguments, least, greatest), end ?? .first)
         }
@@ -86,7 +94,9 @@ enum SortedRanges {
         }
     }
 
-    private static func removal(_ name: String, _ syntax: String, _ measure: SortedSpan.Measure, _ summary: String) -> DataCommand {
+    private static func removal(_ name: String, _ syntax: String, _ measure: SortedSpan.Measure, _ summary: String)
+        -> DataCommand
+    {
         .onKeys(name, "key " + syntax, .sortedSet, .writes, summary) { (keys, arguments) throws(RESPError) in
             let (span, set) = (try SortedSpan(by: measure, arguments, 2, 3), try keys.sortedSet(arguments[1]))
             let ranks = try span.ranks(in: set)

@@ -14,22 +14,27 @@ enum SortedSets {
         .onKeys("ZINCRBY", "key increment member", .sortedSet, .writes(plainly: .increment), "Adds to a score") {
             (keys, arguments) throws(RESPError) in try zadd(keys, arguments, Options(arguments, increments: true))
         },
-        .onKeys("ZREM", "key member ...", .sortedSet, .writes(plainly: .conditional), "Removes members") { (keys, arguments) throws(RESPError) in
+        .onKeys("ZREM", "key member ...", .sortedSet, .writes(plainly: .conditional), "Removes members") {
+            (keys, arguments) throws(RESPError) in
             .count(try keys.sortedSet(arguments[1]).members.remove(Array(arguments.dropFirst(2))))
         },
-        .onKeys("ZSCORE", "key member", .sortedSet, .reads(.named), "A member's score") { (keys, arguments) throws(RESPError) in
+        .onKeys("ZSCORE", "key member", .sortedSet, .reads(.named), "A member's score") {
+            (keys, arguments) throws(RESPError) in
             try scores(keys, arguments)[0]
         },
-        .onKeys("ZMSCORE", "key member ...", .sortedSet, .reads(.named), "The scores of several members") { (keys, arguments) throws(RESPError) in
+        .onKeys("ZMSCORE", "key member ...", .sortedSet, .reads(.named), "The scores of several members") {
+            (keys, arguments) throws(RESPError) in
             .array(try scores(keys, arguments))
         },
         .onKeys("ZCARD", "key", .sortedSet, .reads, "The number of members") { (keys, arguments) throws(RESPError) in
             .count(try keys.sortedSet(arguments[1]).count)
         },
-        .onKeys("ZRANK", "key member", .sortedSet, .reads, "How many members come before one") { (keys, arguments) throws(RESPError) in
+        .onKeys("ZRANK", "key member", .sortedSet, .reads, "How many members come before one") {
+            (keys, arguments) throws(RESPError) in
             try keys.sortedSet(arguments[1]).rank(of: arguments[2]).map(RESPValue.count) ?? .null
         },
-        .onKeys("ZREVRANK", "key member", .sortedSet, .reads, "How many members come after one") { (keys, arguments) throws(RESPError) in
+        .onKeys("ZREVRANK", "key member", .sortedSet, .reads, "How many members come after one") {
+            (keys, arguments) throws(RESPError) in
             let set = try keys.sortedSet(arguments[1])
             return try set.rank(of: arguments[2]).map { .count(max(0, set.count - 1 - $0)) } ?? .null
         },
@@ -60,7 +65,9 @@ enum SortedSets {
         func check(_ arguments: Arguments) throws(RESPError) {
             let words = arguments.count - end
             guard words > 0, words % 2 == 0 else { throw .syntax }
-            if rule.contains([.absent, .present]) { throw .bad("XX and NX options at the same time are not compatible") }
+            if rule.contains([.absent, .present]) {
+                throw .bad("XX and NX options at the same time are not compatible")
+            }
             if rule.subtracting(.present).rawValue.nonzeroBitCount > 1 {
                 throw .bad("GT, LT, and/or NX options at the same time are not compatible")
             }
@@ -68,7 +75,9 @@ enum SortedSets {
         }
     }
 
-    private static func zadd(_ keys: Keyspace, _ arguments: Arguments, _ options: Options) throws(RESPError) -> RESPValue {
+    private static func zadd(_ keys: Keyspace, _ arguments: Arguments, _ options: Options) throws(RESPError)
+        -> RESPValue
+    {
         try options.check(arguments)
         let given = try stride(from: options.end, to: arguments.count, by: 2).map { (place) throws(RESPError) in
             RedisScore(arguments[place + 1], try arguments.double(place))
@@ -90,7 +99,9 @@ enum SortedSets {
         return .count(count)
     }
 
-    private static func add(_ amount: RedisScore, in set: SortedSet, if rule: RedisOperation.Guard) throws(RESPError) -> RESPValue {
+    private static func add(_ amount: RedisScore, in set: SortedSet, if rule: RedisOperation.Guard) throws(RESPError)
+        -> RESPValue
+    {
         let old = try set.scores(of: [amount.member])[0]
         if old != nil, rule.contains(.absent) { return .null }
         let sum = (old ?? 0) + amount.score
@@ -102,12 +113,16 @@ enum SortedSets {
     }
 
     private static func scores(_ keys: Keyspace, _ arguments: Arguments) throws(RESPError) -> [RESPValue] {
-        try keys.sortedSet(arguments[1]).scores(of: Array(arguments.dropFirst(2))).map { $0.map(RESPValue.double) ?? .null }
+        try keys.sortedSet(arguments[1]).scores(of: Array(arguments.dropFirst(2))).map {
+            $0.map(RESPValue.double) ?? .null
+        }
     }
 }
 
 extension RESPValue {
     static func members(_ scores: [RedisScore], withScores: Bool) -> Self {
-        withScores ? .pairs(scores.flatMap { [Self.bulk($0.member), .double($0.score)] }) : .array(scores.map { .bulk($0.member) })
+        withScores
+            ? .pairs(scores.flatMap { [Self.bulk($0.member), .double($0.score)] })
+            : .array(scores.map { .bulk($0.member) })
     }
 }

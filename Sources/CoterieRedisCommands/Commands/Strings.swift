@@ -12,23 +12,34 @@ enum Strings {
             "SET", "key value [NX|XX] [GET] [EX seconds|PX milliseconds|EXAT time|PXAT time|KEEPTTL]", .string,
             .writes { SetOptions.areOnlyTTL($0) ? .assignment : .conditional },
             setsTTL: { SetOptions.giveTime($0, from: 3) }, "Assigns a string, whatever the key was", set),
-        .onKeys("SETNX", "key value", .string, .writes(plainly: .conditional), "Assigns a string if the key is absent", setnx),
+        .onKeys(
+            "SETNX", "key value", .string, .writes(plainly: .conditional), "Assigns a string if the key is absent",
+            setnx),
         setex("SETEX", "seconds", .seconds), setex("PSETEX", "milliseconds", .milliseconds),
-        .onKeys("GETSET", "key value", .string, .writes(plainly: .conditional), "Assigns a string and returns the old one", getset),
+        .onKeys(
+            "GETSET", "key value", .string, .writes(plainly: .conditional), "Assigns a string and returns the old one",
+            getset),
         .onKeys("GETDEL", "key", .string, .writes(plainly: .conditional), "Returns a string and removes it", getdel),
         .onKeys(
-            "GETEX", "key [EX seconds|PX milliseconds|EXAT time|PXAT time|PERSIST]", .string, .writes(plainly: .conditional),
+            "GETEX", "key [EX seconds|PX milliseconds|EXAT time|PXAT time|PERSIST]", .string,
+            .writes(plainly: .conditional),
             setsTTL: { SetOptions.giveTime($0, from: 2) }, "Returns a string and sets its TTL", getex),
-        .onKeys("MGET", "key ...", .string, .reads, keys: .all, acrossSlots: .gathered, "The values of several strings", mget),
+        .onKeys(
+            "MGET", "key ...", .string, .reads, keys: .all, acrossSlots: .gathered, "The values of several strings",
+            mget),
         .onKeys(
             "MSET", "key value ...", .string, .writes { $0.count == 3 ? .assignment : .conditional }, keys: .everyOther,
             acrossSlots: .keyByKey, "Assigns several strings", mset),
-        .onKeys("MSETNX", "key value ...", .string, .writes, keys: .everyOther, "Assigns several strings if all keys are absent", msetnx),
+        .onKeys(
+            "MSETNX", "key value ...", .string, .writes, keys: .everyOther,
+            "Assigns several strings if all keys are absent", msetnx),
         .onKeys("STRLEN", "key", .string, .reads(.outline), "The length of a string", strlen),
         .onKeys("APPEND", "key value", .string, .writes(plainly: .conditional), "Adds to the end of a string", append),
         .onKeys("GETRANGE", "key start end", .string, .reads, "A part of a string", getrange),
         .onKeys("SUBSTR", "key start end", .string, .reads, "The same as GETRANGE", getrange),
-        .onKeys("SETRANGE", "key offset value", .string, .writes(plainly: .conditional), "Overwrites a part of a string", setrange),
+        .onKeys(
+            "SETRANGE", "key offset value", .string, .writes(plainly: .conditional), "Overwrites a part of a string",
+            setrange),
     ]
 
     private static func get(_ keys: Keyspace, _ arguments: Arguments) throws(RESPError) -> RESPValue {
@@ -51,7 +62,10 @@ enum Strings {
     }
 
     private static func setex(_ name: String, _ time: String, _ unit: TimeUnit) -> DataCommand {
-        .onKeys(name, "key \(time) value", .string, .writes(plainly: .assignment), setsTTL: { _ in true }, "Assigns a string with a TTL") {
+        .onKeys(
+            name, "key \(time) value", .string, .writes(plainly: .assignment), setsTTL: { _ in true },
+            "Assigns a string with a TTL"
+        ) {
             (keys, arguments) throws(RESPError) in
             try keys.assign(arguments[3], to: arguments[1], .until(unit.deadline(positive: arguments, at: 2, keys)))
             return .ok
