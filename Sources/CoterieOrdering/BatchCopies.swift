@@ -83,7 +83,9 @@ final class BatchCopies {
         // A small object travels whole, once however often it changes.
         let counted = copies[place].events == nil ? copies[place].object.payloadBytes : 0
         copies[place].object = object
-        if let last = copies[place].runs.last, last.following == run.first {
+        if let last = copies[place].runs.last, last.following == run.first,
+            last.count + run.count <= Limits.maxEventDots
+        {
             copies[place].runs[copies[place].runs.count - 1] = DotRun(last.first, count: last.count + run.count)
         } else {
             copies[place].runs.append(run)
