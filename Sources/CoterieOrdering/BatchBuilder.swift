@@ -28,7 +28,7 @@ struct BatchBuilder {
     }
 
     /// Whether further commands are left to the next batch.
-    var isFull: Bool { copies.bytes + answerBytes >= 1 << 20 || copies.dots >= 512 }
+    var isFull: Bool { copies.bytes + answerBytes >= 1 << 20 || copies.dots >= 512 || copies.baseBytes >= 32 << 20 }
 
     /// - Parameter ledger: the key of the ledger, if the command has an operation id.
     mutating func run(_ command: OrderedCommand, ledger: ObjectKey?, _ now: Now, _ effects: inout Effects)

@@ -35,11 +35,20 @@ final class BatchCopies {
     /// About how many bytes the commands have written.
     private(set) var bytes = 0
     private(set) var dots = 0
+    /// About the bytes of the base with its objects, as a promise carries them.
+    private(set) var baseBytes = 0
+
+    /// For the contexts and dots that travel with each key.
+    private static let bytesOfEachKey = 256
 
     init(_ context: GroupContext) {
         self.context = context
         nextDot = context.replica.writer.nextOrderedDot(in: context.group)
     }
+
+    /// Whether a takeover could not learn of the batch, and the group would stay blocked. One promise holds the batch, its base's objects
+    /// and those of its predecessor.
+    var isTooLarge: Bool { bytes + baseBytes > Limits.maxMessageBytes / 3 }
 
     var base: [OrderedBatch.Base] {
         copies.map { OrderedBatch.Base(key: $0.key, context: $0.base.context, siblings: $0.base.siblings.count) }
@@ -63,6 +72,7 @@ final class BatchCopies {
             preconditionFailure("a command is run on the lost record of \(key)")
         }
         places[key] = copies.count
+        baseBytes += object.payloadBytes + key.bytes.readableBytes + Self.bytesOfEachKey
         copies.append(Copy(key: key, base: object, object: object))
         return copies.count - 1
     }

@@ -84,7 +84,13 @@ final class BatchSpace: ObjectSpace {
         let place = copies.place(of: key)
         places[key] = place
         used.append(key)
+        try checkSizeOfBatch()
         return place
+    }
+
+    private func checkSizeOfBatch() throws(ProcedureHalt) {
+        guard copies.isTooLarge else { return }
+        throw refuse(.failed(Failure(.valueTooLarge, "nothing was written: the command uses too much data at once")))
     }
 
     func apply(_ change: TypeChange, to key: ObjectKey) throws(ProcedureHalt) {
@@ -103,6 +109,7 @@ final class BatchSpace: ObjectSpace {
         }
         if case .other(let other) = draft { throw refuse(OrderedOutcome(other)) }
         copies.keep(draft, at: place)
+        try checkSizeOfBatch()
         guard copies.bytes - bytesBefore > terms.maxBytes else { return }
         let text = "nothing was written: the command would write more than \(terms.maxBytes) bytes at once (limits.maxFrameBytes)"
         throw refuse(.failed(Failure(.valueTooLarge, text)))
