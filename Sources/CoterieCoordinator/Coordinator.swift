@@ -193,7 +193,7 @@ package final class Coordinator: NodePart {
         requests.begin(coordination)
         if isUrgent { return ownerWrites.load(coordination, now, &effects) }
         (coordination.isExpiry, coordination.preparation.hasReadMajority) = (true, true)
-        counters.endings += 1
+        if procedure == nil { counters.endings += 1 } else { counters.pageCollections += 1 }
         if plan.options.isOrdered { return forwarder.order(coordination, now, &effects) }
         reads.start(coordination, plan.options.readBefore(), .write, now, &effects)
     }

@@ -27,6 +27,12 @@ public struct Counters: Equatable, Sendable {
     public var orderedBatches = 0
     /// Batches that were run again because another owner held more than their base.
     public var withdrawnBatches = 0
+    /// Those of them that had to be tested again, because of a procedure.
+    public var retestedBatches = 0
+    /// Runs of procedures that were given up to wait for the disk.
+    public var stalledProcedures = 0
+    /// Commands that were begun in order to remove pages that a key has given up.
+    public var pageCollections = 0
     /// Takeovers of groups that this node has begun. `adoptedBatches`, `droppedBatches`: the unapplied batches that they found.
     public var groupTakeovers = 0
     public var adoptedBatches = 0
@@ -133,6 +139,8 @@ public struct Counters: Equatable, Sendable {
             ("updates_elsewhere", updatesElsewhere), ("folds", folds), ("endings", endings), ("demands", demands),
             ("ordered_commands", orderedCommands), ("ordered_batches", orderedBatches),
             ("withdrawn_batches", withdrawnBatches), ("group_takeovers", groupTakeovers),
+            ("retested_batches", retestedBatches), ("stalled_procedures", stalledProcedures),
+            ("page_collections", pageCollections),
             ("adopted_batches", adoptedBatches), ("dropped_batches", droppedBatches),
             ("batched_writes", batchedWrites), ("store_batches", storeBatches), ("unknown", unknown),
             ("events_taken", eventsTaken), ("events_lacking", eventsLacking), ("events_differing", eventsDiffering),

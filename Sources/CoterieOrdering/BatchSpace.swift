@@ -56,7 +56,9 @@ final class BatchSpace: ObjectSpace {
             return .answered(result.answer, written: isVoid || next == first ? nil : Dot(next.replica, next.counter - 1))
         } catch {
             switch error {
-            case .stalled: throw Stalled()
+            case .stalled:
+                context.counters.stalledProcedures += 1
+                throw Stalled()
             case .needsClock: return .other(.elsewhere(ClusterView.unconfirmedClock))
             case .fault(let fault): return .other(.failed(Failure(.badOperation, "\(fault)")))
             case .refused, .needsHolder:

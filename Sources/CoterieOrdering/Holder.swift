@@ -196,6 +196,7 @@ final class Holder: NodePart {
         guard let (batch, isRecorded) = seal(builder, isExempt: isExempt) else { return }
         flight.overtaken = overtaken
         counters.withdrawnBatches += 1
+        if !isExempt { counters.retestedBatches += 1 }
         flight.replace(by: batch, isRecorded: isRecorded, outcomes: outcomes)
         propose(now, &effects)
     }
