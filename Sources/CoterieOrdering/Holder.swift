@@ -156,16 +156,21 @@ final class Holder: NodePart {
         try context.pin(candidates.map(\.request.key) + ledgers.compactMap(\.self), &effects)
         var builder = BatchBuilder(context, after: holding.predecessor)
         var (commands, outcomes) = ([OrderedCommand](), [UInt64: OrderedOutcome]())
-        var lost: [OrderedCommand] = []
-        // A procedure may stall, so nothing leaves the queue before all have run.
+        var (lost, hasStalled) = ([OrderedCommand](), false)
+        // A procedure may stall, so nothing leaves the queue before all have run. Those behind it run too, to have their pages read.
         for (command, ledger) in zip(candidates, ledgers) where !builder.isFull {
             guard context.object(command.request.key) != nil, ledger.map({ context.object($0) != nil }) ?? true else {
                 lost.append(command)
                 continue
             }
             commands.append(command)
-            outcomes[command.id] = try builder.run(command, ledger: ledger, now, &effects)
+            do throws(Stalled) {
+                outcomes[command.id] = try builder.run(command, ledger: ledger, now, &effects)
+            } catch {
+                hasStalled = true
+            }
         }
+        if hasStalled { throw Stalled() }
         waiting.removeFirst(commands.count + lost.count)
         for command in lost { context.end(command, .elsewhere(GroupContext.lostRecord)) }
         guard !commands.isEmpty, let (batch, isRecorded) = seal(builder, isExempt: false) else { return }
