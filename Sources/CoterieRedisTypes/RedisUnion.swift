@@ -89,7 +89,7 @@ public enum RedisUnion: ReplicatedType {
         guard let state = try? RedisState(object, .outline) else { return nil }
         let ttl = RedisTTL(state)
         let isUrgent = state.family == nil && hasUnnamed(object, where: \.isAboutTTL) || !ttl.stranded.isEmpty
-        return isUrgent ? .immediately : hasLeftovers(object) ? WallTime(milliseconds: 1) : ttl.until
+        return isUrgent ? .immediately : hasLeftovers(object) ? .ofLeftovers : ttl.until
     }
 
     public static var ending: RedisOperation? { .end }

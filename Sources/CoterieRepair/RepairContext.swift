@@ -21,6 +21,7 @@ enum RepairLoad {
     case range(RangeInProgress)
     case tombstone(Tombstone)
     case handedBack
+    case leftovers
     case walk
     case purge
     case listing(ListingWalk)
@@ -98,7 +99,7 @@ final class RepairContext {
         case .scanned:
             let count = scannedLoads[group, default: 0] + step
             scannedLoads[group] = count > 0 ? count : nil
-        case .tombstone, .handedBack: reclaimLoads += step
+        case .tombstone, .handedBack, .leftovers: reclaimLoads += step
         default: break
         }
     }

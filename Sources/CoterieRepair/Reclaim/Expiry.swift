@@ -1,5 +1,5 @@
 // Removes keys whose TTL has passed and that nobody asks for any more. The first owner of a key does it. Each further owner waits a
-// little longer, and usually finds it done. A key that has given up pages counts as expired until they are gone.
+// little longer, and usually finds it done. The pages that a key has given up are removed in the same steps.
 //
 // What must hold:
 //   - **A key whose TTL was extended, with an acknowledgement, is not removed.** So the coordinator makes the removal an update like
@@ -18,6 +18,7 @@ final class Expiry: RepairPart {
     let context: RepairContext
     var prepaid = Prepaid()
     private var queue: ExpiryQueue
+    private var collections: CollectionQueue
     /// Keys that were stored in this tick with a TTL of `WallTime.immediately`.
     private var urgent: [KeptKey] = []
     private var underWay = 0
@@ -31,25 +32,36 @@ final class Expiry: RepairPart {
     init(_ context: RepairContext) {
         self.context = context
         queue = ExpiryQueue(limit: context.view.node.settings.endingsRemembered)
+        collections = CollectionQueue(limit: context.view.node.settings.endingsRemembered)
     }
 
-    var hasWork: Bool { queue.hasWork }
+    /// The next step of a collection follows the one under way at once.
+    var hasWork: Bool { queue.hasWork || collections.hasWork || collections.hasUnfinished && underWay > 0 }
     var backlog: Int { queue.backlog }
     var isCrowded: Bool { queue.isCrowded }
     var hasUrgentKeys: Bool { !urgent.isEmpty }
 
     /// O(groups) if any key is overdue.
     var needsWalk: Bool {
-        queue.overdue > 0 && queue.overdue * Self.keysPerOverdue >= store.groups.reduce(0) { $0 + store.count(in: $1) }
+        if collections.needsWalk { return true }
+        return queue.overdue > 0
+            && queue.overdue * Self.keysPerOverdue >= store.groups.reduce(0) { $0 + store.count(in: $1) }
     }
 
-    func look(at now: Now) { queue.look(at: now.wall) }
-    func walkBegins() { queue.forgetMissed() }
+    func look(at now: Now) {
+        queue.look(at: now.wall)
+        collections.look(at: now.monotonic)
+    }
+
+    func walkBegins() {
+        queue.forgetMissed()
+        collections.walkBegins()
+    }
 
     /// - Parameter bytes: what the write pays for the removal, if writes pay now.
     /// - Returns: whether it has paid.
     func stored(_ key: KeptKey, expiring end: WallTime, paying bytes: Int?) -> Bool {
-        note(key, end)
+        if end == .ofLeftovers { collections.add(key) } else { note(key, end) }
         if end == .immediately { urgent.append(key) }
         // A key that has expired already comes with a repair, not with a write.
         guard let bytes, end.milliseconds / 1_000 >= queue.present else { return false }
@@ -64,33 +76,65 @@ final class Expiry: RepairPart {
 
     /// All owners' turns may be long past, so the first owner that is well removes an expired key.
     func found(_ object: CausalObject, _ group: Group, _ key: ObjectKey, _ now: Now) {
-        guard let end = view.rule(of: key).end(of: object) else { return }
-        if now.wall < end || !view.isClockAgreed {
+        let rule = view.rule(of: key)
+        guard let end = rule.end(of: object) else { return }
+        if end == .ofLeftovers, rule.leavingPages?.hasLeftovers(object) == true {
+            collections.add(KeptKey(group: group, key: key))
+        } else if now.wall < end || !view.isClockAgreed {
             note(KeptKey(group: group, key: key), end)
-        } else if view.owners(of: group).first(where: { $0 == me || view.isWell($0) }) == me {
+        } else if hasTurn(in: group) {
             queue.add(KeptKey(group: group, key: key))
         }
+    }
+
+    private func hasTurn(in group: Group) -> Bool { view.owners(of: group).first { $0 == me || view.isWell($0) } == me }
+
+    private var mayRemove: Bool {
+        service == .serving && replica.disk.takesMore && underWay < Self.removalsAtOnce
+            && prepaid.hasCredit(or: context.budget)
     }
 
     /// Looks at so many keys whose time has come. The scrub finds a key again that cannot be removed now.
     func step(atMost count: Int, _ now: Now, _ effects: inout Effects) {
         look(at: now)
+        collect(atMost: count, now, &effects)
         for _ in 0 ..< count {
-            guard service == .serving, replica.disk.takesMore, view.isClockAgreed, underWay < Self.removalsAtOnce,
-                prepaid.hasCredit(or: context.budget), let kept = queue.next()
-            else { return }
+            guard mayRemove, view.isClockAgreed, let kept = queue.next() else { return }
             guard view.owns(kept.group) else { continue }
             let rule = view.rule(of: kept.key)
-            var hasLeftovers = false
             switch store.load(kept.group, kept.key, &effects) {
             case .object(let object) where rule.end(of: object) != nil:
-                hasLeftovers = rule.leavingPages?.hasLeftovers(object) == true
                 prepaid.spend(bytes: object.payloadBytes, or: &context.budget)
             case .pending: prepaid.spend(bytes: 0, or: &context.budget)
             case .object, .absent, .corrupt: continue
             }
             underWay += 1
-            events.append(hasLeftovers ? .collect(kept) : .expire(kept, isUrgent: false))
+            events.append(.expire(kept, isUrgent: false))
+        }
+    }
+
+    /// That needs no clock.
+    private func collect(atMost count: Int, _ now: Now, _ effects: inout Effects) {
+        for _ in 0 ..< count {
+            guard mayRemove, context.reclaimLoads < Self.removalsAtOnce, let kept = collections.next() else { return }
+            guard view.owns(kept.group) || replica.state.takesOver(kept.group) else { continue }
+            collect(kept, store.load(kept.group, kept.key, &effects), now)
+        }
+    }
+
+    func collect(_ kept: KeptKey, _ local: LocalObject, _ now: Now) {
+        switch local {
+        case .pending(let ticket): context.awaitLoad(ticket, kept.group, kept.key, then: .leftovers)
+        case .absent, .corrupt: break
+        case .object(let object):
+            prepaid.spend(bytes: object.payloadBytes, or: &context.budget)
+            guard view.rule(of: kept.key).leavingPages?.hasLeftovers(object) == true else {
+                return found(object, kept.group, kept.key, now)
+            }
+            collections.putBack(kept)
+            guard service == .serving, hasTurn(in: kept.group) else { return }
+            underWay += 1
+            events.append(.collect(kept))
         }
     }
 

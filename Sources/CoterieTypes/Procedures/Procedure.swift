@@ -107,6 +107,11 @@ package struct SpaceTerms {
 
 /// A type whose keys can have pages: reserved keys of the same group, which only ordered commands write.
 package protocol LeavingPages: Sendable {
-    /// Whether the key names pages that it has given up. `ReplicatedType.end(of:)` is then in the past.
+    /// Whether the key names pages that it has given up. `ReplicatedType.end(of:)` is then `WallTime.ofLeftovers`, or earlier.
     static func hasLeftovers(_ object: CausalObject) -> Bool
+}
+
+extension WallTime {
+    /// Stands for the end of a key that has given up pages.
+    package static var ofLeftovers: WallTime { WallTime(milliseconds: 1) }
 }
