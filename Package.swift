@@ -175,8 +175,7 @@ let package = Package(
             "Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
-                "Replication",
-                "ClientMachine", "History",
+                "Replication", "RedisCommands", "ClientMachine", "History",
             ], [nioCore, deque, containers]),
 
         // Latency distributions, and the staleness that follows from them.
@@ -352,7 +351,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
-                "Replica", "Coordinator", "Repair", "Replication", "NodeTestSupport", "Seeds",
+                "Replica", "Coordinator", "Repair", "Replication", "RedisCommands", "NodeTestSupport", "Seeds",
             ],
             [nioCore]),
         tests(
@@ -446,7 +445,7 @@ let package = Package(
             "Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
-                "ClientMachine", "History", "Simulation", "Latency", "Seeds",
+                "ClientMachine", "History", "Simulation", "Latency", "Seeds", "RedisTypes",
             ], [nioCore, deque], resources: [.copy("digests.txt")]),
         tests(
             "Scenario",

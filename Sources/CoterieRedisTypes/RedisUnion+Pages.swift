@@ -29,6 +29,13 @@ extension RedisUnion: LeavingPages {
 
     package static func hasLeftovers(_ object: CausalObject) -> Bool { hasUnnamed(object, where: \.isLeftover) }
 
+    /// The trees that the key names, also one that a concurrent `SET` hides.
+    package static func trees(in object: CausalObject) -> [(family: RedisFamily, id: UInt64)] {
+        candidates(in: object, named: NameTable()).compactMap {
+            if case .tree(let family, let id)? = try? RedisEntry($0) { (family, id) } else { nil }
+        }
+    }
+
     /// A tree that the key has given up, and whether a concurrent write has brought the tree back.
     package static func leftover(in object: CausalObject) -> (tree: UInt64, isInUse: Bool)? {
         let entries = candidates(in: object, named: NameTable()).compactMap { try? RedisEntry($0) }

@@ -58,6 +58,7 @@ struct SimFlags: ParsableArguments {
     @Flag(help: "Use only Redis keys or maps, and check a value, a counter or a set inside them.")
     var embedded = false
     @Flag(help: "Make short runs of ordered commands, and check them for linearizability.") var ordered = false
+    @Flag(help: "The same with Redis' transactions, lists and collections in pages.") var transactions = false
     /// The process that simulates this seed traps: how a crash is told can be tested so.
     @Option(help: .hidden) var trapAt: UInt64?
 
@@ -65,6 +66,9 @@ struct SimFlags: ParsableArguments {
         try require("operations", operations, in: 1 ... 10_000_000)
         if members, !layouts { throw ValidationError("--members goes with --layouts") }
         if ordered, embedded { throw ValidationError("--ordered does not go with --embedded: each chooses the keys") }
+        if transactions, ordered || embedded {
+            throw ValidationError("--transactions goes with neither --ordered nor --embedded: each chooses the keys")
+        }
         if members, twoBadDisks {
             throw ValidationError("--two-bad-disks does not go with --members: the two might become most of the voters")
         }
@@ -81,6 +85,7 @@ struct SimFlags: ParsableArguments {
         options.hasSmallDisks = smallDisks
         options.isEmbedded = embedded
         options.isOrdered = ordered
+        options.hasTransactions = transactions
         return options
     }
 
@@ -96,6 +101,7 @@ struct SimFlags: ParsableArguments {
         if smallDisks { words.append("--small-disks") }
         if embedded { words.append("--embedded") }
         if ordered { words.append("--ordered") }
+        if transactions { words.append("--transactions") }
         if let trapAt { words += ["--trap-at", "\(trapAt)"] }
         return words
     }

@@ -25,12 +25,7 @@ public struct CommandChecker {
         let command: Command
         let result: CommandResult?
 
-        var line: String {
-            let position = record.receipt?.position.map { " at position \($0)" } ?? ""
-            let returned = record.returned.map { "\($0.order)" } ?? "open"
-            return "\(record.id) [\(record.called.order), \(returned)] \(command) -> "
-                + (result?.description ?? record.outcome.rawValue) + position
-        }
+        var line: String { record.line(asking: "\(command)", answered: result?.description) }
     }
 
     private let rule: BucketRule
@@ -71,21 +66,8 @@ public struct CommandChecker {
     }
 
     private mutating func checkPositions() {
-        let writes = entries.compactMap { entry -> (entry: Entry, position: UInt64)? in
-            guard entry.record.outcome == .ok, let receipt = entry.record.receipt, receipt.written != nil else {
-                return nil
-            }
-            return receipt.position.map { (entry, $0) }
-        }
-        for (place, later) in writes.enumerated() {
-            let earlier = writes[..<place].first {
-                $0.position == later.position
-                    || $0.position > later.position && $0.entry.record.returnOrder < later.entry.record.called.order
-            }
-            guard let earlier else { continue }
-            report(
-                "the position of \(later.entry.record.id) does not follow that of \(earlier.entry.record.id)",
-                [earlier.entry, later.entry])
+        for fault in PositionFault.all(in: entries.map(\.record)) {
+            report(fault.text, [entries[fault.earlier], entries[fault.later]])
         }
     }
 

@@ -21,6 +21,7 @@ public enum Checker: String, Hashable, Sendable, CaseIterable {
     case layouts
     case listings
     case space
+    case pages
 }
 
 /// A law that was broken.
@@ -78,6 +79,13 @@ extension Record {
             if let position = receipt.position { words.append("at position \(position)") }
         }
         return words.joined(separator: " ")
+    }
+
+    /// The same for a command or a transaction.
+    func line(asking request: String, answered answer: String?) -> String {
+        let position = receipt?.position.map { " at position \($0)" } ?? ""
+        return "\(id) [\(called.order), \(returned.map { "\($0.order)" } ?? "open")] \(request) -> "
+            + (answer ?? outcome.rawValue) + position
     }
 
     private var verb: String {

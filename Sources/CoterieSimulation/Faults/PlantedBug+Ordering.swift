@@ -23,6 +23,8 @@ public struct OrderingRule: Hashable, Sendable {
         Self("copyingAcceptor", .copyingAcceptor), Self("fencedVotes", .fencedVotes),
         Self("restoringAcceptors", .restoringAcceptors), Self("restoringFromAll", .restoringFromAll),
         Self("holdingRounds", .holdingRounds), Self("orderedExpiry", .orderedExpiry),
+        Self("retestingSeveralKeys", .retestingSeveralKeys), Self("retestingNewKeys", .retestingNewKeys),
+        Self("undoingProcedures", .undoingProcedures),
     ]
 }
 
@@ -41,16 +43,19 @@ extension PlantedBug {
         without(.rememberingAnswers, within: 20),
         without(.ballotEpochs, changesLayouts: true, within: 600),
         without(.copyingAcceptor, changesLayouts: true, within: 300),
+        without(.undoingProcedures, hasTransactions: true, within: 20),
     ]
 
-    private static func without(_ rule: OmittedRules, changesLayouts: Bool = false, within seeds: UInt64) -> PlantedBug
-    {
+    private static func without(
+        _ rule: OmittedRules, changesLayouts: Bool = false, hasTransactions: Bool = false, within seeds: UInt64
+    ) -> PlantedBug {
         guard let omitted = OrderingRule.all.first(where: { $0.rule == rule }) else {
             preconditionFailure("\(rule) is no rule of ordered commands")
         }
         return PlantedBug(omitted.name, within: seeds) { seed in
             var options = SimulationRun.Options()
             (options.isOrdered, options.omitted, options.changesLayouts) = (true, omitted, changesLayouts)
+            options.hasTransactions = hasTransactions
             return try SimulationRun(seed: seed, options: options).run().outcome.isFailure
         }
     }

@@ -51,7 +51,7 @@ extension World {
             if (workloadIsDone && script.isDone) || now > stageBegan + plan.bounds.safety.nanoseconds { beginHealing() }
         case .healing:
             if members.allSatisfy(\.isServing), allMembersAreConnected, allMembersAreAlive,
-                layoutIsAtRest || votersWaitForEachOther, outsiders.isEmpty, closeCommands()
+                layoutIsAtRest || votersWaitForEachOther, outsiders.isEmpty, closeCommands(), closeTransactions()
             {
                 beginConverging()
             } else if livenessIsOverdue || waitsForRefillInVain {
@@ -98,6 +98,7 @@ extension World {
     private func converge() {
         guard now >= convergence?.lookAgainAt ?? .max, var state = convergence else { return }
         if state.asked.isEmpty {
+            findPages()
             // A large object is answered from memory, and where it has one owner nobody else asks for its record.
             let alone = state.found.keys.filter { key in
                 let owners = owners(of: key)
@@ -105,6 +106,13 @@ extension World {
             }
             state.lost = state.isCorrupt.union(state.failures.keys).union(alone).filter(isLostForGood)
             for key in state.lost.sorted() { state.found[key] = CausalObject() }
+            // A hint that stays, of a key whose only record is lost, holds up all rounds, and with them every marker.
+            let markersGo = hintsAreGone && !hasOrderingWork
+            // No client can read a page, so what an owner holds stands for the read.
+            for page in keys.indices where keys[page].isPage && !state.lost.contains(page) {
+                let isOver = !(markersGo && isMarkedSomewhere(page))
+                state.found[page] = isOver ? owners(of: page).first.map { object(page, at: $0) } : nil
+            }
             // All of them, each time: a late write or a record that rots may part what was equal.
             // (Of a bucket type that never came about there is no key.)
             let there = keys.indices.filter { !state.lost.contains($0) && place(of: $0) != nil }
@@ -112,17 +120,17 @@ extension World {
             convergence = state
             if !state.lost.isEmpty { probes.reach(.keyLost) }
             let areHandedOver = hintsAreGone || (!state.lost.isEmpty && hintsAreRefused)
-            if state.pending.isEmpty, areHandedOver, orderingIsAtRest, isListed() { return awaitRest() }
+            if state.pending.isEmpty, areHandedOver, orderingIsAtRest, uncollected.isEmpty, closeTransactions(), isListed() {
+                return awaitRest()
+            }
             if livenessIsOverdue { return finish(stuck: true) }
             state.unrest = []
-            // A hint that stays, of a key whose only record is lost, holds up all rounds, and with them every marker.
-            let markersGo = hintsAreGone && !hasOrderingWork
             let isExchanged =
                 areHandedOver && there.allSatisfy { isTheSameEverywhere($0) && !(markersGo && isMarkedSomewhere($0)) }
             if !isExchanged { state.lookAgainAt = now + plan.replication.exchangeInterval.nanoseconds / 4 }
             state.attempts += 1
             convergence = state
-            for key in state.pending where isExchanged || needsReading(key) {
+            for key in state.pending where !keys[key].isPage && (isExchanged || needsReading(key)) {
                 askConverging(key, attempt: state.attempts)
             }
         } else if livenessIsOverdue {
@@ -190,7 +198,9 @@ extension World {
     private var hasOrderingWork: Bool { members.contains { $0.machine?.hasOrderingWork == true } }
 
     /// Whether every batch is settled and every acceptor restored, unless that needs an operator.
-    var orderingIsAtRest: Bool { !hasOrderingWork || votersWaitForEachOther || convergence?.lost.isEmpty == false }
+    var orderingIsAtRest: Bool { !hasOrderingWork || orderingNeedsAnOperator }
+
+    var orderingNeedsAnOperator: Bool { votersWaitForEachOther || convergence?.lost.isEmpty == false }
 
     /// Whether nobody keeps anything for others any more (INV 29).
     var hintsAreGone: Bool { members.allSatisfy { $0.machine?.hintsWaiting == 0 } }
@@ -218,7 +228,7 @@ extension World {
     }
 
     /// What concurrent writes of a key become; also of one that only a scenario's steps use.
-    private func kind(of key: Int) -> TypeKind { place(of: key)?.kind ?? .siblings }
+    private func kind(of key: Int) -> TypeKind { keys[key].isPage ? .siblings : place(of: key)?.kind ?? .siblings }
 
     /// Whether all owners hold the same, and what a read of all found is what it shows.
     func isEqualEverywhere(_ key: Int, _ found: CausalObject?) -> Bool {
@@ -268,7 +278,8 @@ extension World {
         }
         if !allMembersAreConnected { lines.append("not all members are connected") }
         if let unlisted { lines.append("the bucket \(unlisted) cannot be listed") }
-        lines += unansweredCommands + (convergence?.unrest ?? [])
+        if let failure = transactions?.failure { lines.append("no transaction over all keys is answered: \(failure)") }
+        lines += unansweredCommands + (convergence.map { $0.unrest + uncollected } ?? [])
         for node in members where node.machine?.hasOrderingWork == true {
             lines.append("\(node.member.number) has an unsettled batch, a waiting command or an acceptor to restore")
         }

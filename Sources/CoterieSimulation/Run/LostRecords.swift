@@ -42,6 +42,7 @@ extension World {
         guard !plan.faults.badDisks.isEmpty, now > max(stageBegan, lastWriteOff) + Self.operatorsPatience.nanoseconds
         else { return }
         lastWriteOff = now
+        findPages()
         for node in members where node.state == .up {
             for lost in node.machine?.lostRecords ?? [] where node.state == .up {
                 guard keys.firstIndex(of: lost).map({ isLostTwice($0) || isLostForGood($0) }) ?? isLedgerLostTwice(lost)

@@ -35,6 +35,8 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     case orderedCommand, commandRetried, commandRepeated, ambush, orderUndecided
     case groupTakenOver, batchAdopted, batchDropped, batchWithdrawn
     case rottenTailCut, majorityForgot, adoptedBlindly
+    // Transactions and pages.
+    case batchRetested, procedureStalled, pagesCollected, deepTree, transactionUndone, watchHeld, watchBroken
     // Handovers.
     case slotTakenOver, layoutFinalised, layoutAborted, typeCreated
     case memberJoined, memberLeft, memberDestroyed, majorityLost, disksLost
@@ -141,6 +143,9 @@ extension ProbeCounts {
         reach(.batchAdopted, times: counters.adoptedBatches - old.adoptedBatches)
         reach(.batchDropped, times: counters.droppedBatches - old.droppedBatches)
         reach(.batchWithdrawn, times: counters.withdrawnBatches - old.withdrawnBatches)
+        reach(.batchRetested, times: counters.retestedBatches - old.retestedBatches)
+        reach(.procedureStalled, times: counters.stalledProcedures - old.stalledProcedures)
+        reach(.pagesCollected, times: counters.pageCollections - old.pageCollections)
         reach(.adoptedBlindly, times: counters.blindAdoptions - old.blindAdoptions)
         reach(.folded, times: counters.folds - old.folds)
         reach(.unknownOutcome, times: counters.unknown - old.unknown)

@@ -24,6 +24,8 @@ public enum RunOutcome: Hashable, Sendable, CustomStringConvertible {
         case unordered
         /// A key's owners do not hold the same.
         case unequal
+        /// Pages that a key has given up are not removed.
+        case uncollected
         /// All owners hold the same, and a bucket cannot be listed.
         case unlisted
         /// All owners hold the same, and their clocks differ or they do not fall silent.
@@ -64,9 +66,10 @@ extension World {
         let silent = members.filter { !$0.isServing }
         if silent.isEmpty {
             if !allMembersAreConnected || !allMembersAreAlive { return .liveness(.unconnected) }
-            let isUnanswered = commands?.unanswered.isEmpty == false && layoutIsAtRest
+            let isUnanswered = (commands?.unanswered.isEmpty == false || transactions?.failure != nil) && layoutIsAtRest
             if isUnanswered || !orderingIsAtRest { return .liveness(.unordered) }
             if convergence?.unrest.isEmpty == false { return .liveness(.restless) }
+            if convergence != nil, !uncollected.isEmpty { return .liveness(.uncollected) }
             return .liveness(unlisted == nil ? .unequal : .unlisted)
         }
         // Who is gone for good is dismissed by a layout that nobody can decide.

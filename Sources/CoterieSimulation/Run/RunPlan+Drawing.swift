@@ -28,8 +28,9 @@ extension RunPlan {
         drawFaults(&trouble)
         var types = draws.split()
         var ordering = SeededGenerator(seed: seed ^ 0x4f72_6465_7221_0000)
-        if options.isOrdered {
+        if options.isOrdered || options.hasTransactions {
             drawOrderedRun(&ordering)
+            if options.hasTransactions { drawTransactions(&ordering) }
         } else {
             if options.isEmbedded { drawEmbedding(&types) } else { drawReplicatedTypes(&types) }
             drawOrderedMode(&ordering)
@@ -66,6 +67,7 @@ extension RunPlan {
         if options.hasSmallDisks { drawSmallDisks(&sizes) }
         giveProbesTime()
         giveReclaimingTime()
+        givePagesTime()
         workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)
         checkEvery = options.checkEvery
         canary = options.canary

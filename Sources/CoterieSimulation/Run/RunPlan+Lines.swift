@@ -25,6 +25,7 @@ extension RunPlan {
                 + (commands.hasMixedKeys ? "; every second key is mixed" : "")
             lines.append(("ordered", text))
         }
+        if let transactions = workload.transactions { lines.append(("redis", transactions.line)) }
         if let canary { lines.append(("canary", canary.rawValue)) }
         return lines
     }

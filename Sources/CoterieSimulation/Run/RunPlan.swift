@@ -32,7 +32,7 @@ public struct RunPlan: Hashable, Sendable {
     public var replicas = 3
     public var partitions = 8
     public var bucketTypes: [BucketType] = []
-    /// Whether Redis' database 0 is placed as in a new cluster. No seed draws it.
+    /// Whether Redis' database 0 is placed as in a new cluster. Only runs of transactions draw it.
     public var placesRedisBySlot = false
     public var replication = ReplicationSettings()
     public var limits = Limits()

@@ -31,6 +31,8 @@ public struct SimulationRun: Sendable {
         public var isEmbedded = false
         /// A short run of ordered commands, which are checked for linearizability.
         public var isOrdered = false
+        /// The same with transactions, lists and collections in pages.
+        public var hasTransactions = false
         /// The nodes go without this rule.
         public var omitted: OrderingRule?
         /// Whether somebody lists buckets meanwhile, where the seed says so. Seeds that were kept before anybody did go without.
@@ -94,9 +96,11 @@ extension World {
             }
         }
         let cluster = KnownCluster(epochs: Set(versions.map(\.epoch)), owners: owners)
-        let judge = Judge(promise: plan.promise, cluster: cluster)
+        var judge = Judge(promise: plan.promise, cluster: cluster)
+        // The other checkers look at one key's objects, which a procedure's answer does not show.
+        if transactions != nil { judge.checkers = [.receipts] }
         let found = judge.judge(history, final: isEqual ? finalState : nil).map { (violation: $0, isMixed: false) }
-        var violations = withoutExempt(checkCommands() + found)
+        var violations = withoutExempt(checkCommands() + checkTransactions() + found)
         if isEqual {
             violations += Convergence.check(replicaStates) { owners($0, versions[versions.count - 1].epoch) ?? [] }
         }

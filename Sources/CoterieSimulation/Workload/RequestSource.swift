@@ -37,6 +37,11 @@ public struct RequestSource: Sendable {
     public init(plan: WorkloadPlan, bucketTypes: [BucketType], bucket: String = "b") {
         self.plan = plan
         weights = plan.mix.weights
+        if let transactions = plan.transactions {
+            keys = transactions.keys(plan.keysPerType)
+            kinds = keys.map { _ in .redis }
+            return
+        }
         keys = plan.bucketTypes.flatMap { type in
             (0 ..< plan.keysPerType).map { ObjectKey(type: type, bucket: bucket, key: "k\($0)") }
         }

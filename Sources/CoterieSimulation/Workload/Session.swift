@@ -13,6 +13,8 @@ struct Session {
         case put(Int)
         /// Another attempt, if the ordered command needs one.
         case command(CommandAttempts)
+        /// Its answer is recorded for `TransactionChecker`.
+        case transaction(Transaction)
     }
 
     struct Call {
@@ -44,6 +46,8 @@ enum DoorCaller {
     case convergence(key: Int, node: Int)
     /// The ordered command that a key must answer after the faults.
     case closing(key: Int, node: Int)
+    /// The same for a transaction over all keys.
+    case closingTransaction(node: Int)
     /// A request of a scenario's timeline, by its step's place.
     case step(Int, node: Int)
     /// An operator's proposal of a layout.
@@ -56,7 +60,7 @@ enum DoorCaller {
     var node: Int {
         switch self {
         case .session(_, _, let node), .convergence(_, let node), .closing(_, let node), .step(_, let node),
-            .layout(let node),
+            .layout(let node), .closingTransaction(let node),
             .writeOff(let node), .aside(let node):
             node
         }

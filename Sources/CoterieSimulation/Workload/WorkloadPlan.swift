@@ -63,6 +63,8 @@ public struct WorkloadPlan: Hashable, Sendable {
     public var ordered: OrderedMode?
     /// If set, the sessions make ordered commands, which are checked for linearizability.
     public var commands: CommandPlan?
+    /// If set, the sessions make transactions over the keys of one Redis database.
+    public var transactions: TransactionPlan?
     public var keysPerType = 4
     /// 0: all keys are as likely; 1, 2, …: the first ones more and more.
     public var skewness = 1

@@ -152,7 +152,7 @@ extension World {
 
     private var wholeBuckets: [Listings.Whole] {
         var buckets: [Listings.Whole] = []
-        for key in keys {
+        for key in keys where !key.isPage {
             let prefix = ObjectKey.bucketPrefix(type: key.type, bucket: key.bucket)
             guard let type = newest.bucketType(named: key.type), !buckets.contains(where: { $0.prefix == prefix })
             else {

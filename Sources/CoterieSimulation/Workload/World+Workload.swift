@@ -67,6 +67,7 @@ extension World {
         guard stage == .bootstrap || stage == .safety, operationsLeft > 0 else { return }
         if stage == .bootstrap, !plan.workload.fromTheStart { return think(index, atLeast: 5_000_000) }
         if commands != nil { return askCommand(session: index) }
+        if transactions != nil { return askTransaction(session: index) }
         let (request, key, next) = drawRequest(for: index)
         // Few are in such a hurry that they ask before the key's type was created.
         if isOfTypeToCome(key), !workloadDraws.chance(1, in: 20) { return think(index, atLeast: 5_000_000) }
@@ -165,6 +166,7 @@ extension World {
         case .session(let index, let call, _): answered(index, call: call, .reply(reply))
         case .convergence(let key, _): converged(key, reply)
         case .closing(let key, _): closingAnswered(key, .reply(reply))
+        case .closingTransaction: closingTransactionAnswered(.reply(reply))
         case .layout: note("proposed", caller.node, reply.result.line)
         case .writeOff: note("writeOff", caller.node, reply.result.line)
         case .aside:
@@ -180,15 +182,14 @@ extension World {
         for token in doorCalls.keys.sorted(by: { $0.rawValue < $1.rawValue }) {
             guard let caller = doorCalls[token], caller.node == node.index else { continue }
             doorCalls[token] = nil
+            let gone = Answer.failure(Failure(.ownerLost, "the node is gone", outcome: .unknown))
             switch caller {
-            case .session(let index, let call, _):
-                answered(index, call: call, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
+            case .session(let index, let call, _): answered(index, call: call, gone)
             case .convergence(let key, _): convergence?.asked.remove(key)
-            case .closing(let key, _):
-                closingAnswered(key, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
+            case .closing(let key, _): closingAnswered(key, gone)
+            case .closingTransaction: closingTransactionAnswered(gone)
             case .layout, .writeOff, .aside: break
-            case .step(let step, _):
-                stepAnswered(step, .failure(Failure(.ownerLost, "the node is gone", outcome: .unknown)))
+            case .step(let step, _): stepAnswered(step, gone)
             }
         }
     }
@@ -200,6 +201,9 @@ extension World {
         sessions[index].call = nil
         note("answer", plan.machines + (sessions[index].client ?? 0), "\(call.record) \(answer.line)")
         if case .command(let attempts) = call.next { return commandAnswered(answer, call, attempts, session: index) }
+        if case .transaction(let transaction) = call.next {
+            return transactionAnswered(answer, call.record, transaction, session: index)
+        }
         complete(call.record, with: answer)
         if case .reply(let reply) = answer { learn(reply, call, index) }
         if workloadDraws.chance(plan.workload.forgetting, in: 1000) { sessions[index].memory.forget() }

@@ -67,7 +67,9 @@ public final class World {
     let requests: RequestSource
     /// Nil unless the workload makes ordered commands.
     var commands: Commands?
-    /// Every key of the run: those of `requests`, then those that only steps name.
+    /// Nil unless the workload makes transactions.
+    var transactions: Transactions?
+    /// Every key of the run: those of `requests`, then those that only steps name, and pages.
     var keys: [ObjectKey]
     @exclusivity(unchecked) var operationsLeft: Int
     @exclusivity(unchecked) var doorCalls: [ReplyToken: DoorCaller] = [:]
@@ -145,6 +147,10 @@ public final class World {
             removedSums[key] = RemovedSums()
         }
         commands = plan.workload.commands.map { Commands($0, requests) }
+        if let drawn = plan.workload.transactions {
+            transactions = Transactions(drawn, keys: keys)
+            keys.append(drawn.doomed)
+        }
         makeNodes()
         makeClients()
         begin()
