@@ -445,7 +445,7 @@ let package = Package(
             "Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage", "Replication",
-                "ClientMachine", "History", "Simulation", "Latency", "Seeds", "RedisTypes",
+                "ClientMachine", "History", "Simulation", "Latency", "Seeds",
             ], [nioCore, deque], resources: [.copy("digests.txt")]),
         tests(
             "Scenario",

@@ -72,6 +72,14 @@ final class OrderingSchedule {
         try self.init(cluster, owners: cluster.owners("k").sorted())
     }
 
+    /// The owners are those of Redis' database 1.
+    static func ofDatabase(without omitted: OmittedRules) throws -> OrderingSchedule {
+        var settings = ReplicationSettings.fastRounds(without: omitted)
+        tune(&settings)
+        let cluster = try TestCluster(nodes: 4, settings: settings, types: BucketType.redisDatabases)
+        return try Self(cluster, owners: cluster.databaseOwners.sorted())
+    }
+
     /// The first owner's slot can be moved.
     static func moving(without omitted: OmittedRules) throws -> (OrderingSchedule, Handover) {
         let move = try Handover(nodes: 5, without: omitted, tune)
