@@ -84,7 +84,8 @@ struct BatchBuilder {
         case .other(let other): return other
         case .answered(let answer, let written):
             let result: ClientResult =
-                command.request.operation.isWrite ? .stored(context: VersionVector(), object: nil) : .object(CausalObject())
+                command.request.operation.isWrite
+                ? .stored(context: VersionVector(), object: nil) : .object(CausalObject())
             let receipt = reply(result, written: written.map { DotRun($0) }).receipt
             (position, answerBytes) = (receipt.position ?? position, answerBytes + answer.readableBytes)
             return .answered(ClientReply(result: result, receipt: receipt, answer: answer), object: CausalObject())
@@ -162,7 +163,9 @@ extension OrderedOutcome {
             case .lacksRoom: .elsewhere(DiskHealth.noRoom)
             case .behind(let observed):
                 .failed(
-                    Failure(.insufficientReplicas, "no majority of the owners holds what the update rests on (\(observed))"))
+                    Failure(
+                        .insufficientReplicas, "no majority of the owners holds what the update rests on (\(observed))")
+                )
             case .applied, .answered: preconditionFailure("a draft is never applied, and runs no procedure")
             }
     }

@@ -53,7 +53,8 @@ final class BatchSpace: ObjectSpace {
             let result = try runner.run(procedure, isWrite: command.request.operation.isWrite, in: self)
             isVoid = result.isVoid
             let next = copies.nextDot
-            return .answered(result.answer, written: isVoid || next == first ? nil : Dot(next.replica, next.counter - 1))
+            return .answered(
+                result.answer, written: isVoid || next == first ? nil : Dot(next.replica, next.counter - 1))
         } catch {
             switch error {
             case .stalled:
@@ -96,7 +97,9 @@ final class BatchSpace: ObjectSpace {
     }
 
     func apply(_ change: TypeChange, to key: ObjectKey) throws(ProcedureHalt) {
-        guard command.request.operation.isWrite else { throw refuse(.failed(Failure(.badRequest, "a read may not write"))) }
+        guard command.request.operation.isWrite else {
+            throw refuse(.failed(Failure(.badRequest, "a read may not write")))
+        }
         if change.isRepeat { return }
         let place = try place(of: key)
         var intent = WriteIntent(
@@ -113,7 +116,8 @@ final class BatchSpace: ObjectSpace {
         copies.keep(draft, at: place)
         try checkSizeOfBatch()
         guard copies.bytes - bytesBefore > terms.maxBytes else { return }
-        let text = "nothing was written: the command would write more than \(terms.maxBytes) bytes at once (limits.maxFrameBytes)"
+        let text =
+            "nothing was written: the command would write more than \(terms.maxBytes) bytes at once (limits.maxFrameBytes)"
         throw refuse(.failed(Failure(.valueTooLarge, text)))
     }
 

@@ -192,7 +192,8 @@ final class Holder: NodePart {
                 outcomes[command.id] = .failed(Retest.overtaken)
                 continue
             }
-            outcomes[command.id] = try builder.run(command, ledger: waiting.ledger(of: command, in: layout), now, &effects)
+            outcomes[command.id] = try builder.run(
+                command, ledger: waiting.ledger(of: command, in: layout), now, &effects)
             guard let used = builder.used[command.id] else { continue }
             let isOvertaken = retest.isOvertaken(used)
             if isOvertaken { overtaken[command.id, default: 0] += 1 }

@@ -270,7 +270,8 @@ package final class RepairMachine: NodePart {
             reclaimer.folder.loaded(
                 replica.store.interpret(result, key, &effects), of: KeptKey(group: group, key: key), &effects)
         case .leftovers:
-            reclaimer.expiry.collect(KeptKey(group: group, key: key), replica.store.interpret(result, key, &effects), now)
+            reclaimer.expiry.collect(
+                KeptKey(group: group, key: key), replica.store.interpret(result, key, &effects), now)
         case .purge: reclaimer.purge.loaded(result, of: key, group, isOvertaken: isOvertaken, &effects)
         case .walk: reclaimer.walkLoaded(result, of: key, group, now, &effects)
         }

@@ -19,7 +19,9 @@ private struct Transactions {
         return id
     }
 
-    mutating func run(_ steps: Transaction.Step..., watching watch: Transaction.Watch? = nil, _ result: TransactionResult) {
+    mutating func run(
+        _ steps: Transaction.Step..., watching watch: Transaction.Watch? = nil, _ result: TransactionResult
+    ) {
         let transaction = Transaction(steps, watching: watch)
         var receipt = Situation.receipt(a, [1, 2], isWrite: true)
         if transaction.isWrite, case .ran = result {
@@ -52,13 +54,16 @@ private struct Transactions {
     }
 
     var violation: String? {
-        TransactionChecker([situation.key, situation.key], in: situation.history, log, promise: situation.promise).check()
+        TransactionChecker([situation.key, situation.key], in: situation.history, log, promise: situation.promise)
+            .check()
             .violations.first?.text
     }
 }
 
 @Suite struct TransactionCheckerTests {
-    @Test(arguments: [([], [], true), ([-5], [5], true), ([-5], [], false), ([-10], [10], false)] as [([Int], [Int], Bool)])
+    @Test(
+        arguments: [([], [], true), ([-5], [5], true), ([-5], [], false), ([-10], [10], false)]
+            as [([Int], [Int], Bool)])
     func anUnknownTransferAppliesWhollyAndAtMostOnce(_ first: [Int], _ second: [Int], holds: Bool) {
         var keys = Transactions()
         keys.fails(.add(0, amount: -5), .add(1, amount: 5), outcome: .unknown, positions: 2)

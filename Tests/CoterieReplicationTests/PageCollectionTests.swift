@@ -14,7 +14,8 @@ import Testing
         var settings = ReplicationSettings.fastRounds()
         settings.endingsRemembered = limit
         let cluster = try TestCluster(settings: settings, types: BucketType.redisDatabases)
-        #expect(cluster.call(1, transaction(["RPUSH", "list"] + (0 ..< 140).map(pageElement))).replies == [.count(140)])
+        #expect(
+            cluster.call(1, transaction(["RPUSH", "list"] + (0 ..< 140).map(pageElement))).replies == [.count(140)])
         cluster.settle()
         #expect(cluster.pageCount > 3 * 140)
         return cluster

@@ -32,7 +32,9 @@ import Testing
         try play.write(plainSet("y", "second"), at: c)
         play.allow(a, b)
         play.release(.otherStep)
-        #expect(play.answer(to: read)?.replies == [.string(omitted.isEmpty ? "first" : "old"), .string("second")], play.trace)
+        #expect(
+            play.answer(to: read)?.replies == [.string(omitted.isEmpty ? "first" : "old"), .string("second")],
+            play.trace)
     }
 
     /// Rule 7: each attempt meets a newer plain write at b.

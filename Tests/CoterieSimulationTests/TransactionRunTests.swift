@@ -23,7 +23,9 @@ import Testing
             expectOKUnlessRefillIsAwaited(report)
             probes += report.probes
         }
-        let needed: [Probe] = [.batchRetested, .procedureStalled, .pagesCollected, .deepTree, .transactionUndone, .watchHeld]
+        let needed: [Probe] = [
+            .batchRetested, .procedureStalled, .pagesCollected, .deepTree, .transactionUndone, .watchHeld,
+        ]
         #expect(needed.filter { probes[$0] == 0 } == [])
     }
 

@@ -137,7 +137,8 @@ public struct TransactionChecker {
         let (record, transaction) = (entry.record, entry.transaction)
         guard entry.mayHaveRun, entry.result != nil || transaction.isWrite else { return nil }
         let isInOrder =
-            transaction.isPlain ? record.isRanked && record.strength(promise, rule) >= rule.majority : entry.result != nil
+            transaction.isPlain
+            ? record.isRanked && record.strength(promise, rule) >= rule.majority : entry.result != nil
         let receipt = record.receipt?.position.map { (position: $0, hasWritten: record.receipt?.written != nil) }
         return TimedOperation(
             TransactionModel.Operation(

@@ -49,7 +49,8 @@ struct TransactionModel: SequentialModel {
     func apply(_ operation: Operation, to state: State) -> State? {
         let transaction = operation.transaction
         guard transaction.watched.map(state.held.watches.contains) ?? true,
-            var next = transaction.isPlain ? placing(plain: operation, in: state) : placing(ordered: operation, in: state)
+            var next = transaction.isPlain
+                ? placing(plain: operation, in: state) : placing(ordered: operation, in: state)
         else { return nil }
         let replies = transaction.steps.map { next.held.perform($0) }
         // A transaction without an answer need not run at all, so it is only tried where it changes something.

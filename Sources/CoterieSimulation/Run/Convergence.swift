@@ -120,7 +120,9 @@ extension World {
             convergence = state
             if !state.lost.isEmpty { probes.reach(.keyLost) }
             let areHandedOver = hintsAreGone || (!state.lost.isEmpty && hintsAreRefused)
-            if state.pending.isEmpty, areHandedOver, orderingIsAtRest, uncollected.isEmpty, closeTransactions(), isListed() {
+            if state.pending.isEmpty, areHandedOver, orderingIsAtRest, uncollected.isEmpty, closeTransactions(),
+                isListed()
+            {
                 return awaitRest()
             }
             if livenessIsOverdue { return finish(stuck: true) }

@@ -54,6 +54,7 @@ extension World {
     private func restsOnOrder(_ violation: Violation) -> Bool {
         let hasOrderedCounts =
             commands != nil || plan.workload.embedding?.stored == .redis && plan.workload.ordered != .off
-        return [.linearizability, .pages].contains(violation.checker) || violation.checker == .counters && hasOrderedCounts
+        return [.linearizability, .pages].contains(violation.checker)
+            || violation.checker == .counters && hasOrderedCounts
     }
 }

@@ -32,7 +32,8 @@ struct PageAudit {
                     try walk(tree, of: key, isList: family == .list)
                 } catch {
                     let text = (error as? Fault)?.text ?? "\(error)"
-                    violations.append(Violation(.pages, key: key, records: [], "tree \(String(tree, radix: 16)): \(text)"))
+                    violations.append(
+                        Violation(.pages, key: key, records: [], "tree \(String(tree, radix: 16)): \(text)"))
                 }
             }
         }
@@ -51,7 +52,8 @@ struct PageAudit {
             level = try level.flatMap { link in
                 var reader = try take(page: link.page, of: tree, key)
                 let node = try TreeNode(from: &reader)
-                guard link.page < nextPage, node.height == height, node.count == link.count, node.items.first?.key == link.key
+                guard link.page < nextPage, node.height == height, node.count == link.count,
+                    node.items.first?.key == link.key
                 else { throw Fault(text: "page \(link.page) does not fit its link") }
                 return node.items
             }
@@ -66,7 +68,9 @@ struct PageAudit {
     /// The page behind its version.
     private mutating func take(page: UInt64, of tree: UInt64, _ owner: ObjectKey) throws -> TypeReader {
         let key = ObjectKey(page: page, of: tree, in: partition, prefix: ObjectKey.pagePrefix(type: owner.type))
-        guard let object = unnamed.removeValue(forKey: key) else { throw Fault(text: "page \(page) is lost, or named twice") }
+        guard let object = unnamed.removeValue(forKey: key) else {
+            throw Fault(text: "page \(page) is lost, or named twice")
+        }
         guard object.siblings.count == 1 else { throw Fault(text: "page \(page) has siblings") }
         var reader = TypeReader(object.siblings[0].payload, of: "a page")
         try reader.version(newest: 1)

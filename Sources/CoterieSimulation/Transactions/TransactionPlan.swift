@@ -33,7 +33,8 @@ public struct TransactionPlan: Hashable, Sendable {
 
     var line: String {
         "database \(database); \(families.map { "\($0)" }.joined(separator: ", ")); elements of \(elementBytes) bytes; "
-            + "\(failing) of 1000 fail" + (hasPlainWrites ? "; plain writes" : "") + (hasLongList ? "; a long list" : "")
+            + "\(failing) of 1000 fail" + (hasPlainWrites ? "; plain writes" : "")
+            + (hasLongList ? "; a long list" : "")
     }
 }
 

@@ -45,7 +45,9 @@ struct TransactionSource {
     }
 
     /// - Parameter version: what a `WATCH` was answered.
-    mutating func learn(_ replies: [TransactionResult.Reply], to transaction: Transaction, version: ByteBuffer?, session: Int) {
+    mutating func learn(
+        _ replies: [TransactionResult.Reply], to transaction: Transaction, version: ByteBuffer?, session: Int
+    ) {
         if case .watch(let watch) = transaction.steps[0], let version {
             watching[session] = Watching(watch: watch, version: version)
         } else if case .elements(let elements)? = replies.first {
@@ -65,7 +67,9 @@ struct TransactionSource {
         [.read(key, .number)] + (family(of: key) == .number ? [] : [.read(key, family(of: key))])
     }
 
-    private mutating func draw(_ kind: PlanChanges.OperationKind, of key: Int, _ draws: inout SeededGenerator) -> Transaction {
+    private mutating func draw(_ kind: PlanChanges.OperationKind, of key: Int, _ draws: inout SeededGenerator)
+        -> Transaction
+    {
         switch kind {
         case .get:
             let keys = draws.chance(1, in: 3) ? [key] : [key, partner(of: key, &draws), draws.below(keyCount)]
@@ -80,7 +84,9 @@ struct TransactionSource {
         }
     }
 
-    private mutating func change(_ kind: PlanChanges.OperationKind, of key: Int, _ draws: inout SeededGenerator) -> [Step] {
+    private mutating func change(_ kind: PlanChanges.OperationKind, of key: Int, _ draws: inout SeededGenerator)
+        -> [Step]
+    {
         switch kind {
         // A plain `SET` must not keep a key from being a collection for long.
         case .put where family(of: key) != .number && draws.chance(1, in: 4): [.delete(key)] + addition(to: key, &draws)

@@ -53,7 +53,8 @@ struct TransactionWords {
         case .set(_, let number): return command("SET", ["\(number)"])
         case .add(_, let amount): return command("INCRBY", ["\(amount)"])
         case .insert(_, .sortedSet, let elements): return command("ZADD", elements.flatMap { ["\($0)", word($0)] })
-        case .insert(_, let family, let elements): return command(family == .list ? "RPUSH" : "SADD", elements.map(word))
+        case .insert(_, let family, let elements):
+            return command(family == .list ? "RPUSH" : "SADD", elements.map(word))
         case .remove(_, let family, let elements): return command(family == .set ? "SREM" : "ZREM", elements.map(word))
         case .pop(_, let family): return command(family == .list ? "LPOP" : "ZPOPMIN")
         case .move: return command("LMOVE", ["LEFT", "RIGHT"])
@@ -82,7 +83,8 @@ struct TransactionWords {
         }
         switch (answer.ending, transaction.steps[0], answer.replies.first) {
         case (.changed, _, _): return (.changed, nil)
-        case (.failed, _, .error(let error)?) where error.begins(withOneOf: "CROSSSLOT", "NOPERM"): return (.failed, nil)
+        case (.failed, _, .error(let error)?) where error.begins(withOneOf: "CROSSSLOT", "NOPERM"):
+            return (.failed, nil)
         case (.done, .watch, .bulk(let version)?): return (.ran([.done]), version)
         case (.done, _, _): return (result(of: answer.replies, to: transaction.steps), nil)
         default: return (.broken("\(answer.ending): \(answer.replies)"), nil)

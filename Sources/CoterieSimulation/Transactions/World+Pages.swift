@@ -21,7 +21,7 @@ extension World {
         if progress != transactions?.listedAt {
             for engine in members.compactMap(\.engine) {
                 let stored = engine.keys(in: group, from: .init(), limit: engine.count(in: group) + 1)
-                found.formUnion(stored.map { ObjectKey(stored: $0).detached })
+                found.formUnion(stored.compactMap { ObjectKey(encoded: $0)?.detached })
             }
         }
         transactions?.listedAt = progress
@@ -37,14 +37,18 @@ extension World {
             let held = object(key, at: owner)
             if RedisUnion.hasLeftovers(held) { return "\(keys[key]) has given up pages that are not removed" }
             // Only the scrub repeats the removal of an expired key.
-            guard plan.replication.scrubInterval > .zero, let end = RedisUnion.end(of: held), end < slowest else { return nil }
+            guard plan.replication.scrubInterval > .zero, let end = RedisUnion.end(of: held), end < slowest else {
+                return nil
+            }
             return "\(keys[key]) has expired, and is not removed"
         }
     }
 
     /// The owners hold the same by now, so one stands for all.
     func auditPages() -> [Violation] {
-        guard isEqual, !orderingNeedsAnOperator, let place = place(of: 0), let owner = place.owners.first else { return [] }
+        guard isEqual, !orderingNeedsAnOperator, let place = place(of: 0), let owner = place.owners.first else {
+            return []
+        }
         let objects = keys.indices.map { (key: keys[$0], object: object($0, at: owner)) }
         let audit = PageAudit(objects, in: place.group.partition)
         if audit.greatestHeight > 1 { probes.reach(.deepTree) }

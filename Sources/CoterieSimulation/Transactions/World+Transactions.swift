@@ -65,7 +65,8 @@ extension World {
         -> (TransactionResult, version: ByteBuffer?)?
     {
         complete(record, with: answer)
-        guard case .reply(let reply) = answer, let (result, version) = transactions?.words.result(of: reply, to: transaction)
+        guard case .reply(let reply) = answer,
+            let (result, version) = transactions?.words.result(of: reply, to: transaction)
         else { return nil }
         transactions?.log.complete(record, result)
         if trace.isOn { trace.add(now, "--", "result", "\(record) at \(reply.receipt.position ?? 0): \(result)") }

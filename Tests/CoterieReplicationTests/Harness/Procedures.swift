@@ -42,12 +42,13 @@ extension TestCluster {
     /// The records of pages at all owners, tombstones included.
     var pageCount: Int {
         databaseOwners.flatMap { self[$0].engine.keys(in: databaseGroup, from: ByteBuffer(), limit: .max) }
-            .count { ObjectKey(stored: $0).isPage }
+            .count { ObjectKey(encoded: $0)?.isPage == true }
     }
 }
 
 extension BucketType {
     static let redisDatabases = [
-        BucketType(name: "default", n: 3, kind: .siblings), BucketType(name: RedisDatabase.typeName, n: 3, kind: .redis),
+        BucketType(name: "default", n: 3, kind: .siblings),
+        BucketType(name: RedisDatabase.typeName, n: 3, kind: .redis),
     ]
 }
