@@ -4,6 +4,7 @@ import CoterieHistory
 import CoteriePrimitives
 import CoterieRedisCommands
 import CoterieRedisTypes
+import CoterieRing
 import CoterieTypes
 import CoterieWire
 import NIOCore

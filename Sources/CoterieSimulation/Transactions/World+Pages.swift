@@ -11,6 +11,7 @@ import CoterieReplication
 import CoterieRing
 import CoterieStorage
 import CoterieTypes
+import NIOCore
 
 extension World {
     /// Adds the pages that some member holds or has lost to the run's keys.

@@ -5,6 +5,7 @@
 
 import CoterieHistory
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 import CoterieWire
 import NIOCore
