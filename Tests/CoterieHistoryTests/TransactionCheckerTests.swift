@@ -20,7 +20,7 @@ private struct Transactions {
     }
 
     mutating func run(
-        _ steps: Transaction.Step..., watching watch: Transaction.Watch? = nil, _ result: TransactionResult
+        _ steps: Transaction.Step..., watching watch: Transaction.Watch? = nil, gets result: TransactionResult
     ) {
         let transaction = Transaction(steps, watching: watch)
         var receipt = Situation.receipt(a, [1, 2], isWrite: true)
@@ -45,7 +45,7 @@ private struct Transactions {
     }
 
     mutating func finds(_ first: [Int], _ second: [Int], as family: Transaction.Family = .number) {
-        run(.read(0, family), .read(1, family), .ran([.elements(first), .elements(second)]))
+        run(.read(0, family), .read(1, family), gets: .ran([.elements(first), .elements(second)]))
     }
 
     private mutating func answer(_ id: RecordID, _ result: TransactionResult, _ receipt: Receipt) {
@@ -81,7 +81,7 @@ private struct Transactions {
 
     @Test(arguments: [[], [7]]) func aFailedTransactionLeavesNothing(found: [Int]) {
         var keys = Transactions()
-        keys.run(.insert(0, .list, [7]), .fail, .failed)
+        keys.run(.insert(0, .list, [7]), .fail, gets: .failed)
         keys.finds(found, [], as: .list)
         #expect((keys.violation == nil) == found.isEmpty)
     }
@@ -89,9 +89,9 @@ private struct Transactions {
     @Test(arguments: [([8], nil), ([7], "7 is handed out twice"), ([], "no order")] as [([Int], String?)])
     func anElementIsNeitherLostNorHandedOutTwice(second: [Int], violation: String?) {
         var keys = Transactions()
-        keys.run(.insert(0, .list, [7, 8]), .ran([.count(2)]))
-        keys.run(.pop(0, .list), .ran([.elements([7])]))
-        keys.run(.pop(0, .list), .ran([.elements(second)]))
+        keys.run(.insert(0, .list, [7, 8]), gets: .ran([.count(2)]))
+        keys.run(.pop(0, .list), gets: .ran([.elements([7])]))
+        keys.run(.pop(0, .list), gets: .ran([.elements(second)]))
         #expect(keys.violation.map { String($0.prefix(violation?.count ?? 0)) } == violation)
     }
 
@@ -99,9 +99,9 @@ private struct Transactions {
     func aWatchedKeyMustBeUnchanged(written: Int, _ result: TransactionResult) {
         var keys = Transactions()
         let watch = Transaction.Watch(key: 0, id: 1)
-        keys.run(.watch(watch), .ran([.done]))
-        keys.run(.set(written, to: 1), .delete(written), .ran([.done, .count(1)]))
-        keys.run(.set(0, to: 2), watching: watch, result)
+        keys.run(.watch(watch), gets: .ran([.done]))
+        keys.run(.set(written, to: 1), .delete(written), gets: .ran([.done, .count(1)]))
+        keys.run(.set(0, to: 2), watching: watch, gets: result)
         #expect((keys.violation == nil) == (written == 1 || result == .changed))
     }
 
@@ -116,7 +116,7 @@ private struct Transactions {
 
     @Test func noAnswerSaysThatAPageIsLost() {
         var keys = Transactions()
-        keys.run(.read(0, .list), .broken("a page is lost"))
+        keys.run(.read(0, .list), gets: .broken("a page is lost"))
         #expect(keys.violation?.contains("a page is lost") == true)
     }
 }
