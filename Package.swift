@@ -175,8 +175,7 @@ let package = Package(
             "Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
-                "Replication",
-                "ClientMachine", "History",
+                "Replication", "RedisCommands", "ClientMachine", "History",
             ], [nioCore, deque, containers]),
 
         // Latency distributions, and the staleness that follows from them.
@@ -352,7 +351,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
-                "Replica", "Coordinator", "Repair", "Replication", "NodeTestSupport", "Seeds",
+                "Replica", "Coordinator", "Repair", "Replication", "RedisCommands", "NodeTestSupport", "Seeds",
             ],
             [nioCore]),
         tests(
@@ -362,6 +361,9 @@ let package = Package(
             "Transport",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Credentials"],
             [nioCore, nioPosix, logging, embedded]),
+        tests(
+            "RedisCommands", uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Seeds"],
+            [nioCore]),
         tests("Scripting", uses: ["RedisCommands", "Scripting"], [nioCore]),
         tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
         // A node in memory, for the tests of the protocols.

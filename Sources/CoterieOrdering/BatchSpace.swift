@@ -53,10 +53,13 @@ final class BatchSpace: ObjectSpace {
             let result = try runner.run(procedure, isWrite: command.request.operation.isWrite, in: self)
             isVoid = result.isVoid
             let next = copies.nextDot
-            return .answered(result.answer, written: isVoid || next == first ? nil : Dot(next.replica, next.counter - 1))
+            return .answered(
+                result.answer, written: isVoid || next == first ? nil : Dot(next.replica, next.counter - 1))
         } catch {
             switch error {
-            case .stalled: throw Stalled()
+            case .stalled:
+                context.counters.stalledProcedures += 1
+                throw Stalled()
             case .needsClock: return .other(.elsewhere(ClusterView.unconfirmedClock))
             case .fault(let fault): return .other(.failed(Failure(.badOperation, "\(fault)")))
             case .refused, .needsHolder:
@@ -84,11 +87,19 @@ final class BatchSpace: ObjectSpace {
         let place = copies.place(of: key)
         places[key] = place
         used.append(key)
+        try checkSizeOfBatch()
         return place
     }
 
+    private func checkSizeOfBatch() throws(ProcedureHalt) {
+        guard copies.isTooLarge else { return }
+        throw refuse(.failed(Failure(.valueTooLarge, "nothing was written: the command uses too much data at once")))
+    }
+
     func apply(_ change: TypeChange, to key: ObjectKey) throws(ProcedureHalt) {
-        guard command.request.operation.isWrite else { throw refuse(.failed(Failure(.badRequest, "a read may not write"))) }
+        guard command.request.operation.isWrite else {
+            throw refuse(.failed(Failure(.badRequest, "a read may not write")))
+        }
         if change.isRepeat { return }
         let place = try place(of: key)
         var intent = WriteIntent(
@@ -103,8 +114,10 @@ final class BatchSpace: ObjectSpace {
         }
         if case .other(let other) = draft { throw refuse(OrderedOutcome(other)) }
         copies.keep(draft, at: place)
+        try checkSizeOfBatch()
         guard copies.bytes - bytesBefore > terms.maxBytes else { return }
-        let text = "nothing was written: the command would write more than \(terms.maxBytes) bytes at once (limits.maxFrameBytes)"
+        let text =
+            "nothing was written: the command would write more than \(terms.maxBytes) bytes at once (limits.maxFrameBytes)"
         throw refuse(.failed(Failure(.valueTooLarge, text)))
     }
 

@@ -156,16 +156,21 @@ final class Holder: NodePart {
         try context.pin(candidates.map(\.request.key) + ledgers.compactMap(\.self), &effects)
         var builder = BatchBuilder(context, after: holding.predecessor)
         var (commands, outcomes) = ([OrderedCommand](), [UInt64: OrderedOutcome]())
-        var lost: [OrderedCommand] = []
-        // A procedure may stall, so nothing leaves the queue before all have run.
+        var (lost, hasStalled) = ([OrderedCommand](), false)
+        // A procedure may stall, so nothing leaves the queue before all have run. Those behind it run too, to have their pages read.
         for (command, ledger) in zip(candidates, ledgers) where !builder.isFull {
             guard context.object(command.request.key) != nil, ledger.map({ context.object($0) != nil }) ?? true else {
                 lost.append(command)
                 continue
             }
             commands.append(command)
-            outcomes[command.id] = try builder.run(command, ledger: ledger, now, &effects)
+            do throws(Stalled) {
+                outcomes[command.id] = try builder.run(command, ledger: ledger, now, &effects)
+            } catch {
+                hasStalled = true
+            }
         }
+        if hasStalled { throw Stalled() }
         waiting.removeFirst(commands.count + lost.count)
         for command in lost { context.end(command, .elsewhere(GroupContext.lostRecord)) }
         guard !commands.isEmpty, let (batch, isRecorded) = seal(builder, isExempt: false) else { return }
@@ -187,7 +192,8 @@ final class Holder: NodePart {
                 outcomes[command.id] = .failed(Retest.overtaken)
                 continue
             }
-            outcomes[command.id] = try builder.run(command, ledger: waiting.ledger(of: command, in: layout), now, &effects)
+            outcomes[command.id] = try builder.run(
+                command, ledger: waiting.ledger(of: command, in: layout), now, &effects)
             guard let used = builder.used[command.id] else { continue }
             let isOvertaken = retest.isOvertaken(used)
             if isOvertaken { overtaken[command.id, default: 0] += 1 }
@@ -196,6 +202,7 @@ final class Holder: NodePart {
         guard let (batch, isRecorded) = seal(builder, isExempt: isExempt) else { return }
         flight.overtaken = overtaken
         counters.withdrawnBatches += 1
+        if !isExempt { counters.retestedBatches += 1 }
         flight.replace(by: batch, isRecorded: isRecorded, outcomes: outcomes)
         propose(now, &effects)
     }
