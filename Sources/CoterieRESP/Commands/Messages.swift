@@ -57,7 +57,8 @@ extension RESPClient {
 
     fileprivate func publish(_ arguments: Arguments) throws(RESPError) -> Step {
         .call { resume in
-            self.send(arguments[2].detached, to: arguments[1].detached, isSharded: arguments.word(0) == "SPUBLISH") { count in
+            self.send(arguments[2].detached, to: arguments[1].detached, isSharded: arguments.word(0) == "SPUBLISH") {
+                count in
                 resume { .answer(count) }
             }
         }
@@ -82,7 +83,8 @@ extension RESPClient {
     }
 
     private func names(
-        of kind: SubscriptionKind, matching pattern: ByteBuffer?, _ reply: @escaping @Sendable ([ByteBuffer]) -> RESPValue
+        of kind: SubscriptionKind, matching pattern: ByteBuffer?,
+        _ reply: @escaping @Sendable ([ByteBuffer]) -> RESPValue
     ) throws(RESPError) -> Step {
         let pattern = pattern ?? ByteBuffer(string: "*")
         try Pattern.checkLength(pattern.readableBytes)

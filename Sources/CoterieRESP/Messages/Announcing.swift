@@ -13,7 +13,8 @@ extension RESPClient {
         throws(RESPError) -> Step
     {
         if !answer.readied.isEmpty {
-            node.broadcast(MessageTopic.readied.broadcast(database.bucket, answer.readied.canonicalBytes()), answers: nil)
+            node.broadcast(
+                MessageTopic.readied.broadcast(database.bucket, answer.readied.canonicalBytes()), answers: nil)
         }
         guard !answer.publications.isEmpty else { return try then(answer.replies) }
         return .call { resume in
@@ -37,7 +38,9 @@ extension RESPClient {
     }
 
     /// - Parameter done: gets the number of receivers in the cluster.
-    func send(_ message: ByteBuffer, to channel: ByteBuffer, isSharded: Bool, _ done: @escaping @Sendable (RESPValue) -> Void) {
+    func send(
+        _ message: ByteBuffer, to channel: ByteBuffer, isSharded: Bool, _ done: @escaping @Sendable (RESPValue) -> Void
+    ) {
         let topic: MessageTopic = isSharded ? .shardMessage : .message
         node.broadcast(topic.broadcast(channel, message)) { answers in
             var sum: Int64 = 0

@@ -46,7 +46,8 @@ final class Subscriptions {
     func count(of kind: SubscriptionKind, _ name: ByteBuffer) -> Int { audiences[kind]?[name]?.subscribers.count ?? 0 }
 
     func names(of kind: SubscriptionKind, matching pattern: Pattern) -> RESPValue {
-        let names = RESPValue.array(audiences[kind, default: [:]].keys.filter { pattern.matches($0) }.map(RESPValue.bulk))
+        let names = RESPValue.array(
+            audiences[kind, default: [:]].keys.filter { pattern.matches($0) }.map(RESPValue.bulk))
         return names.length <= Self.mostBytesOfNames ? names : .error(.bad("there are too many names to list"))
     }
 

@@ -45,7 +45,9 @@ final class Waiter: @unchecked Sendable {
     static func begin(_ call: DataCall) throws(RESPError) -> Step {
         let timeout: Int64?
         // The command itself says which of its arguments' faults comes first.
-        do throws(RESPError) { timeout = try call.command.timeout(in: call.arguments) } catch { return try call.begin() }
+        do throws(RESPError) { timeout = try call.command.timeout(in: call.arguments) } catch {
+            return try call.begin()
+        }
         guard !call.keys.isEmpty, !call.crossesSlots, let session = call.client.connection, session.isOpen else {
             return try call.begin()
         }
@@ -115,7 +117,8 @@ final class Waiter: @unchecked Sendable {
 
     private func findsElements(_ reply: ClientReply) -> Bool {
         guard case .object(let object) = reply.result, !object.siblings.isEmpty else { return false }
-        return (try? call.requests.reply(of: "TYPE", to: object, omitsValues: true)) == .simple(isList ? "list" : "zset")
+        return (try? call.requests.reply(of: "TYPE", to: object, omitsValues: true))
+            == .simple(isList ? "list" : "zset")
     }
 
     // MARK: Trying
