@@ -3,6 +3,7 @@
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
+import CoterieTypes
 import CoterieWire
 import NIOCore
 

@@ -7,6 +7,7 @@ import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
 import CoterieTransport
+import CoterieTypes
 import NIOCore
 
 /// Its client holds it while there is a subscription. Confined to the event loop.
