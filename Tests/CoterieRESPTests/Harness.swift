@@ -23,7 +23,7 @@ final class ScriptedGateway: NodeGateway {
     let fake: FakeNode
     /// Answers leave in a later turn, as a node's do.
     private let waiting = Mutex<[@Sendable () -> Void]>([])
-    private let state = Mutex(State())
+    let state = Mutex(State())
 
     struct State {
         var isHeld = false
