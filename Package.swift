@@ -198,7 +198,7 @@ let package = Package(
         module(
             "Gateway", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access"],
             [nioCore, logging, deque]),
-        module("Scripting", uses: ["RedisCommands", "C_CCoterieLua"], [nioCore, crypto]),
+        module("Scripting", uses: ["Primitives", "RedisCommands", "C_CCoterieLua"], [nioCore, crypto]),
         module("RiakConventions", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
         module(
             "HTTP",
@@ -221,14 +221,14 @@ let package = Package(
             exclude: ["riak.proto", "Requests/requests.proto"]),
         module(
             "RESP",
-            uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire", "Transport", "Access", "Gateway"],
+            uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Scripting", "Ring", "Wire", "Transport", "Access", "Gateway"],
             [nioCore, nioPosix, logging, deque]),
         module(
             "Server",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
                 "Replication", "Latency",
-                "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "C_CCoterieSystem",
+                "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "Scripting", "C_CCoterieSystem",
             ],
             [
                 nioCore, nioPosix, logging, tracing, deque,
@@ -362,7 +362,7 @@ let package = Package(
             "Transport",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Credentials"],
             [nioCore, nioPosix, logging, embedded]),
-        tests("Scripting", uses: ["RedisCommands", "Scripting"], [nioCore]),
+        tests("Scripting", uses: ["Primitives", "RedisCommands", "Scripting"], [nioCore]),
         tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
         // A node in memory, for the tests of the protocols.
         .target(
@@ -385,7 +385,7 @@ let package = Package(
             "RESP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Access", "Gateway",
-                "RESP", "RedisCommands",
+                "RESP", "RedisCommands", "Scripting",
                 "FakeNode",
             ],
             [nioCore, logging, embedded],

@@ -140,6 +140,7 @@ static void close_state(ScriptState *state) {
 
 static ScriptOutcome perform(ScriptState *state, Job *job) {
     state->stop = ScriptOutcomeDone;
+    script_begin_time(state);
     if (_setjmp(state->exit) == 0) {
         if (try_job(state, job)) return job->outcome;
     }
@@ -161,10 +162,11 @@ ScriptOutcome script_run(ScriptState *state, const void *source, size_t count, u
     return perform(state, &(Job){.source = source ? source : "", .count = count, .is_run = true});
 }
 
-ScriptState *script_create(int64_t steps, size_t bytes, int deepest) {
+ScriptState *script_create(int64_t steps, size_t bytes, int64_t nanoseconds, int deepest) {
     ScriptState *state = malloc(sizeof *state);
     if (!state) abort();
-    *state = (ScriptState){.step_limit = steps, .byte_limit = bytes, .deepest = deepest, .ceiling = SIZE_MAX};
+    *state = (ScriptState){
+        .step_limit = steps, .byte_limit = bytes, .time_limit = nanoseconds, .deepest = deepest, .ceiling = SIZE_MAX};
     return state;
 }
 

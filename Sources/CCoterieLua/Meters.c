@@ -93,6 +93,20 @@ static int sort(lua_State *L) {
     return script_original(L);
 }
 
+/// `create` returns the coroutine, and `wrap` a function that has it as its upvalue.
+static int make_coroutine(lua_State *L) {
+    script_original(L);
+    int made = lua_gettop(L);
+    if (lua_isfunction(L, made)) lua_getupvalue(L, made, 1);
+    script_watch_coroutine(lua_tothread(L, -1));
+    lua_settop(L, made);
+    return 1;
+}
+
+void script_meter_coroutines(lua_State *L) {
+    script_wrap(L, (luaL_Reg[]){{"create", make_coroutine}, {"wrap", make_coroutine}, {0}});
+}
+
 void script_meter_base(lua_State *L) {
     script_wrap(L, (luaL_Reg[]){
         {"unpack", unpack}, {"tonumber", by_arguments}, {"error", by_arguments}, {"tostring", by_call},

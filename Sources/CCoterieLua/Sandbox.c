@@ -59,6 +59,21 @@ static int refuse_global(lua_State *L) {
     return luaL_error(L, "Script attempted to access nonexistent global variable '%s'", name);
 }
 
+typedef struct {
+    const char *bytes;
+    size_t count;
+} Unread;
+
+/// Gives the parser its text in pieces, and ends the text when the time is over: some programs take quadratic time to compile.
+static const char *read_piece(lua_State *L, void *context, size_t *count) {
+    enum { bytes_per_piece = 1 << 10 };
+    Unread *unread = context;
+    *count = script_is_late(state_of(L)) ? 0 : unread->count < bytes_per_piece ? unread->count : bytes_per_piece;
+    unread->bytes += *count;
+    unread->count -= *count;
+    return unread->bytes - *count;
+}
+
 int script_load_text(lua_State *L, const char *text, size_t count, const char *name) {
     if (count > 0 && text[0] == LUA_SIGNATURE[0]) {
         lua_pushliteral(L, "bytecode is not accepted");
@@ -66,7 +81,9 @@ int script_load_text(lua_State *L, const char *text, size_t count, const char *n
     }
     // Lua's parser does not protect the name from the collector.
     lua_pushstring(L, name);
-    int status = luaL_loadbuffer(L, text, count, name);
+    int status = lua_load(L, read_piece, &(Unread){text, count}, name);
+    // What was compiled of a text that ended early must not run.
+    if (state_of(L)->stop == ScriptOutcomeOutOfTime) script_stop(L, ScriptOutcomeOutOfTime);
     lua_remove(L, -2);
     return status;
 }
@@ -153,6 +170,7 @@ static void open_base(lua_State *L) {
         {"collectgarbage", ignore_collector}, {"gcinfo", ignore_collector}, {0}});
     lua_pop(L, 1);
     lua_getglobal(L, "coroutine");
+    script_meter_coroutines(L);
     publish(L, "coroutine");
 }
 

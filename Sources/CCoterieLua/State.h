@@ -17,9 +17,15 @@ struct ScriptState {
     lua_State *lua;
     int64_t step_limit;
     size_t byte_limit;
+    /// Nanoseconds of CPU time.
+    int64_t time_limit;
     int deepest;
 
     int64_t steps_left;
+    /// The clock is read when no more steps than these are left.
+    int64_t next_clock_reading;
+    /// When the time is over by the thread's CPU clock, and when at the earliest by the monotonic clock.
+    int64_t cpu_end, earliest_end;
     /// The bytes that Lua holds, and the most that it may hold now.
     size_t held, ceiling;
     /// Why the script must stop; `ScriptOutcomeDone` while it may go on.
@@ -49,7 +55,12 @@ static inline ScriptState *state_of(lua_State *L) {
 
 // Budget.c
 void *script_allocate(void *state, void *block, size_t old_size, size_t new_size);
+void script_begin_time(ScriptState *state);
 void script_begin_budget(lua_State *L);
+/// Reads the clock. If the time is over, the next charge stops the script.
+bool script_is_late(ScriptState *state);
+/// Counts each instruction of a coroutine by itself: its hook cannot be found later, when values have grown.
+void script_watch_coroutine(lua_State *coroutine);
 /// Does not return if the script must stop. A double, so that no product of lengths overflows.
 void script_charge(lua_State *L, double steps);
 _Noreturn void script_stop(lua_State *L, ScriptOutcome why);
@@ -81,6 +92,7 @@ int script_load_text(lua_State *L, const char *text, size_t count, const char *n
 // Each changes the library on top of the stack.
 void script_meter_base(lua_State *L);
 void script_meter_strings(lua_State *L);
+void script_meter_coroutines(lua_State *L);
 void script_meter_tables(lua_State *L);
 void script_meter_patterns(lua_State *L);
 void script_seed_math(lua_State *L);

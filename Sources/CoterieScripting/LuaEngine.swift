@@ -1,6 +1,7 @@
 // Runs Redis' scripts on the system's Lua 5.1. The sandbox, the limits and all that touches the Lua stack are in CCoterieLua.
 
 import CCoterieLua
+import CoteriePrimitives
 import CoterieRedisCommands
 import Crypto
 import NIOCore
@@ -13,18 +14,26 @@ package final class LuaEngine: ScriptEngine {
         package var steps: Int
         /// Bounds the script's heap with its garbage, and also each command, each reply and the answer.
         package var bytes: Int
+        /// CPU time of the thread, with that of the compiler and of the script's commands.
+        package var time: TimeSpan
 
-        package init(steps: Int = 25_000_000, bytes: Int = 64 << 20) { (self.steps, self.bytes) = (steps, bytes) }
+        package init(steps: Int = 25_000_000, bytes: Int = 64 << 20, time: TimeSpan = .milliseconds(500)) {
+            (self.steps, self.bytes, self.time) = (steps, bytes, time)
+        }
     }
+
+    /// The source travels with each call of a script.
+    package static let longestSource = 1 << 20
 
     private let limits: Limits
     private let tape: Tape
     private var isRunning = false
 
     package init(limits: Limits = Limits()) {
-        precondition(limits.steps > 0 && limits.bytes > 0, "a script's limits are positive")
+        precondition(limits.steps > 0 && limits.bytes > 0 && limits.time > .zero, "a script's limits are positive")
         self.limits = limits
-        tape = Tape(state: script_create(Int64(limits.steps), limits.bytes, Int32(RESPValue.deepest)))
+        tape = Tape(
+            state: script_create(Int64(limits.steps), limits.bytes, limits.time.nanoseconds, Int32(RESPValue.deepest)))
     }
 
     deinit { script_destroy(tape.state) }
@@ -39,10 +48,15 @@ package final class LuaEngine: ScriptEngine {
     /// Whether the script's shebang has the flag `no-writes`. The caller's `command` enforces it.
     package static func isReadOnly(_ source: ByteBuffer) -> Bool { (try? Shebang(source).isReadOnly) ?? false }
 
+    private static func body(of source: ByteBuffer) throws(RESPError) -> ByteBuffer {
+        guard source.readableBytes <= longestSource else { throw .bad("a script has at most \(longestSource) bytes") }
+        return try Shebang(source).body
+    }
+
     /// Compiles the script, and does not run it.
     package func check(_ source: ByteBuffer) throws(RESPError) {
         precondition(!isRunning, "a script's command does not use the engine")
-        let outcome = try Shebang(source).body.withUnsafeReadableBytes {
+        let outcome = try Self.body(of: source).withUnsafeReadableBytes {
             script_compile(tape.state, $0.baseAddress, $0.count)
         }
         defer { tape.clear() }
@@ -54,7 +68,7 @@ package final class LuaEngine: ScriptEngine {
     ) throws(RESPError) -> RESPValue {
         precondition(!isRunning, "a script's command does not use the engine")
         let body: ByteBuffer
-        do { body = try Shebang(call.source).body } catch { return .error(error) }
+        do { body = try Self.body(of: call.source) } catch { return .error(error) }
         isRunning = true
         defer {
             isRunning = false
@@ -108,6 +122,7 @@ package final class LuaEngine: ScriptEngine {
         case .done, .stoppedByHost: return nil
         case .outOfSteps: return exceeded("\(limits.steps) steps", "scripts.maxSteps")
         case .outOfMemory: return exceeded("\(limits.bytes) bytes of memory", "scripts.maxBytes")
+        case .outOfTime: return exceeded("\(limits.time) of CPU time", "scripts.maxTime")
         case .malformed: return .bad("Error compiling script (new function): \(tape.takeLine() ?? "")")
         case .failed:
             let text = tape.takeLine() ?? ""

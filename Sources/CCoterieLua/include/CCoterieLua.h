@@ -54,6 +54,7 @@ typedef enum __attribute__((enum_extensibility(closed))) {
     ScriptOutcomeFailed,
     ScriptOutcomeOutOfSteps,
     ScriptOutcomeOutOfMemory,
+    ScriptOutcomeOutOfTime,
     ScriptOutcomeStoppedByHost,
 } ScriptOutcome;
 
@@ -61,7 +62,7 @@ typedef enum __attribute__((enum_extensibility(closed))) {
 typedef bool (*ScriptHost)(void *context, ScriptRequest request);
 
 /// `deepest` is how many aggregates of an answer may lie within one another.
-ScriptState *script_create(int64_t steps, size_t bytes, int deepest);
+ScriptState *script_create(int64_t steps, size_t bytes, int64_t nanoseconds, int deepest);
 void script_destroy(ScriptState *state);
 
 ScriptOutcome script_compile(ScriptState *state, const void *_Nullable source, size_t count);
