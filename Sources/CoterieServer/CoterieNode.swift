@@ -5,8 +5,10 @@ import CoterieFileDisk
 import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRESP
 import CoterieReplication
 import CoterieRing
+import CoterieScripting
 import CoterieStorage
 import CoterieTransport
 import CoterieWire
@@ -107,14 +109,14 @@ public final class CoterieNode: Sendable {
         }
         let phase = NodeMachine.Configuration.phase(of: member.number)
         store.log?.staggerCheckpoints(phase: phase)
-        let machine = NodeMachine(
-            NodeMachine.Configuration(
-                member: member.number, nonce: nonce, layout: layout, settings: settings.replication,
-                limits: settings.limits, types: settings.types,
-                storeIsDoubtful: store.isDoubtful || settings.isRestored,
-                clocks: store.knowledge, phase: phase,
-                linger: settings.transport.patience, addresses: member.addresses),
-            engine: store.engine)
+        var configuration = NodeMachine.Configuration(
+            member: member.number, nonce: nonce, layout: layout, settings: settings.replication,
+            limits: settings.limits, types: settings.types,
+            storeIsDoubtful: store.isDoubtful || settings.isRestored,
+            clocks: store.knowledge, phase: phase,
+            linger: settings.transport.patience, addresses: member.addresses)
+        configuration.scripts = LuaEngine(limits: settings.resp.scripts)
+        let machine = NodeMachine(configuration, engine: store.engine)
         if let owner = machine.foreignStoreOwner {
             try? await group.shutdownGracefully()
             throw NodeStartError.otherMember(directory: settings.dataDirectory, owner: owner, name: member.name)

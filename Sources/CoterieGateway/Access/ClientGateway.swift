@@ -63,6 +63,26 @@ public final class ClientGateway: Sendable {
         ListingFilter(page, of: scope, for: session.rights).list(at: node, until: deadline, done)
     }
 
+    /// Reads or writes a key of `RedisRights.scripts`. Any user of a Redis database may, whatever its grants are limited to.
+    package func perform(onScript request: ClientRequest, _ done: @escaping @Sendable (ClientReply) -> Void) {
+        precondition(request.key.prefixes.bucket == RedisRights.scripts && request.options.procedure?.rights == nil)
+        let rights = RedisRights(session.rights)
+        guard request.operation.isWrite ? rights.writesSome : rights.readsSome else {
+            let role = request.operation.isWrite ? "write" : "read"
+            return deny(
+                reply(Failure(.forbidden, "this needs the role \(role) for some keys of a Redis database")), done)
+        }
+        node.perform(request, from: nil, done)
+    }
+
+    /// A page that hides no key, for a caller that only counts them.
+    package func list(
+        toCount page: ListPage, until deadline: NIODeadline, _ done: @escaping @Sendable (ListedPage.Status) -> Void
+    ) {
+        guard RedisRights(session.rights).seesKeyCounts else { return deny(.refused(.forbidden), done) }
+        node.list(page, until: deadline, done)
+    }
+
     /// See `NodeGateway.properties`.
     public func properties(
         bucket: ByteBuffer, of type: BucketType, _ done: @escaping @Sendable (Result<KnownProperties, Failure>) -> Void
@@ -86,6 +106,11 @@ public final class ClientGateway: Sendable {
                 outcome: reply.result.failure?.code.description ?? "done")
             done(reply)
         }
+    }
+
+    /// See `NodeGateway.broadcast`. The caller checks the rights.
+    public func broadcast(_ broadcast: Broadcast, answers: (@Sendable ([ByteBuffer]) -> Void)?) {
+        node.broadcast(broadcast, answers: answers)
     }
 
     /// The answer to a request that was denied.

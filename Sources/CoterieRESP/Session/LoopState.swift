@@ -7,6 +7,9 @@ import CoterieRedisCommands
 final class LoopState: @unchecked Sendable {
     /// For commands that only read, over what a plain read has found.
     let runner: RedisRunner
+    let settings: RESPListener.Settings
+    let scripts: ScriptCache
+    let cursors = ScanCursors()
     let rankings: Rankings
     /// Keys that were lately found to lie in pages. A read of one goes straight to its holder.
     private var paged: Set<KeyMark> = []
@@ -14,6 +17,7 @@ final class LoopState: @unchecked Sendable {
     private static let mostPaged = 16_384
 
     init(settings: RESPListener.Settings) {
+        (self.settings, scripts) = (settings, ScriptCache(limits: settings.scripts))
         rankings = Rankings(limit: settings.rankingBytes)
         runner = RedisRunner(rankings: rankings)
     }

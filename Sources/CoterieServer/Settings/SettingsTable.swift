@@ -12,6 +12,7 @@ public enum SettingsTable {
     /// Every row, in the order in which they are shown.
     public static let all: [Setting] =
         node + security + limits + replication + background + membership + storage + transport + http + riak + resp
+        + scripts
 
     /// Former settings. `coterie local up` may have written them into a cluster's file, which must still load.
     static let removed: Set = [
