@@ -27,6 +27,7 @@ package final class FakeNode: AdminGateway {
         /// Answered instead of the next request's own result.
         package var nextFailure: Failure?
         package var requests: [ClientRequest] = []
+        package var listed: [ListPage] = []
         package var receivers: [BroadcastReceiver] = []
         package var durability = "fsync"
         package var faults = FaultTable()
@@ -155,9 +156,10 @@ package final class FakeNode: AdminGateway {
         Task { done(listNow(page)) }
     }
 
-    /// All of a group at once.
+    /// Keys page by page, and anything else of a group at once.
     package func listNow(_ page: ListPage) -> ListedPage.Status {
         let live = state.withLock { state in
+            state.listed.append(page)
             let time = WallTime(milliseconds: state.clock)
             return state.objects.filter { key, object in
                 guard !object.siblings.isEmpty, !key.isReserved, layout.partition(for: key) == page.group.partition else { return false }
@@ -169,7 +171,8 @@ package final class FakeNode: AdminGateway {
         case .buckets(let type):
             return .items(live.filter { $0.key.type == type }.map { ListedPage.Item(name: $0.key.bucket) }, next: nil)
         case .keys(let bucket):
-            return .items(within(bucket, live).map { ListedPage.Item(name: $0.key.key) }, next: nil)
+            let (keys, most) = (within(bucket, live).map(\.key).filter { !$0.bytes.isOrderedBefore(page.start) }, Int(page.maxItems))
+            return .items(keys.prefix(most).map { ListedPage.Item(name: $0.key) }, next: keys.dropFirst(most).first?.bytes)
         case .terms(let bucket, let range):
             return .items(
                 within(bucket, live).flatMap { key, object in

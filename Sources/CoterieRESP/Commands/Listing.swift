@@ -3,9 +3,7 @@
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
-import CoterieRedisTypes
 import CoterieRing
-import CoterieTypes
 import CoterieWire
 import NIOCore
 
@@ -17,42 +15,77 @@ extension Command {
         .init("KEYS", "pattern", .generic, .runsAlone, "The keys of the whole database at once", RESPClient.keys),
         .init("RANDOMKEY", "", .generic, .runsAlone, "Some key", RESPClient.randomkey),
         .init("DBSIZE", "", .generic, .runsAlone, "How many keys the database has: it counts them", RESPClient.dbsize),
+        .init(
+            "FLUSHDB", "[ASYNC|SYNC]", .server, writes: true, .runsAlone,
+            "Removes the keys of the whole database, one by one",
+            RESPClient.flushdb),
+        .init(
+            "FLUSHALL", "[ASYNC|SYNC]", .server, writes: true, .runsAlone, "The same for all databases",
+            RESPClient.flushall),
     ]
 }
 
-extension RESPClient {
-    private func walk(from partition: Int = 0) throws(RESPError) -> KeyWalk {
-        guard let type = node.layout.bucketType(named: Database.type) else {
-            throw RESPError(Failure(.unknownBucketType, ""))
-        }
-        return KeyWalk(
-            ListingProgress(.keys(bucket: database.bucket), of: type, in: node.layout, from: partition),
-            timeout: options.timeout, limits: node.limits)
-    }
+/// The words of a `SCAN` behind its cursor.
+private struct ScanOptions: Sendable {
+    /// More than Redis' 10, since each call asks other nodes.
+    var count = 100
+    var pattern: Pattern?
+    var type: String?
 
-    /// The cursor is the number of the next partition: it means the same at every node, and costs nothing between calls.
-    func scan(_ arguments: Arguments) throws(RESPError) -> Step {
-        guard let cursor = arguments[1].wholeNumber, cursor >= 0 else { throw .bad("invalid cursor") }
-        let walk = try walk(from: Int(cursor))
-        walk.wanted = 10
-        // Few names may match a pattern: an empty page tells how far it has come.
-        walk.pause = .now() + .milliseconds(100)
-        var type: String?
+    init(_ arguments: Arguments) throws(RESPError) {
         var reader = OptionReader(arguments, from: 2)
         while let option = reader.next() {
             switch option {
-            case "MATCH": walk.pattern = try Pattern(reader.value())
+            case "MATCH":
+                let word = try reader.value()
+                pattern = word.readableBytesView.elementsEqual("*".utf8) ? nil : try Pattern(word)
             case "COUNT":
-                walk.wanted = Int(clamping: try reader.whole())
-                guard walk.wanted > 0 else { throw .syntax }
+                count = Int(clamping: try reader.whole())
+                guard count > 0 else { throw .syntax }
             case "TYPE": type = String(buffer: try reader.value()).lowercased()
             default: throw .syntax
             }
         }
-        return try walk.go { [type] () throws(RESPError) in
-            let cursor = RESPValue.string("\(walk.cursor)")
-            guard let type else { return .answer(.array([cursor, .array(walk.names.map { .bulk($0) })])) }
-            let reads = walk.names.map { self.requests.reading(self.database.key($0), names: [], needsValues: false) }
+    }
+}
+
+extension RESPClient {
+    private func walk(from partition: Int = 0, at position: ByteBuffer? = nil) throws(RESPError) -> KeyWalk {
+        KeyWalk(
+            try KeyPages(of: database.bucket, in: node.layout, from: partition, at: position), timeout: options.timeout,
+            limits: node.limits)
+    }
+
+    func scan(_ arguments: Arguments) throws(RESPError) -> Step {
+        let cursor = try arguments.cursor(1)
+        let (options, partition) = (try ScanOptions(arguments), ScanCursors.partition(of: cursor))
+        guard let name = ScanCursors.name(of: cursor, in: database) else {
+            return try scan(walk(from: partition), options)
+        }
+        if let position = loop.cursors.position(named: name) {
+            return try scan(walk(from: partition, at: position), options)
+        }
+        return .call { [self] resume in
+            node.broadcast(ServerTopic.whoKnowsCursor.broadcast(about: name)) { positions in
+                resume { () throws(RESPError) in
+                    try self.scan(self.walk(from: partition, at: positions.min { $0.isOrderedBefore($1) }), options)
+                }
+            }
+        }
+    }
+
+    private func scan(_ walk: KeyWalk, _ options: ScanOptions) throws(RESPError) -> Step {
+        // Few names may match a pattern: its pages are not cut, and an empty answer tells how far the walk has come.
+        (walk.pattern, walk.isExact) = (options.pattern, options.pattern == nil)
+        walk.wanted = min(options.count, KeyWalk.namesThatFit(node.limits))
+        walk.pause = .now() + .milliseconds(100)
+        return try walk.go { [self] () throws(RESPError) in
+            let cursor = RESPValue.string(
+                "\(loop.cursors.cursor(for: walk.pages, in: database, hashKey: node.layout.hashKey))")
+            guard let type = options.type else {
+                return .answer(.array([cursor, .array(walk.names.map { .bulk($0) })]))
+            }
+            let reads = walk.names.map { requests.reading(database.key($0), names: [], needsValues: false) }
             return .askAll(reads) { (replies) throws(RESPError) in
                 var fitting: [RESPValue] = []
                 for (name, reply) in zip(walk.names, replies) {
@@ -76,7 +109,7 @@ extension RESPClient {
         return try walk.go { () throws(RESPError) in .answer(.count(walk.count)) }
     }
 
-    /// One of the keys of a partition that is drawn, or of those behind it where it has none.
+    /// One of the first page of keys of a partition that is drawn, or of those behind it where it has none.
     func randomkey(_ arguments: Arguments) throws(RESPError) -> Step {
         let later = try walk(from: draw(node.layout.partitionCount))
         later.wanted = 1
@@ -88,5 +121,14 @@ extension RESPClient {
                 .answer(all.count == 0 ? .null : .bulk(all.names[self.draw(all.count)]))
             }
         }
+    }
+
+    func flushdb(_ arguments: Arguments) throws(RESPError) -> Step { try flush([database], arguments) }
+    func flushall(_ arguments: Arguments) throws(RESPError) -> Step { try flush(Database.all, arguments) }
+
+    private func flush(_ databases: [Database], _ arguments: Arguments) throws(RESPError) -> Step {
+        let flush = try Flush(databases.map(\.bucket), for: self)
+        guard Flush.hasOnlyMode(arguments, from: 1) else { throw .syntax }
+        return .call { resume in flush.run { error in resume { .answer(error.map { .error($0) } ?? .ok) } } }
     }
 }

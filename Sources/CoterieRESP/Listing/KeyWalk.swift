@@ -9,61 +9,61 @@ import NIOCore
 
 /// The walk of one command over partitions, with what it has found. Confined to the event loop.
 final class KeyWalk: @unchecked Sendable {
-    /// Goes on until so many are found, or for so long, and a partition is at its end.
+    /// Goes on until so many are found, or for so long.
     var wanted = Int.max
     var pause = NIODeadline.distantFuture
     var pattern: Pattern?
     var keepsNames = true
+    /// Whether pages are cut so that no more than `wanted` are found.
+    var isExact = false
 
     private(set) var names: [ByteBuffer] = []
     private(set) var count = 0
-    private var progress: ListingProgress
-    private let start: Int
+    private(set) var pages: KeyPages
     private var bytesLeft: Int
     private let deadline: NIODeadline
-    private let patience: TimeAmount
+    private let pageTimeout: TimeAmount
 
     /// About what a name takes in memory besides its bytes, here and in the answer.
     private static let bytesOfEach = 128
 
+    /// So many names fit into one answer, however long they are.
+    static func namesThatFit(_ limits: Limits) -> Int {
+        max(1, limits.maxHeldBytes / (limits.maxKeyBytes + bytesOfEach))
+    }
+
     /// - Parameter timeout: for all of it. Without one it lasts as long as pages come.
-    init(_ progress: ListingProgress, timeout: TimeSpan?, limits: Limits) {
-        self.progress = progress
-        start = progress.partition
+    init(_ pages: KeyPages, timeout: TimeSpan?, limits: Limits) {
+        self.pages = pages
         bytesLeft = limits.maxHeldBytes
         deadline = timeout.map { .now() + $0.timeAmount } ?? .distantFuture
-        patience = (timeout ?? limits.defaultTimeout).timeAmount
+        pageTimeout = (timeout ?? limits.defaultTimeout).timeAmount
     }
 
-    /// The partition to go on with; 0: all were listed.
-    var cursor: Int { progress.next == nil ? 0 : progress.partition }
-
-    private var hasEnough: Bool {
-        progress.isBetweenPartitions && (count >= wanted || progress.partition > start && .now() >= pause)
-    }
-
+    /// Takes one page at least, if there is one.
     func go(_ then: @escaping @Sendable () throws(RESPError) -> Step) throws(RESPError) -> Step {
-        guard !hasEnough, let page = progress.next else { return try then() }
-        let due = min(deadline, .now() + patience)
+        guard var page = pages.next else { return try then() }
+        if isExact { page.maxItems = min(page.maxItems, UInt32(clamping: wanted - count)) }
+        let due = min(deadline, .now() + pageTimeout)
         return .list(page, until: due) { (status) throws(RESPError) in
             guard NIODeadline.now() < due else {
                 throw RESPError("TRYAGAIN request timed out: the listing is not complete")
             }
             try self.take(status)
+            if self.count >= self.wanted || .now() >= self.pause { return try then() }
             return try self.go(then)
         }
     }
 
     private func take(_ status: ListedPage.Status) throws(RESPError) {
-        let items: [ListedPage.Item]
-        do throws(Failure) { items = try progress.take(status) } catch { throw RESPError(error) }
-        let found = pattern.map { pattern in items.filter { pattern.matches($0.name) } } ?? items
+        let listed = try pages.take(status)
+        let found = pattern.map { pattern in listed.filter { pattern.matches($0) } } ?? listed
         count += found.count
         guard keepsNames else { return }
-        for item in found {
+        for name in found {
             // A few must not hold all of their page.
-            names.append(2 * found.count < items.count ? item.name.detached : item.name)
-            bytesLeft -= item.name.readableBytes + Self.bytesOfEach
+            names.append(2 * found.count < listed.count ? name.detached : name)
+            bytesLeft -= name.readableBytes + Self.bytesOfEach
         }
         guard bytesLeft >= 0 else { throw .bad("too many keys for one answer: use SCAN (limits.maxHeldBytes)") }
     }
