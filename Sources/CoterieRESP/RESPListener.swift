@@ -4,6 +4,7 @@ import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
+import CoterieScripting
 import CoterieTransport
 import CoterieWire
 import Logging
@@ -35,6 +36,12 @@ public struct RESPListener: Sendable {
         public var idleTimeout = TimeSpan.zero
         /// How long commands under way may take once the node stops.
         public var stopTimeout = TimeSpan.seconds(10)
+        /// A command that takes so long enters `SLOWLOG`.
+        public var slowCommand = TimeSpan.milliseconds(100)
+        /// Whether `CLUSTER` tells clients the members' addresses.
+        public var offersCluster = true
+        /// Configuration section `scripts`.
+        package var scripts = LuaEngine.Limits()
 
         public init() {}
     }
@@ -44,6 +51,7 @@ public struct RESPListener: Sendable {
     private let control: AccessControl
     private let logger: Logger
     private let listener: ClientListener
+    private let statistics: ListenerStatistics
 
     public init(settings: Settings, limits: Limits, control: AccessControl, logger: Logger) {
         self.control = control
@@ -55,6 +63,7 @@ public struct RESPListener: Sendable {
         listener = ClientListener(
             maxConnections: settings.maxConnections,
             refusal: ByteBuffer(string: "-ERR max number of clients reached\r\n"))
+        statistics = ListenerStatistics { [listener] in listener.count }
     }
 
     /// Listens.
@@ -63,23 +72,30 @@ public struct RESPListener: Sendable {
         host: String, on loops: any EventLoopGroup, node: (any EventLoop) -> any NodeGateway
     ) async throws(ListenError) {
         let held = ByteBudget(limit: limits.maxHeldBytes)
-        let statistics = ListenerStatistics { [listener] in listener.count }
         try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
             let roster = Roster(node: node(loop), on: loop)
             let state = LoopState(settings: settings)
+            state.answerServerTopics(of: roster.node, statistics)
             return { channel in
                 let id = statistics.accepted.add(1, ordering: .relaxed).newValue
                 let gateway = ClientGateway(roster.node, for: try control.accept(channel, speaking: "resp"), on: loop)
                 let client = RESPClient(
                     node: gateway, statistics: statistics, loop: state, id: id,
                     timeout: settings.requestTimeout)
-                return RESPHandler(client, roster: roster, settings: settings, held: held, logger: logger).session
+                let session = RESPHandler(client, roster: roster, settings: settings, held: held, logger: logger)
+                    .session
+                statistics.clients.add(client, session, on: channel)
+                return session
             }
         }
+        statistics.isListening.store(true, ordering: .relaxed)
     }
 
     /// Takes no more commands, answers those under way, closes all connections; after `stopTimeout` at the latest.
-    public func stop() async { await listener.stop(within: settings.stopTimeout) }
+    public func stop() async {
+        statistics.isListening.store(false, ordering: .relaxed)
+        await listener.stop(within: settings.stopTimeout)
+    }
 }
 
 /// What the listener counts, on all its event loops.
@@ -88,6 +104,10 @@ final class ListenerStatistics: Sendable {
     let accepted = Atomic(0)
     let commands = Atomic(0)
     let startedAt = NIODeadline.now()
+    let isListening = Atomic(false)
+    let clients = ClientRegistry()
+    let slowLog = SlowLog()
+    let keyCounts = KeyCounts()
 
     init(connections: @escaping @Sendable () -> Int) { self.connections = connections }
 }

@@ -1,6 +1,7 @@
 // What the machine, the disk and the system say of a node, in the words of `/metrics` and `/admin/requests`.
 
 import CoterieAccess
+import CoterieGateway
 import CoterieHTTP
 import CoteriePrimitives
 import CoterieReplication
@@ -17,11 +18,7 @@ extension Measurements {
             (measured.fsyncs, measured.freeDiskBytes) = (core.lanes.fsyncs, core.lanes.freeBytes())
             return measured
         }
-        // proc_pid_statm(5): the second number is the resident pages.
-        let pages = FileManager.default.contents(atPath: "/proc/self/statm").flatMap {
-            String(decoding: $0, as: UTF8.self).split(separator: " ").dropFirst().first.flatMap { Int($0) }
-        }
-        residentBytes = pages.map { $0 * Int(getpagesize()) }
+        residentBytes = ThisProcess.residentBytes
         // POSIX fixes CLOCKS_PER_SEC at a million.
         processorSeconds = Double(clock()) / 1e6
     }

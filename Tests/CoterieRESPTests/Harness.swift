@@ -162,7 +162,8 @@ final class Conversation {
         change(&settings)
         // What is drawn is always the first.
         client = RESPClient(
-            node: ClientGateway(node, for: session, on: loop), statistics: ListenerStatistics { 0 },
+            node: ClientGateway(node, for: session, on: loop),
+            statistics: other?.client.statistics ?? ListenerStatistics { 0 },
             loop: other?.client.loop ?? LoopState(settings: settings), id: 7
         ) { _ in 0 }
         channel = EmbeddedChannel(
@@ -172,6 +173,9 @@ final class Conversation {
             ).session,
             loop: loop)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
+        client.statistics.clients.add(
+            client, try channel.pipeline.syncOperations.handler(type: PipelinedSession.self), on: channel)
+        if other == nil { client.loop.answerServerTopics(of: node, client.statistics) }
     }
 
     /// Sends bytes as they are; what has been answered by then.

@@ -13,15 +13,20 @@ struct Refused: Sendable {
         Refused(
             reason: "there are no streams here: use a list or a sorted set",
             names: [
-                "XADD", "XRANGE", "XREVRANGE", "XLEN", "XREAD", "XREADGROUP", "XACK", "XAUTOCLAIM", "XCLAIM", "XDEL", "XGROUP",
+                "XADD", "XRANGE", "XREVRANGE", "XLEN", "XREAD", "XREADGROUP", "XACK", "XAUTOCLAIM", "XCLAIM", "XDEL",
+                "XGROUP",
                 "XINFO", "XPENDING", "XSETID", "XTRIM",
             ]),
         Refused(
             reason: "there are no geospatial indexes here",
-            names: ["GEOADD", "GEODIST", "GEOHASH", "GEOPOS", "GEORADIUS", "GEOSEARCH", "GEOSEARCHSTORE"]),
+            names: [
+                "GEOADD", "GEODIST", "GEOHASH", "GEOPOS", "GEORADIUS", "GEORADIUS_RO", "GEOSEARCH", "GEOSEARCHSTORE",
+            ]),
         Refused(reason: "there are no functions here: use EVAL", names: ["FUNCTION", "FCALL", "FCALL_RO"]),
         Refused(reason: "there are no modules here", names: ["MODULE"]),
         Refused(reason: "no node sees all commands", names: ["MONITOR"]),
+        Refused(reason: "every node is a primary: see 'coterie cluster'", names: ["REPLICAOF", "SLAVEOF", "FAILOVER"]),
+        Refused(reason: "there are no snapshots here: see 'coterie backup'", names: ["SAVE", "BGSAVE", "LASTSAVE"]),
     ]
 
     private static let reasons = Dictionary(

@@ -1,182 +1,118 @@
-// The connection, and what a node tells of itself.
+// The commands about the node: its settings, its slow commands, and how far a connection's writes have come.
 
 import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
-import CoterieRedisTypes
 import CoterieRing
-import CoterieTypes
 import CoterieWire
 import NIOCore
-import Synchronization
 
 extension Command {
-    static let connection: [Command] = [
-        .init(
-            "HELLO", "[version [AUTH user password] [SETNAME name]]", .connection, .needsNoLogin,
-            "Chooses the protocol's version: 2 or 3", RESPClient.hello),
-        .init("AUTH", "[user] password", .connection, .needsNoLogin, "Logs in", RESPClient.auth),
-        .init("ACL", "WHOAMI [argument ...]", .connection, .mayQueue, "The user of this connection", RESPClient.acl),
-        .init("SELECT", "index", .connection, [.runsAlone, .endsReadAhead], "Chooses a database, 0 to 15", RESPClient.select),
-        .init("CLIENT", "ID|GETNAME|SETNAME|SETINFO|INFO [value ...]", .connection, .mayQueue, "Of this connection", RESPClient.client),
-        .init("QUIT", "", .connection, [.needsNoLogin, .neverQueues], "Ends the connection", RESPClient.quit),
-        .init(
-            "RESET", "", .connection, [.needsNoLogin, .neverQueues, .runsAlone, .endsReadAhead],
-            "Leaves the connection as it was when it began", RESPClient.reset),
-    ]
-
     static let server: [Command] = [
         .init("INFO", "[section ...]", .server, .mayQueue, "Of this node", RESPClient.info),
-        .init("COMMAND", "[COUNT|LIST|INFO|DOCS [name ...]]", .server, .mayQueue, "This table", RESPClient.command),
         .init(
-            "CONFIG", "GET pattern ...", .server, .mayQueue, "Some settings by the names that Redis' clients ask for",
+            "COMMAND", "[COUNT|LIST|INFO|DOCS|GETKEYS [argument ...]]", .server, .mayQueue, "This table",
+            RESPClient.command),
+        .init(
+            "CONFIG", "GET [pattern ...]", .server, .mayQueue, "Some settings by the names that Redis' clients ask for",
             RESPClient.config),
+        .init(
+            "SLOWLOG", "GET|LEN|RESET [count]", .server, .mayQueue, "The slow commands of this node", RESPClient.slowlog
+        ),
+        .init(
+            "WAIT", "numreplicas timeout", .generic, [.runsAlone, .mayQueue],
+            "How many further copies had confirmed this connection's writes: it does not wait", RESPClient.wait),
+        .init(
+            "WAITAOF", "numlocal numreplicas timeout", .generic, [.runsAlone, .mayQueue], "The same for fsynced copies",
+            RESPClient.waitaof),
     ]
 }
 
 extension RESPClient {
-    /// Clients switch features on it.
-    static let redisVersion = "7.0.0"
-
-    func hello(_ arguments: Arguments) throws(RESPError) -> Step {
-        var chosen = version
-        if arguments.count > 1 {
-            guard let number = arguments[1].wholeNumber else {
-                throw .bad("Protocol version is not an integer or out of range")
-            }
-            guard let version = RESPVersion(rawValue: Int(number)) else {
-                throw RESPError("NOPROTO unsupported protocol version")
-            }
-            chosen = version
-        }
-        var (login, name): (Login?, ByteBuffer?)
-        var place = 2
-        while place < arguments.count {
-            switch arguments.word(place) {
-            case "AUTH" where place + 2 < arguments.count:
-                login = Login(user: arguments.text(place + 1), password: arguments.text(place + 2))
-                place += 3
-            case "SETNAME" where place + 1 < arguments.count:
-                name = arguments[place + 1]
-                place += 2
-            default: throw .bad("Syntax error in HELLO option '\(arguments.text(place).prefix(64))'")
-            }
-        }
-        guard let login else { return try greet(in: chosen, name: name) }
-        return try logIn(login) { [chosen, name] () throws(RESPError) in try self.greet(in: chosen, name: name) }
-    }
-
-    private func greet(in chosen: RESPVersion, name: ByteBuffer?) throws(RESPError) -> Step {
-        do throws(Failure) { try node.session.check(.connect) } catch { throw RESPError(error) }
-        if let name { try setName(name) }
-        version = chosen
-        return .answer(
-            .map([
-                .string("server"), .string("redis"), .string("version"), .string(Self.redisVersion), .string("proto"),
-                .count(version.rawValue), .string("id"), .count(id), .string("mode"), .string("standalone"),
-                .string("role"), .string("master"), .string("modules"), .array([]),
-            ]))
-    }
-
-    func select(_ arguments: Arguments) throws(RESPError) -> Step {
-        let number = try arguments.whole(1)
-        guard (0 ..< Int64(Database.all.count)).contains(number) else { throw .bad("DB index is out of range") }
-        database = Database.all[Int(number)]
-        return .answer(.ok)
-    }
-
-    func quit(_ arguments: Arguments) throws(RESPError) -> Step { .end(.ok) }
-
-    func reset(_ arguments: Arguments) throws(RESPError) -> Step {
-        reset()
-        return .answer(.simple("RESET"))
-    }
-
-    // MARK: CLIENT
-
-    func client(_ arguments: Arguments) throws(RESPError) -> Step {
-        switch (arguments.word(1), arguments.count) {
-        case ("ID", 2): return .answer(.count(id))
-        case ("GETNAME", 2): return .answer(name.readableBytes == 0 ? .null : .bulk(name))
-        case ("SETNAME", 3): try setName(arguments[2])
-        case ("SETINFO", 4):
-            guard ["LIB-NAME", "LIB-VER"].contains(arguments.word(2)) else {
-                throw .bad("Unrecognized option '\(arguments.text(2).prefix(64))'")
-            }
-            if arguments.word(2) == "LIB-NAME" { library = arguments[3] }
-        case ("INFO", 2):
-            return .answer(
-                .text(
-                    "id=\(id) addr=\(node.session.address) name=\(String(buffer: name)) db=\(database.number) lib-name=\(String(buffer: library)) "
-                        + "resp=\(version.rawValue)\n"))
-        default:
-            throw .bad(
-                "unknown subcommand or wrong number of arguments for '\(arguments.text(1).prefix(64))'. CLIENT has ID, "
-                    + "GETNAME, SETNAME, SETINFO and INFO")
-        }
-        return .answer(.ok)
-    }
-
-    private func setName(_ name: ByteBuffer) throws(RESPError) {
-        guard name.readableBytes <= 256, name.readableBytesView.allSatisfy({ (33 ... 126).contains($0) }) else {
-            throw .bad("Client names cannot contain spaces, newlines or special characters.")
-        }
-        self.name = name
-    }
-
-    // MARK: The node
-
-    func info(_ arguments: Arguments) throws(RESPError) -> Step {
-        let uptime = (NIODeadline.now() - statistics.startedAt).nanoseconds / 1_000_000_000
-        let layout = node.layout
-        let sections: [(name: String, fields: [(String, String)])] = [
-            (
-                "Server",
-                [
-                    ("redis_version", Self.redisVersion), ("redis_mode", "standalone"),
-                    ("coterie_version", node.info.version),
-                    ("coterie_node", node.info.name), ("coterie_cluster", layout.clusterName),
-                    ("coterie_epoch", "\(layout.epoch.rawValue)"), ("coterie_members", "\(layout.members.count)"),
-                    ("uptime_in_seconds", "\(uptime)"),
-                ]
-            ),
-            ("Clients", [("connected_clients", "\(statistics.connections())")]),
-            (
-                "Stats",
-                [
-                    ("total_connections_received", "\(statistics.accepted.load(ordering: .relaxed))"),
-                    ("total_commands_processed", "\(statistics.commands.load(ordering: .relaxed))"),
-                ]
-            ),
-            ("Replication", [("role", "master"), ("connected_slaves", "0")]),
-        ]
-        let wanted = Set(arguments.dropFirst(1).map { Word($0) }).subtracting(["ALL", "DEFAULT", "EVERYTHING"])
-        let shown = sections.filter { wanted.isEmpty || wanted.contains(Word($0.name)) }
-        return .answer(
-            .text(
-                shown.map { section in
-                    "# \(section.name)\r\n" + section.fields.map { "\($0):\($1)\r\n" }.joined()
-                }.joined(separator: "\r\n")))
-    }
+    // MARK: CONFIG
 
     /// What clients ask for at the start; there is nothing to be set.
     func config(_ arguments: Arguments) throws(RESPError) -> Step {
         guard arguments.word(1) == "GET" else {
             throw .bad("settings are the node's own: 'coterie serve --help-settings' tells them. CONFIG has GET")
         }
-        let settings = [
-            ("appendonly", "yes"), ("databases", "\(Database.all.count)"), ("maxmemory", "0"),
-            ("proto-max-bulk-len", "\(node.limits.maxValueBytes)"), ("save", ""), ("timeout", "0"),
-        ]
+        guard arguments.count > 2 else { throw .wrongCount(for: "config|get") }
         // They count as one, with a space behind each.
         try Pattern.checkLength(arguments.dropFirst(2).reduce(0) { $0 + $1.readableBytes + 1 })
         let patterns = try arguments.dropFirst(2).map { (word) throws(RESPError) in
             try Pattern(ByteBuffer(string: String(buffer: word).lowercased()))
         }
-        let fitting = settings.filter { setting in
-            patterns.contains { $0.matches(ByteBuffer(string: setting.0)) }
+        let fitting = configuration.filter { setting in
+            patterns.contains { $0.matches(ByteBuffer(string: setting.key)) }
         }
-        return .answer(.map(fitting.flatMap { [.string($0.0), .string($0.1)] }))
+        return .answer(.map(fitting.flatMap { [.string($0), .string($1)] }))
+    }
+
+    private var configuration: KeyValuePairs<String, String> {
+        let (settings, isDurable) = (loop.settings, node.info.isDurable)
+        return [
+            "appendfsync": isDurable ? "always" : "no", "appendonly": isDurable ? "yes" : "no",
+            "cluster-enabled": isClusterEnabled ? "yes" : "no", "databases": "\(Database.all.count)",
+            "maxclients": "\(settings.maxConnections)", "maxmemory": "0", "maxmemory-policy": "noeviction",
+            "notify-keyspace-events": "", "port": "\(settings.port)",
+            "proto-max-bulk-len": "\(node.limits.maxValueBytes)",
+            "save": "", "slowlog-log-slower-than": "\(settings.slowCommand.microseconds)",
+            "slowlog-max-len": "\(SlowLog.capacity)", "timeout": "\((settings.idleTimeout.milliseconds + 999) / 1_000)",
+        ]
+    }
+
+    // MARK: SLOWLOG
+
+    /// Without the role monitor, a user sees and resets its own entries.
+    func slowlog(_ arguments: Arguments) throws(RESPError) -> Step {
+        let (log, user, seesAll) = (statistics.slowLog, node.session.user, node.session.rights.allows(.monitor))
+        func isVisible(_ entry: SlowLog.Entry) -> Bool { seesAll || entry.user == user }
+        switch (arguments.word(1), arguments.count) {
+        case ("LEN", 2): return .answer(.count(log.entries.count(where: isVisible)))
+        case ("GET", 2 ... 3):
+            guard let count = arguments.count == 2 ? 10 : try? arguments.whole(2), count >= -1 else {
+                throw .bad("count should be greater than or equal to -1")
+            }
+            return .answer(.array(log.entries.filter(isVisible).prefix(count < 0 ? .max : Int(count)).map(reply)))
+        case ("RESET", 2):
+            log.remove(where: isVisible)
+            return .answer(.ok)
+        case ("HELP", 2): return .answer(.help(for: "SLOWLOG", ["GET [<count>]", "LEN", "RESET"]))
+        default: throw .subcommand(of: arguments, known: ["LEN", "GET", "RESET", "HELP"])
+        }
+    }
+
+    /// Arguments hold values, which the role monitor alone may not read.
+    private func reply(for entry: SlowLog.Entry) -> RESPValue {
+        let seesArguments = entry.user == node.session.user || RedisRights(node.session.rights).readsAll
+        return .array([
+            .count(entry.id), .integer(entry.time.milliseconds / 1_000), .integer(entry.duration.microseconds),
+            .array(entry.words.prefix(seesArguments ? .max : 1).map { .bulk($0) }), .string(entry.address),
+            .bulk(entry.clientName),
+        ])
+    }
+
+    // MARK: WAIT
+
+    func wait(_ arguments: Arguments) throws(RESPError) -> Step {
+        .answer(.count(max(try copies(arguments).stored - 1, 0)))
+    }
+
+    /// The first copy counts as the local one, wherever it lies.
+    func waitaof(_ arguments: Arguments) throws(RESPError) -> Step {
+        let durable = try copies(arguments).durable
+        return .answer(.array([.flag(durable > 0), .count(max(durable - 1, 0))]))
+    }
+
+    /// Every replica has all writes of a connection that has made none.
+    private func copies(_ arguments: Arguments) throws(RESPError) -> (stored: Int, durable: Int) {
+        for place in 1 ..< arguments.count - 1 { _ = try arguments.whole(place) }
+        guard let timeout = try? arguments.whole(arguments.count - 1) else {
+            throw .bad("timeout is not an integer or out of range")
+        }
+        guard timeout >= 0 else { throw .bad("timeout is negative") }
+        let n = node.layout.bucketType(named: Database.type)?.n ?? 0
+        return writes.report() ?? (n, node.info.isDurable ? n : 0)
     }
 }

@@ -24,13 +24,13 @@ final class RESPClient: @unchecked Sendable {
 
     var version = RESPVersion.two
     var name = ByteBuffer()
-    var library = ByteBuffer()
     /// What the client has chosen with `COTERIE.OPT`.
     var options: RequestOptions
     /// Those of a new connection.
     let defaultOptions: RequestOptions
     /// What the last command that asked for a key was worth.
     var lastReceipt: Receipt?
+    var writes = WriteCopies()
     var database = Database.all[0]
     var transaction = Transaction()
 

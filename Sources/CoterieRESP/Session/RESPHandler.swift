@@ -41,6 +41,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     /// What a GET makes of its reply: made once, not for each.
     private let answerString: @Sendable (ClientReply) throws(RESPError) -> Step
     private var stall = Stall()
+    private var timer = CommandTimer()
 
     init(_ client: RESPClient, roster: Roster, settings: RESPListener.Settings, held: ByteBudget, logger: Logger) {
         // Many clients send a whole pipeline before they read the first answer, so reading goes on for one command's bytes.
@@ -96,14 +97,14 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                 let reach = Reach.key(KeyMark(key), isWrite: false)
                 guard answers.admits(reach) else { return ahead.prepend(.get(key)) }
                 client.statistics.commands.add(1, ordering: .relaxed)
-                perform(.ask(client.requests.reading(key), then: answerString), ticket(for: reach))
+                perform(.ask(client.requests.reading(key), then: answerString), timer.begin(.get(key), ticket(for: reach)))
                 if slice.isOver(lookingEvery: 4) { return session.rest() }
                 continue
             case .set(let key, let value):
                 let reach = Reach.key(KeyMark(key), isWrite: true)
                 guard answers.admits(reach) else { return ahead.prepend(.set(key, value)) }
                 client.statistics.commands.add(1, ordering: .relaxed)
-                perform(client.requests.set(key, value), ticket(for: reach))
+                perform(client.requests.set(key, value), timer.begin(.set(key), ticket(for: reach)))
                 if slice.isOver(lookingEvery: 8) { return session.rest() }
                 continue
             }
@@ -119,6 +120,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
 
     private func begin(_ command: Command, _ arguments: Arguments, _ precedence: Precedence) {
         client.statistics.commands.add(1, ordering: .relaxed)
+        let timed = CommandTimer.Timed.command(command, arguments, began: now)
         let step: Step
         do throws(RESPError) {
             step = try client.dispatch(command, arguments)
@@ -126,7 +128,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             step = .answer(.error(error))
         }
         // HELLO is answered in the version that it has chosen.
-        perform(step, ticket(for: precedence.reach, bytes: arguments.bytes, precedence.ordering))
+        perform(step, timer.begin(timed, ticket(for: precedence.reach, bytes: arguments.bytes, precedence.ordering)))
         let growth = client.transaction.bytes - exchange(&transactionBytes, with: client.transaction.bytes)
         if growth != 0, session.isOpen, !session.hold.addResults(growth) { session.closeOverBudget() }
     }
@@ -273,6 +275,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     @inline(__always)
     private func note(_ reply: ClientReply) {
         client.lastReceipt = reply.receipt
+        client.writes.note(reply)
         if isOrderingOff, reply.receipt.isOrdered { isOrderingOff = false }
         entries += reply.result.entries
         stall.note(reply, now: now)
@@ -291,6 +294,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     // MARK: Answering
 
     private func answer(_ ticket: Ticket, _ value: RESPValue) {
+        timer.end(ticket, of: client, now: now)
         let length = value.length
         if length > longestAnswer { return answer(ticket, Self.tooLong) }
         if !answers.answer(ticket, value, bytes: length) { session.closeOverBudget() }

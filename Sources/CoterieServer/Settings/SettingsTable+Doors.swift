@@ -121,6 +121,13 @@ extension SettingsTable {
             "resp.idleTimeout", \.resp.idleTimeout, .zero ... .seconds(86_400 * 30),
             "A client that sends nothing for this long is disconnected; 0s: never."),
         .span(
+            "resp.slowCommand", \.resp.slowCommand, .zero ... .seconds(3_600),
+            "A command that takes this long, with its wait for replicas, enters SLOWLOG."),
+        .flag(
+            "resp.offersCluster", \.resp.offersCluster,
+            "Answer CLUSTER, so that cluster clients connect to each node. Turn it off if they can reach only a balancer."
+        ),
+        .span(
             "resp.stopTimeout", \.resp.stopTimeout, .zero ... .seconds(3_600),
             "How long a graceful stop waits for commands in flight."),
     ]

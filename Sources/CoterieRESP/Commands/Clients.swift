@@ -1,0 +1,88 @@
+// CLIENT: this connection, and the others of its node.
+
+import CoterieAccess
+import CoterieGateway
+import CoteriePrimitives
+import CoterieRedisCommands
+import CoterieRedisTypes
+import NIOCore
+
+extension RESPClient {
+    func client(_ arguments: Arguments) throws(RESPError) -> Step {
+        switch (arguments.word(1), arguments.count) {
+        case ("ID", 2): return .answer(.count(id))
+        case ("GETNAME", 2): return .answer(name.readableBytes == 0 ? .null : .bulk(name))
+        case ("SETNAME", 3): try setName(arguments[2])
+        case ("SETINFO", 4): try setLibrary(arguments)
+        // Nothing is evicted here, and no key has a time of last use.
+        case ("NO-EVICT", 3), ("NO-TOUCH", 3): guard ["ON", "OFF"].contains(arguments.word(2)) else { throw .syntax }
+        case ("INFO", 2): return .answer(.text(try statistics.clients.connection(of: self).line))
+        case ("LIST", _): return try listClients(arguments)
+        case ("HELP", 2):
+            let subcommands = [
+                "GETNAME", "ID", "INFO", "LIST [TYPE NORMAL|MASTER|REPLICA] [ID <id> ...]", "NO-EVICT ON|OFF",
+                "NO-TOUCH ON|OFF",
+                "SETINFO LIB-NAME|LIB-VER <value>", "SETNAME <name>",
+            ]
+            return .answer(.help(for: "CLIENT", subcommands))
+        default:
+            throw .subcommand(
+                of: arguments, known: ["ID", "GETNAME", "SETNAME", "SETINFO", "NO-EVICT", "NO-TOUCH", "INFO", "HELP"])
+        }
+        return .answer(.ok)
+    }
+
+    func setName(_ name: ByteBuffer) throws(RESPError) { self.name = try Self.label(name, "Client names") }
+
+    private func setLibrary(_ arguments: Arguments) throws(RESPError) {
+        let connection = try statistics.clients.connection(of: self)
+        switch arguments.word(2) {
+        case "LIB-NAME": connection.library.name = String(buffer: try Self.label(arguments[3], "lib-name"))
+        case "LIB-VER": connection.library.version = String(buffer: try Self.label(arguments[3], "lib-ver"))
+        default: throw .bad("Unrecognized option '\(arguments.text(2).prefix(64))'")
+        }
+    }
+
+    /// A word that can stand in a line of `CLIENT LIST`.
+    private static func label(_ word: ByteBuffer, _ what: String) throws(RESPError) -> ByteBuffer {
+        guard word.readableBytes <= 256, word.readableBytesView.allSatisfy({ (33 ... 126).contains($0) }) else {
+            throw .bad("\(what) cannot contain spaces, newlines or special characters.")
+        }
+        return word.detached
+    }
+
+    /// Without the role monitor, a user sees its own connections.
+    private func listClients(_ arguments: Arguments) throws(RESPError) -> Step {
+        let ids = try Self.listedIDs(arguments)
+        let (seesAll, user) = (node.session.rights.allows(.monitor), node.session.user)
+        let eventLoop = try statistics.clients.connection(of: self).eventLoop
+        return .call { [self] resume in
+            let lines = statistics.clients.lines(on: eventLoop) {
+                (seesAll || $0.node.session.user == user) && ids?.contains(Int64($0.id)) != false
+            }
+            lines.whenComplete { result in
+                resume {
+                    .answer((try? result.get()).map { .text($0) } ?? .error(RESPError("TRYAGAIN the node is stopping")))
+                }
+            }
+        }
+    }
+
+    /// Nil: all.
+    private static func listedIDs(_ arguments: Arguments) throws(RESPError) -> Set<Int64>? {
+        guard arguments.count > 2 else { return nil }
+        switch (arguments.word(2), arguments.count) {
+        case ("TYPE", 4):
+            if ["MASTER", "REPLICA", "SLAVE"].contains(arguments.word(3)) { return [] }
+            guard arguments.word(3) == "NORMAL" else {
+                throw .bad("Unknown client type '\(arguments.text(3).prefix(64))'")
+            }
+            return nil
+        case ("ID", 4...):
+            let ids = arguments.dropFirst(3).compactMap(\.wholeNumber)
+            guard ids.count == arguments.count - 3 else { throw .bad("Invalid client ID") }
+            return Set(ids)
+        default: throw .syntax
+        }
+    }
+}

@@ -1,0 +1,69 @@
+// Finds the slow commands of one connection. A command's time runs from its beginning to its answer, so unlike in Redis it includes
+// the wait for other nodes.
+
+import CoterieAccess
+import CoterieGateway
+import CoteriePrimitives
+import CoterieRedisCommands
+import CoterieWire
+import DequeModule
+import NIOCore
+
+/// The commands in progress, as the slow log would show them.
+struct CommandTimer: ~Copyable {
+    enum Timed {
+        case command(Command, Arguments, began: NIODeadline)
+        /// These two are one request each, whose receipt tells the time. No clock is read for them.
+        case get(ObjectKey)
+        case set(ObjectKey)
+    }
+
+    /// By ticket, from `first` on; nil for one that is answered or not timed.
+    private var running = UniqueDeque<Timed?>()
+    private var first: Ticket = 0
+
+    /// Returns the ticket.
+    @inline(__always)
+    mutating func begin(_ timed: consuming Timed, _ ticket: Ticket) -> Ticket {
+        if running.isEmpty { first = ticket }
+        while running.count < Int(ticket - first) { running.append(nil) }
+        running.append(timed)
+        return ticket
+    }
+
+    @inline(__always)
+    mutating func end(_ ticket: Ticket, of client: RESPClient, now: @autoclosure () -> NIODeadline) {
+        guard ticket >= first, ticket - first < running.count, let timed = running[Int(ticket - first)].take() else {
+            return
+        }
+        while !running.isEmpty, case .none = running[0] {
+            _ = running.removeFirst()
+            first += 1
+        }
+        let duration =
+            switch timed {
+            case .command(_, _, let began): TimeSpan(nanoseconds: (now() - began).nanoseconds)
+            case .get, .set: client.lastReceipt?.duration ?? .zero
+            }
+        if duration >= client.loop.settings.slowCommand { Self.log(timed, duration, of: client) }
+    }
+
+    private static func log(_ timed: Timed, _ duration: TimeSpan, of client: RESPClient) {
+        let words: [ByteBuffer]
+        switch timed {
+        case .get(let key): words = [ByteBuffer(string: "GET"), key.key]
+        case .set(let key): words = [ByteBuffer(string: "SET"), key.key]
+        case .command(let command, let arguments, _):
+            // A blocking command is meant to wait.
+            guard command.data?.timeout == nil else { return }
+            words = mayHavePasswords.contains(command.name) ? [arguments[0]] : arguments.words
+        }
+        let session = client.node.session
+        client.statistics.slowLog.add(
+            SlowLog.Entry(
+                time: client.node.now, duration: duration, words: SlowLog.truncated(words), user: session.user,
+                address: session.address, clientName: client.name))
+    }
+
+    private static let mayHavePasswords: Set = ["AUTH", "HELLO", "ACL", "CONFIG"]
+}
