@@ -220,7 +220,10 @@ let package = Package(
             exclude: ["riak.proto", "Requests/requests.proto"]),
         module(
             "RESP",
-            uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire", "Transport", "Access", "Gateway"],
+            uses: [
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire", "Transport",
+                "Access", "Gateway",
+            ],
             [nioCore, nioPosix, logging, deque]),
         module(
             "Server",
@@ -372,7 +375,8 @@ let package = Package(
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire",
-                "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieRedisCommands", "CoterieSeeds", nioCore, logging,
+                "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieRedisCommands",
+                "CoterieSeeds", nioCore, logging,
             ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
         tests("Access", uses: ["Primitives", "Ring", "Wire", "Transport", "Access", "Gateway", "FakeNode"], [nioCore]),
         tests(

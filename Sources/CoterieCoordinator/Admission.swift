@@ -145,7 +145,8 @@ final class Admission: NodePart {
         let bytes = procedure.body.readableBytes
         guard bytes > limits.maxFrameBytes else { return }
         throw Failure(
-            .valueTooLarge, "the command has \(bytes) bytes; at most \(limits.maxFrameBytes) are allowed (limits.maxFrameBytes)")
+            .valueTooLarge,
+            "the command has \(bytes) bytes; at most \(limits.maxFrameBytes) are allowed (limits.maxFrameBytes)")
     }
 
     /// Other nodes refuse what is asked under an older layout. While the disk does not take the newer one, a request could only time out.

@@ -178,7 +178,9 @@ package final class Coordinator: NodePart {
     /// The removal of an expired key is an update like others: it is ordered, or else reads a majority, and only then does the type
     /// look at the TTL. An urgent one drops what plain writes have left, and is plain itself.
     /// - Parameter procedure: removes pages instead, which is always ordered.
-    private func expire(_ kept: KeptKey, isUrgent: Bool, by procedure: ByteBuffer? = nil, _ now: Now, _ effects: inout Effects) {
+    private func expire(
+        _ kept: KeptKey, isUrgent: Bool, by procedure: ByteBuffer? = nil, _ now: Now, _ effects: inout Effects
+    ) {
         guard view.owns(kept.group), case .typed(let type) = view.rule(of: kept.key), let operation = type.ending
         else { return isUrgent ? () : events.append(.expiryEnded) }
         var request = ClientRequest(key: kept.key, operation: .update(operation, context: nil, id: nil))

@@ -18,8 +18,10 @@ import CoterieWire
     @usableFromInline package var counters = Counters()
     private var lastCorrelationID: UInt64
 
-    package init(me: MemberNumber, nonce: UInt64, settings: ReplicationSettings, limits: Limits, types: TypeRegistry,
-        procedures: (any ProcedureRunner)? = nil) {
+    package init(
+        me: MemberNumber, nonce: UInt64, settings: ReplicationSettings, limits: Limits, types: TypeRegistry,
+        procedures: (any ProcedureRunner)? = nil
+    ) {
         self.procedures = procedures
         self.me = me
         self.nonce = nonce

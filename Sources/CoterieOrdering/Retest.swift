@@ -19,7 +19,8 @@ struct Retest {
     /// A command gives up when plain writes have overtaken it so often.
     static let mostTries = 8
     static let overtaken = Failure(
-        .overloaded, "nothing was written: plain writes have changed the command's keys during each of \(mostTries) tries")
+        .overloaded,
+        "nothing was written: plain writes have changed the command's keys during each of \(mostTries) tries")
 
     init(after base: [OrderedBatch.Base], _ context: GroupContext) {
         (tested, self.context) = (Dictionary(base.map { ($0.key, $0.context) }) { $1 }, context)

@@ -34,7 +34,8 @@ extension ObjectKey {
     /// Whether the store keeps the key for itself: clients can neither use nor list it. O(1).
     package var isReserved: Bool {
         bytes.withUnsafeReadableBytes {
-            Self.ends($0, in: Self.ledgerBucket, Self.ledgerDigits) || Self.ends($0, in: Self.pageBucket, Self.pageDigits)
+            Self.ends($0, in: Self.ledgerBucket, Self.ledgerDigits)
+                || Self.ends($0, in: Self.pageBucket, Self.pageDigits)
         }
     }
 
@@ -48,7 +49,9 @@ extension ObjectKey {
     }
 
     @inline(__always)
-    private static func ends(_ key: UnsafeRawBufferPointer, in bucket: @autoclosure () -> [UInt8], _ digits: Int) -> Bool {
+    private static func ends(_ key: UnsafeRawBufferPointer, in bucket: @autoclosure () -> [UInt8], _ digits: Int)
+        -> Bool
+    {
         let end = key.count - 2 - digits - 2
         guard end > 0, key[end] == 0, key[end + 1] == 1 else { return false }
         let (bucket, start) = (bucket(), end - bucket().count)

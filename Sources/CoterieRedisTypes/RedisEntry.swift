@@ -15,7 +15,7 @@
 //     kind 14: a continuation; rest: since varint, end varint (0: for ever), the dot of the original assignment
 //     kind 15: as kind 9, of a PFADD that changed nothing at its minter
 //     kind 16: a closing, a fold or an exclusion of sketches (Summary.swift)
-//     kind 17: a short list; rest: its one node (docs/internals/formats.md)
+//     kind 17: a short list; rest: its one node (TreeNode.swift)
 //     kind 18: a collection in pages; rest: family 1 byte, the tree's id 8 bytes
 //     kind 19: a tree that the key has given up, and whose pages are still to be removed; rest: its id
 

@@ -57,14 +57,10 @@ public enum RedisOperation: Hashable, Sendable {
     public enum Route: UInt8, Hashable, Sendable {
         /// As `SET`: it depends on nothing that the key held, and is plain by default.
         case assignment = 1
-        /// As `HSET`: it is ranked, and a fallback can take it.
-        case fieldAssignment = 2
-        /// As `SADD`: a fallback can take it.
-        case addition = 3
-        /// As `INCR`: it needs an owner.
-        case increment = 4
-        /// It needs an owner that has taken in what a majority holds.
-        case conditional = 5
+        /// As `SADD` and `HSET`: a fallback can take it.
+        case addition = 2
+        /// It needs an owner.
+        case conditional = 3
     }
 
     /// A string in place of whatever is there.

@@ -119,7 +119,7 @@ public enum RedisUnion: ReplicatedType {
         case .setFields, .setScores: false
         case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
         case .append, .overwrite, .add, .addToScore, .take, .pop, .remove, .end, .setLifetime, .guarded: true
-        case .procedure(let route): route == .increment || route == .conditional
+        case .procedure(let route): route == .conditional
         }
     }
 

@@ -93,7 +93,8 @@ public struct RedisValue: Hashable, Sendable {
                     state.readings(of: .sortedSet).map { RedisScore($0.name, $0.reading.score ?? 0) }
                         .sorted(by: RedisScore.isOrdered))
             case .sketch: .sketch(state.sketch)
-            case .list: .list(state.list.flatMap { try? TreeNode(decoding: $0, as: "a list") }?.items.map(\.value) ?? [])
+            case .list:
+                .list(state.list.flatMap { try? TreeNode(decoding: $0, as: "a list") }?.items.map(\.value) ?? [])
             }
         self.init(content, until: state.family == nil ? nil : state.until)
     }

@@ -16,7 +16,9 @@ package struct TreeItem: Sendable {
     /// How many elements it stands for.
     package var count = 1
 
-    package init(key: ByteBuffer = ByteBuffer(), value: ByteBuffer = ByteBuffer()) { (self.key, self.value) = (key, value) }
+    package init(key: ByteBuffer = ByteBuffer(), value: ByteBuffer = ByteBuffer()) {
+        (self.key, self.value) = (key, value)
+    }
 
     /// About its encoded length.
     package var bytes: Int { key.readableBytes + value.readableBytes + (page == 0 ? 2 : 8) }
@@ -70,7 +72,9 @@ package struct TreeNode: Canonical, Sendable {
                 item.value = try reader.lengthPrefixed("value")
             } else {
                 let (page, count) = (try reader.varint("page"), try reader.varint("count"))
-                guard page > 0, count < 1 << 40 else { throw reader.fault("a link to page \(page) of \(count) elements") }
+                guard page > 0, count < 1 << 40 else {
+                    throw reader.fault("a link to page \(page) of \(count) elements")
+                }
                 (item.page, item.count) = (page, Int(count))
             }
             items.append(item)

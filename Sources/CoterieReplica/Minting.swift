@@ -330,7 +330,8 @@ package final class Minting: NodePart {
     }
 
     private func update(
-        _ operation: ByteBuffer, or change: TypeChange?, _ draft: inout Draft, over local: CausalObject, _ occasion: Occasion, _ rule: TypeRule
+        _ operation: ByteBuffer, or change: TypeChange?, _ draft: inout Draft, over local: CausalObject,
+        _ occasion: Occasion, _ rule: TypeRule
     ) throws(Failure) -> WriteOutcome? {
         guard case .typed(let type) = rule else { preconditionFailure("an update of a key of the type \(rule.name)") }
         do throws(TypeFault) {

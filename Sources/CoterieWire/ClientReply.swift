@@ -38,7 +38,9 @@ public struct ClientReply: Hashable, Sendable {
     /// What the request's procedure has answered; nil if none was run, or the request has failed.
     package var answer: ByteBuffer? { parts.answer }
 
-    public static func == (a: Self, b: Self) -> Bool { (a.result, a.receipt, a.answer) == (b.result, b.receipt, b.answer) }
+    public static func == (a: Self, b: Self) -> Bool {
+        (a.result, a.receipt, a.answer) == (b.result, b.receipt, b.answer)
+    }
 
     public func hash(into hasher: inout Hasher) {
         hasher.combine(result)

@@ -160,7 +160,8 @@ package final class FakeNode: AdminGateway {
         let live = state.withLock { state in
             let time = WallTime(milliseconds: state.clock)
             return state.objects.filter { key, object in
-                guard !object.siblings.isEmpty, !key.isReserved, layout.partition(for: key) == page.group.partition else { return false }
+                guard !object.siblings.isEmpty, !key.isReserved, layout.partition(for: key) == page.group.partition
+                else { return false }
                 let kind = layout.bucketType(named: key.type)?.kind ?? .siblings
                 return kind.holdsContents || (try? types[kind.rawValue].isThere(object, at: time)) ?? true
             }

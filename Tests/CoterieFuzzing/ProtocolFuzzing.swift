@@ -27,7 +27,8 @@
         static func redis(_ bytes: [UInt8]) {
             converse(bytes) { gateway, roster, held in
                 let client = RESPClient(
-                    node: gateway, statistics: ListenerStatistics { 0 }, loop: LoopState(settings: RESPListener.Settings()), id: 1
+                    node: gateway, statistics: ListenerStatistics { 0 },
+                    loop: LoopState(settings: RESPListener.Settings()), id: 1
                 ) { _ in 0 }
                 return RESPHandler(
                     client, roster: roster, settings: RESPListener.Settings(), held: held, logger: logger

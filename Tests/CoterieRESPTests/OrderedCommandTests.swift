@@ -24,7 +24,8 @@ import Testing
         "PERSIST t", "HSET h f 2", "HMSET h f 2", "HSETNX h f 2", "HDEL h f", "HINCRBY h f 1", "HINCRBYFLOAT h f 1",
         "SADD s c", "SREM s a", "SPOP s", "SPOP s 2", "ZADD z 2 m", "ZADD z GT CH 2 m", "ZADD z XX INCR 2 m",
         "ZINCRBY z inf m", "ZREM z m", "PFADD p a", "GETEX t", "SETRANGE t 1 \"\"",
-        "COTERIE.PUT a v CONTEXT " + CausalContext(VersionVector(), of: Database.all[0].key(ByteBuffer(string: "a"))).text,
+        "COTERIE.PUT a v CONTEXT "
+            + CausalContext(VersionVector(), of: Database.all[0].key(ByteBuffer(string: "a"))).text,
     ]
     /// These are ordered also where `ordered` is off.
     private static let alwaysOrdered = [

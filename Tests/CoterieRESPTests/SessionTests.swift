@@ -58,7 +58,9 @@ import Testing
         let client = try Conversation()
         // Plain writes leave it in one object, which each read brings.
         _ = try client.say("COTERIE.OPT ORDERED off\r\n")
-        for part in [0 ..< 500, 500 ..< 1_000] { _ = try client.say(Conversation.command(["SADD", "s"] + part.map { "\($0)" })) }
+        for part in [0 ..< 500, 500 ..< 1_000] {
+            _ = try client.say(Conversation.command(["SADD", "s"] + part.map { "\($0)" }))
+        }
         for _ in 0 ..< 8 { #expect(try client.say("SCARD s\r\n") == ":1000\r\n") }
         let before = client.node.fake.requests.count
         client.node.change { $0.isHeld = true }

@@ -17,7 +17,8 @@ import Testing
     @Test(arguments: [
         ("SINTER few many", "*1\r\n$2\r\nm7\r\n"), ("SINTER many few many", "*1\r\n$2\r\nm7\r\n"),
         ("SDIFF few many", "*1\r\n$1\r\nx\r\n"), ("SDIFFSTORE d many few", ":99\r\n"), ("SINTER many none", "*0\r\n"),
-        ("SINTER none many text", "-WRONGTYPE"), ("SUNION" + (0 ..< 500).map { " many\($0)" }.joined(), "-ERR the values"),
+        ("SINTER none many text", "-WRONGTYPE"),
+        ("SUNION" + (0 ..< 500).map { " many\($0)" }.joined(), "-ERR the values"),
     ])
     func setsOfUnlikeSizes(command: String, answer: String) throws {
         var limits = Limits()
@@ -55,7 +56,9 @@ import Testing
         #expect(talk.node.fake.requests.count == 2)
     }
 
-    @Test(arguments: [("MSET {t}a 1 {t}b 2", 1), ("MGET {t}a {t}b", 1), ("DEL {t}a {t}b", 1), ("MSET a 1 b 2", 2), ("MGET a b", 2)])
+    @Test(arguments: [
+        ("MSET {t}a 1 {t}b 2", 1), ("MGET {t}a {t}b", 1), ("DEL {t}a {t}b", 1), ("MSET a 1 b 2", 2), ("MGET a b", 2),
+    ])
     func withinASlotItIsOneRequest(command: String, requests: Int) throws {
         let talk = try Conversation()
         #expect(try !talk.say(command + "\r\n").hasPrefix("-"))

@@ -22,7 +22,8 @@ import Testing
         let expected = sets.map {
             ClientRequest(
                 key: Database.all[0].key(ByteBuffer(string: $0[1])),
-                operation: .update(RedisOperation.assign(ByteBuffer(string: $0[2])).canonicalBytes(), context: nil, id: nil),
+                operation: .update(
+                    RedisOperation.assign(ByteBuffer(string: $0[2])).canonicalBytes(), context: nil, id: nil),
                 options: client.client.options)
         }
         #expect(client.node.fake.requests == expected)

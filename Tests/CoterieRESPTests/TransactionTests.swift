@@ -12,8 +12,10 @@ import Testing
 
     @Test func itsCommandsAreOneOrderedRequest() throws {
         let client = try Conversation()
-        let heard = try client.say("MULTI\r\nSET {a}1 5\r\nINCR {a}1\r\nLPUSH {a}1 x\r\nRPUSH {a}2 y\r\nPING\r\nEXEC\r\n")
-        let replies = "*5\r\n+OK\r\n:6\r\n-WRONGTYPE Operation against a key holding the wrong kind of value\r\n:1\r\n+PONG\r\n"
+        let heard = try client.say(
+            "MULTI\r\nSET {a}1 5\r\nINCR {a}1\r\nLPUSH {a}1 x\r\nRPUSH {a}2 y\r\nPING\r\nEXEC\r\n")
+        let replies =
+            "*5\r\n+OK\r\n:6\r\n-WRONGTYPE Operation against a key holding the wrong kind of value\r\n:1\r\n+PONG\r\n"
         #expect(heard == "+OK\r\n" + String(repeating: "+QUEUED\r\n", count: 5) + replies)
         #expect(client.node.fake.requests.map(\.options.ordered) == [.all])
     }
@@ -80,7 +82,8 @@ import Testing
     @Test func aWatchThatHasFailedAbortsThePipelinedTransaction() throws {
         let client = try Conversation()
         client.node.fake.state.withLock { $0.nextFailure = Failure(.timeout, "late") }
-        #expect(try client.say("WATCH n\r\nMULTI\r\nINCR n\r\nEXEC\r\n") == "-NOREPLICAS late\r\n+OK\r\n+QUEUED\r\n*-1\r\n")
+        #expect(
+            try client.say("WATCH n\r\nMULTI\r\nINCR n\r\nEXEC\r\n") == "-NOREPLICAS late\r\n+OK\r\n+QUEUED\r\n*-1\r\n")
     }
 
     @Test func oneThatIsTooLongIsRefusedWhole() throws {

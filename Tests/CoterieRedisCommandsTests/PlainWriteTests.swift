@@ -72,7 +72,7 @@ import Testing
     @Test(arguments: [
         ("SET k v", RedisOperation.Route.assignment), ("SET k v px 5", .assignment), ("SET k v KEEPTTL", .conditional),
         ("SET k v NX GET", .conditional), ("MSET k v", .assignment), ("MSET k v l w", .conditional),
-        ("ZADD k 1 m", .fieldAssignment), ("ZADD k CH 1 m", .conditional),
+        ("ZADD k 1 m", .addition), ("ZADD k CH 1 m", .conditional),
     ])
     func optionsChooseTheRoute(line: String, route: RedisOperation.Route) {
         let arguments = Arguments(line: line)

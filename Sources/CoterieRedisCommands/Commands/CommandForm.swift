@@ -34,8 +34,10 @@ package struct KeyPlaces: Hashable, Sendable {
 
     /// If the counter is wrong, only the other keys: the command refuses it in Redis' words, before it uses a key.
     package func places(in arguments: Arguments) -> [Int] {
-        let fixed = first == 0 ? [] : Array(stride(from: first, through: last < 0 ? arguments.count + last : last, by: step))
-        guard let counter, let count = arguments[counter].wholeNumber, (0 ..< Int64(arguments.count - counter)).contains(count)
+        let fixed =
+            first == 0 ? [] : Array(stride(from: first, through: last < 0 ? arguments.count + last : last, by: step))
+        guard let counter, let count = arguments[counter].wholeNumber,
+            (0 ..< Int64(arguments.count - counter)).contains(count)
         else { return fixed }
         return fixed + (counter + 1 ..< counter + 1 + Int(count))
     }

@@ -7,8 +7,8 @@ import NIOCore
 
 enum Hashes {
     static let commands: [DataCommand] = [
-        .onKeys("HSET", "key field value ...", .hash, .writes(plainly: .fieldAssignment), "Assigns fields", hset),
-        .onKeys("HMSET", "key field value ...", .hash, .writes(plainly: .fieldAssignment), "The same as HSET", hmset),
+        .onKeys("HSET", "key field value ...", .hash, .writes(plainly: .addition), "Assigns fields", hset),
+        .onKeys("HMSET", "key field value ...", .hash, .writes(plainly: .addition), "The same as HSET", hmset),
         .onKeys(
             "HSETNX", "key field value", .hash, .writes(plainly: .conditional), "Assigns a field if it is absent",
             hsetnx),

@@ -20,7 +20,7 @@ enum Increments {
         .onKeys("HINCRBYFLOAT", "key field increment", .hash, access, "Adds a number to a field", hincrbyfloat),
     ]
 
-    private static let access = DataCommand.Access.writes(plainly: .increment)
+    private static let access = DataCommand.Access.writes(plainly: .conditional)
     private static let overflow = RESPError(RedisUnion.Refusal.overflow)
     private static let notNumber = RESPError(RedisUnion.Refusal.notNumber)
     private static let infiniteSum = RESPError.bad("increment would produce NaN or Infinity")

@@ -6,7 +6,8 @@ import NIOCore
 
 extension DataCommand {
     static let keyless: [DataCommand] = [
-        DataCommand("PING", "[message]", .connection, .reads, keys: .none, "Answers") { (_, arguments) throws(RESPError) in
+        DataCommand("PING", "[message]", .connection, .reads, keys: .none, "Answers") {
+            (_, arguments) throws(RESPError) in
             guard arguments.count < 3 else { throw .wrongCount(for: "ping") }
             return arguments.count > 1 ? .bulk(arguments[1]) : .simple("PONG")
         },
@@ -15,11 +16,15 @@ extension DataCommand {
             let now = execution.keys.records.terms.occasion.now.milliseconds
             return .array([.string("\(now / 1_000)"), .string("\(now % 1_000 * 1_000)")])
         },
-        DataCommand("PUBLISH", "channel message", .pubsub, .reads, keys: .none, "Sends a message to a channel's subscribers") {
-            (execution, arguments) throws(RESPError) in try execution.publish(arguments[2], to: arguments[1], isSharded: false)
+        DataCommand(
+            "PUBLISH", "channel message", .pubsub, .reads, keys: .none, "Sends a message to a channel's subscribers"
+        ) {
+            (execution, arguments) throws(RESPError) in
+            try execution.publish(arguments[2], to: arguments[1], isSharded: false)
         },
         DataCommand("SPUBLISH", "channel message", .pubsub, .reads, keys: .none, "The same for a shard channel") {
-            (execution, arguments) throws(RESPError) in try execution.publish(arguments[2], to: arguments[1], isSharded: true)
+            (execution, arguments) throws(RESPError) in
+            try execution.publish(arguments[2], to: arguments[1], isSharded: true)
         },
     ]
 }

@@ -17,12 +17,15 @@ extension DataCommand {
             name, "\(first) numkeys [key ...] [argument ...]", .scripting, access, keys: .counted(at: 2), summary
         ) { (execution, arguments) throws(RESPError) in
             let count = try arguments.whole(2)
-            guard count <= arguments.count - 3 else { throw .bad("Number of keys can't be greater than number of args") }
+            guard count <= arguments.count - 3 else {
+                throw .bad("Number of keys can't be greater than number of args")
+            }
             guard count >= 0 else { throw .bad("Number of keys can't be negative") }
             guard hasSource else { throw RESPError("NOSCRIPT No matching script. Please use EVAL.") }
             let rest = arguments.dropFirst(3)
             return try execution.run(
-                script: arguments[1], keys: Array(rest.prefix(Int(count))), arguments: Array(rest.dropFirst(Int(count))),
+                script: arguments[1], keys: Array(rest.prefix(Int(count))),
+                arguments: Array(rest.dropFirst(Int(count))),
                 isReadOnly: isReadOnly)
         }
     }

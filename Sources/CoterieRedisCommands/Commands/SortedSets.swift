@@ -9,9 +9,9 @@ enum SortedSets {
     static let commands: [DataCommand] = [
         .onKeys(
             "ZADD", "key [NX|XX] [GT|LT] [CH] [INCR] score member ...", .sortedSet,
-            .writes { Options($0).end == 2 ? .fieldAssignment : .conditional }, "Assigns scores"
+            .writes { Options($0).end == 2 ? .addition : .conditional }, "Assigns scores"
         ) { (keys, arguments) throws(RESPError) in try zadd(keys, arguments, Options(arguments)) },
-        .onKeys("ZINCRBY", "key increment member", .sortedSet, .writes(plainly: .increment), "Adds to a score") {
+        .onKeys("ZINCRBY", "key increment member", .sortedSet, .writes(plainly: .conditional), "Adds to a score") {
             (keys, arguments) throws(RESPError) in try zadd(keys, arguments, Options(arguments, increments: true))
         },
         .onKeys("ZREM", "key member ...", .sortedSet, .writes(plainly: .conditional), "Removes members") {

@@ -52,7 +52,9 @@ struct InlineMembers: MemberStore {
     }
 
     /// All at once, as Redis answers for a small collection.
-    func scan(from cursor: UInt64, count: Int) throws(RESPError) -> (pairs: [RedisPair], next: UInt64) { (try all(), 0) }
+    func scan(from cursor: UInt64, count: Int) throws(RESPError) -> (pairs: [RedisPair], next: UInt64) {
+        (try all(), 0)
+    }
 
     mutating func put(_ pairs: [RedisPair], over known: [ByteBuffer?]) throws(RESPError) {
         switch family {
@@ -75,8 +77,8 @@ struct InlineMembers: MemberStore {
 
     private func ranking() throws(RESPError) -> RedisRanking {
         try records.decoding { () throws(TypeFault) in
- if let rankings { try rankings.ranking(of: object, key: key.bytes) } else { try RedisRanking(object) }
- }
+            if let rankings { try rankings.ranking(of: object, key: key.bytes) } else { try RedisRanking(object) }
+        }
     }
 
     func rank(of member: RedisScore) throws(RESPError) -> Int {

@@ -29,7 +29,9 @@ extension Keyspace {
 
     /// Replaces a key and its TTL. An empty collection removes the key. Elements may come in any order.
     package func store(_ value: RedisValue, as name: ByteBuffer) throws(RESPError) {
-        if case .string(let text) = value.content { return try assign(text, to: name, value.until.map { .until($0) } ?? .forEver) }
+        if case .string(let text) = value.content {
+            return try assign(text, to: name, value.until.map { .until($0) } ?? .forEver)
+        }
         // A refusal must come before the first change.
         try check(length: value.content.longestElement)
         try remove(name)

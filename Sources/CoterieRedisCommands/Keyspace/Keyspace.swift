@@ -142,7 +142,10 @@ package final class Keyspace {
         }
         try head.expect(.sketch)
         if head.state != nil, records.terms.omitsValues { throw records.stop(.needsHolder) }
-        guard case .sketch(let sketch) = try records.decoding({ () throws(TypeFault) in try RedisUnion.value(of: head.object) }).content
+        guard
+            case .sketch(let sketch) = try records.decoding({ () throws(TypeFault) in
+                try RedisUnion.value(of: head.object)
+            }).content
         else { return nil }
         return sketch
     }
@@ -165,7 +168,9 @@ package final class Keyspace {
 
     package func hash(_ name: ByteBuffer) throws(RESPError) -> Members { try members(name, .hash) }
     package func set(_ name: ByteBuffer) throws(RESPError) -> Members { try members(name, .set) }
-    package func sortedSet(_ name: ByteBuffer) throws(RESPError) -> SortedSet { SortedSet(members: try members(name, .sortedSet)) }
+    package func sortedSet(_ name: ByteBuffer) throws(RESPError) -> SortedSet {
+        SortedSet(members: try members(name, .sortedSet))
+    }
 
     package func list(_ name: ByteBuffer) throws(RESPError) -> List {
         try collection(name, .list) { (head) throws(RESPError) in try List(head, records) }
@@ -178,7 +183,9 @@ package final class Keyspace {
     private func collection<Kind: OpenCollection>(
         _ name: ByteBuffer, _ family: RedisFamily, _ make: (Head) throws(RESPError) -> Kind
     ) throws(RESPError) -> Kind {
-        if let known = opened[name], known.family == family, let collection = known.collection as? Kind { return collection }
+        if let known = opened[name], known.family == family, let collection = known.collection as? Kind {
+            return collection
+        }
         let head = try head(name)
         try head.expect(family)
         let collection = try make(head)

@@ -22,7 +22,9 @@ package final class List: OpenCollection {
     package var count: Int { tree.count }
 
     /// - Parameter range: within `0 ..< count`.
-    package func elements(in range: Range<Int>) throws(RESPError) -> [ByteBuffer] { try tree.items(in: range).map(\.value) }
+    package func elements(in range: Range<Int>) throws(RESPError) -> [ByteBuffer] {
+        try tree.items(in: range).map(\.value)
+    }
 
     /// The one way to change a list. It costs the pages of the range, and one of each level above.
     package func replace(_ range: Range<Int>, with elements: [ByteBuffer]) throws(RESPError) {

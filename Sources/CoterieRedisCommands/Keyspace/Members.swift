@@ -110,7 +110,9 @@ package final class Members: OpenCollection {
     @discardableResult
     package func remove(_ names: [ByteBuffer]) throws(RESPError) -> Int {
         let names = names.ascending()
-        let found = zip(names, try store.values(of: names)).compactMap { name, value in value.map { RedisPair(name, $0) } }
+        let found = zip(names, try store.values(of: names)).compactMap { name, value in
+            value.map { RedisPair(name, $0) }
+        }
         if found.isEmpty { return 0 }
         try makeRoom(for: [])
         try store.remove(found)

@@ -83,7 +83,9 @@ struct PagedMembers: MemberStore {
     func put(_ pairs: [RedisPair], over known: [ByteBuffer?]) throws(RESPError) {
         var items = pairs.map { TreeItem(key: Self.key($0.name), value: $0.value) }
         if isSorted {
-            try remove(keys: zip(pairs, known).compactMap { pair, old in old.map { Self.key(RedisPair(pair.name, $0).scored) } })
+            try remove(
+                keys: zip(pairs, known).compactMap { pair, old in old.map { Self.key(RedisPair(pair.name, $0).scored) }
+                })
             items += pairs.map { TreeItem(key: Self.key($0.scored)) }
         }
         let keys = items.map(\.key)

@@ -39,7 +39,8 @@ final class Records {
     }
 
     func perform(_ operation: RedisOperation, on key: ObjectKey) throws(RESPError) {
-        try change(key) { (object, occasion) throws(TypeFault) in try RedisUnion.apply(operation, to: object, occasion) }
+        try change(key) { (object, occasion) throws(TypeFault) in try RedisUnion.apply(operation, to: object, occasion)
+        }
     }
 
     func perform(_ edit: RedisEdit, on key: ObjectKey) throws(RESPError) {

@@ -48,5 +48,7 @@ extension RedisScore {
 
 extension RedisPair {
     /// Of a sorted set.
-    package var scored: RedisScore { RedisScore(name, Double(bitPattern: value.getInteger(at: value.readerIndex) ?? 0)) }
+    package var scored: RedisScore {
+        RedisScore(name, Double(bitPattern: value.getInteger(at: value.readerIndex) ?? 0))
+    }
 }

@@ -65,7 +65,9 @@ struct Tree {
             guard !links.isEmpty else { throw TreePages.torn }
             guard links.count <= mostBytes / (Self.pageBytes / 4) else { throw Self.tooLong }
             try pages.load(links.map { $0.parent.node.items[$0.place].page })
-            level = try links.map { (link) throws(RESPError) in (try pages.child(link.place, of: link.parent), link.start) }
+            level = try links.map { (link) throws(RESPError) in
+                (try pages.child(link.place, of: link.parent), link.start)
+            }
         }
         var (found, bytes) = ([TreeItem](), 0)
         for (page, start) in level {

@@ -31,8 +31,12 @@ package final class Execution {
     func run(_ procedure: RedisProcedure) throws(RESPError) -> ProcedureAnswer {
         for watch in procedure.watched {
             try check(watch.name, writes: false)
-            let earlier = try records.decoding { () throws(TypeFault) in try KeyVersion(decoding: watch.value, as: "a version") }
-            if try KeyVersion(of: watch.name, in: keys).differs(fromEarlier: earlier) { return ProcedureAnswer(ending: .changed) }
+            let earlier = try records.decoding { () throws(TypeFault) in
+                try KeyVersion(decoding: watch.value, as: "a version")
+            }
+            if try KeyVersion(of: watch.name, in: keys).differs(fromEarlier: earlier) {
+                return ProcedureAnswer(ending: .changed)
+            }
         }
         let replies = try replies(to: procedure.task)
         try keys.closeAll()
@@ -114,14 +118,16 @@ package final class Execution {
         let isHome = key == records.terms.home
         let isAllowed = rights.map { (writes ? $0.writable : $0.readable).contains(where: name.starts) } ?? isHome
         guard isAllowed, isWrite || !writes else {
-            let text = "NOPERM this user may not \(writes ? "write" : "read") the key '\(String(buffer: name).prefix(64))'"
+            let text =
+                "NOPERM this user may not \(writes ? "write" : "read") the key '\(String(buffer: name).prefix(64))'"
             throw RESPError(text, isFatal: true)
         }
         guard isHome || records.space.isBeside(key) else { throw .crossSlot }
     }
 
     /// Answers 0: the listener counts the receivers later.
-    package func publish(_ message: ByteBuffer, to channel: ByteBuffer, isSharded: Bool) throws(RESPError) -> RESPValue {
+    package func publish(_ message: ByteBuffer, to channel: ByteBuffer, isSharded: Bool) throws(RESPError) -> RESPValue
+    {
         try count(channel.readableBytes + message.readableBytes + RESPValue.framing)
         publications.append(Publication(channel: channel, message: message, isSharded: isSharded, reply: reply))
         return .integer(0)
@@ -141,7 +147,9 @@ package final class Execution {
             guard let name = words.first, let command = DataCommand.named(name) else {
                 throw .bad("Unknown Redis command called from script")
             }
-            guard command.words.contains(words.count) else { throw .bad("Wrong number of args calling Redis command from script") }
+            guard command.words.contains(words.count) else {
+                throw .bad("Wrong number of args calling Redis command from script")
+            }
             return try answer(Arguments(words), isReadOnly: isReadOnly || !isWrite)
         }
     }

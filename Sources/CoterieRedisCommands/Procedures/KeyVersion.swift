@@ -26,7 +26,9 @@ struct KeyVersion: Canonical {
 
     func differs(fromEarlier earlier: KeyVersion) -> Bool {
         guard isThere == earlier.isThere, contexts.count == earlier.contexts.count else { return true }
-        if !isThere, round >= earlier.round.addingReportingOverflow(Self.roundsWithoutTrace).partialValue { return true }
+        if !isThere, round >= earlier.round.addingReportingOverflow(Self.roundsWithoutTrace).partialValue {
+            return true
+        }
         return zip(contexts, earlier.contexts).contains { !$1.context.descends($0.context) || isThere && $0 != $1 }
     }
 

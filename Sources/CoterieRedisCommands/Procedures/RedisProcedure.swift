@@ -110,7 +110,8 @@ extension Publication: Canonical {
 
     package init(from reader: inout TypeReader) throws(TypeFault) {
         self.init(
-            channel: try ByteBuffer(from: &reader), message: try ByteBuffer(from: &reader), isSharded: try Bool(from: &reader),
+            channel: try ByteBuffer(from: &reader), message: try ByteBuffer(from: &reader),
+            isSharded: try Bool(from: &reader),
             reply: try Int64?(from: &reader).map(Int.init))
     }
 }

@@ -17,9 +17,13 @@ package final class RedisRunner: ProcedureRunner {
         (self.scripts, self.rankings) = (scripts, rankings)
     }
 
-    package func run(_ procedure: Procedure, isWrite: Bool, in space: any ObjectSpace) throws(ProcedureHalt) -> ProcedureResult {
+    package func run(_ procedure: Procedure, isWrite: Bool, in space: any ObjectSpace) throws(ProcedureHalt)
+        -> ProcedureResult
+    {
         let body: RedisProcedure
-        do throws(TypeFault) { body = try RedisProcedure(decoding: procedure.body, as: "a procedure") } catch { throw .fault(error) }
+        do throws(TypeFault) { body = try RedisProcedure(decoding: procedure.body, as: "a procedure") } catch {
+            throw .fault(error)
+        }
         let answer = try run(body, rights: procedure.rights, isWrite: isWrite, in: space)
         return ProcedureResult(answer.canonicalBytes(), isVoid: answer.ending != .done)
     }
@@ -57,8 +61,10 @@ extension RedisRunner {
         for (name, value) in given { try keys.store(value, as: name) }
         try keys.closeAll()
         let before = space.nextDot
-        let reply = try Execution(keys, rights: .all, isWrite: true, scripts: nil).run(RedisProcedure(.commands([arguments])))
-            .replies[0]
+        let reply = try Execution(keys, rights: .all, isWrite: true, scripts: nil).run(
+            RedisProcedure(.commands([arguments]))
+        )
+        .replies[0]
         if case .error(let error) = reply { throw error }
         guard let destination, space.nextDot != before || !given.contains(where: { $0.name == destination }) else {
             return (reply, nil)

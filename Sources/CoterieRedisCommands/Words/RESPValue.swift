@@ -91,7 +91,9 @@ extension RESPValue: Canonical {
     private init(from reader: inout TypeReader, depth: Int) throws(TypeFault) {
         func text() throws(TypeFault) -> String { String(buffer: try reader.lengthPrefixed("text")) }
         func parts() throws(TypeFault) -> [Self] {
-            guard depth <= Self.deepest else { throw reader.fault("more than \(Self.deepest) aggregates in one another") }
+            guard depth <= Self.deepest else {
+                throw reader.fault("more than \(Self.deepest) aggregates in one another")
+            }
             return try (0 ..< reader.count("parts")).map { (_) throws(TypeFault) in
                 try Self(from: &reader, depth: depth + 1)
             }

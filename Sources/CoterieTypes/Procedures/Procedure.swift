@@ -12,7 +12,9 @@ package struct Procedure: Hashable, Sendable {
         package var readable: [ByteBuffer]
         package var writable: [ByteBuffer]
 
-        package init(readable: [ByteBuffer], writable: [ByteBuffer]) { (self.readable, self.writable) = (readable, writable) }
+        package init(readable: [ByteBuffer], writable: [ByteBuffer]) {
+            (self.readable, self.writable) = (readable, writable)
+        }
 
         package static let all = Rights(readable: [ByteBuffer()], writable: [ByteBuffer()])
     }
