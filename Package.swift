@@ -175,8 +175,7 @@ let package = Package(
             "Simulation",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
-                "Replication",
-                "ClientMachine", "History",
+                "Replication", "RedisCommands", "ClientMachine", "History",
             ], [nioCore, deque, containers]),
 
         // Latency distributions, and the staleness that follows from them.
@@ -221,7 +220,10 @@ let package = Package(
             exclude: ["riak.proto", "Requests/requests.proto"]),
         module(
             "RESP",
-            uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Scripting", "Ring", "Wire", "Transport", "Access", "Gateway"],
+            uses: [
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire", "Transport",
+                "Access", "Gateway",
+            ],
             [nioCore, nioPosix, logging, deque]),
         module(
             "Server",
@@ -352,7 +354,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
-                "Replica", "Coordinator", "Repair", "Replication", "NodeTestSupport", "Seeds",
+                "Replica", "Coordinator", "Repair", "Replication", "RedisCommands", "NodeTestSupport", "Seeds",
             ],
             [nioCore]),
         tests(
@@ -362,6 +364,9 @@ let package = Package(
             "Transport",
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Credentials"],
             [nioCore, nioPosix, logging, embedded]),
+        tests(
+            "RedisCommands", uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Seeds"],
+            [nioCore]),
         tests("Scripting", uses: ["Primitives", "RedisCommands", "Scripting"], [nioCore]),
         tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
         // A node in memory, for the tests of the protocols.
@@ -370,7 +375,8 @@ let package = Package(
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire",
-                "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieRedisCommands", "CoterieSeeds", nioCore, logging,
+                "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieRedisCommands",
+                "CoterieSeeds", nioCore, logging,
             ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
         tests("Access", uses: ["Primitives", "Ring", "Wire", "Transport", "Access", "Gateway", "FakeNode"], [nioCore]),
         tests(

@@ -89,7 +89,7 @@ public enum RedisUnion: ReplicatedType {
         guard let state = try? RedisState(object, .outline) else { return nil }
         let ttl = RedisTTL(state)
         let isUrgent = state.family == nil && hasUnnamed(object, where: \.isAboutTTL) || !ttl.stranded.isEmpty
-        return isUrgent ? .immediately : hasLeftovers(object) ? WallTime(milliseconds: 1) : ttl.until
+        return isUrgent ? .immediately : hasLeftovers(object) ? .ofLeftovers : ttl.until
     }
 
     public static var ending: RedisOperation? { .end }
@@ -119,7 +119,7 @@ public enum RedisUnion: ReplicatedType {
         case .setFields, .setScores: false
         case .addMembers(_, let isReplacing), .count(_, let isReplacing): isReplacing
         case .append, .overwrite, .add, .addToScore, .take, .pop, .remove, .end, .setLifetime, .guarded: true
-        case .procedure(let route): route == .increment || route == .conditional
+        case .procedure(let route): route == .conditional
         }
     }
 
