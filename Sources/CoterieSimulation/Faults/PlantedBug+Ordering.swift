@@ -44,6 +44,7 @@ extension PlantedBug {
         without(.ballotEpochs, changesLayouts: true, within: 600),
         without(.copyingAcceptor, changesLayouts: true, within: 300),
         without(.undoingProcedures, hasTransactions: true, within: 20),
+        without(.retestingNewKeys, hasTransactions: true, within: 100),
     ]
 
     private static func without(
