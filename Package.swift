@@ -240,6 +240,8 @@ let package = Package(
                 nioCore, nioPosix, logging, tracing, deque,
                 .product(name: "Metrics", package: "swift-metrics"),
             ]),
+        module(
+            "RedisTransfer", uses: ["Primitives", "Types", "RedisTypes", "RedisCommands", "Wire", "Client"], [nioCore]),
 
         // The command line, by audience.
         module(
@@ -248,14 +250,14 @@ let package = Package(
         module(
             "DataCommands",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "HTTP", "Server",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP", "Server",
                 "Client", "CommandSupport",
             ],
             [nioCore, nioPosix, argumentParser, .product(name: "SwiftCSV", package: "SwiftCSV")]),
         module(
             "Backup",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "FileDisk", "Transport", "Access",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "FileDisk", "Transport", "Access",
                 "HTTP", "Server",
                 "Client", "CommandSupport",
             ], [nioCore, http1, crypto]),
@@ -428,7 +430,7 @@ let package = Package(
         tests(
             "DataCommand",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Lab", "Transport", "HTTP", "Server",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Lab", "Transport", "HTTP", "Server",
                 "Client", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands",
             ],
             [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
@@ -437,9 +439,12 @@ let package = Package(
         tests(
             "Backup",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "HTTP", "Server", "CommandSupport",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "HTTP", "Server", "CommandSupport",
                 "Backup",
             ],
+            [nioCore]),
+        tests(
+            "RedisTransfer", uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "RedisTransfer"],
             [nioCore]),
         tests("Lab", uses: ["Primitives", "Ring", "Latency", "Lab"]),
         tests(

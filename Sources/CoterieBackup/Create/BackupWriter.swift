@@ -2,10 +2,12 @@
 
 import CoterieAccess
 import CoterieCausality
+import CoterieClient
 import CoterieCommandSupport
 import CoterieFileDisk
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
 import CoterieServer
@@ -43,7 +45,7 @@ package struct BackupWriter: Sendable {
 
     /// Saves a running cluster into a new or empty directory. A backup that fails leaves no file behind.
     package static func save(
-        _ cluster: KnownCluster, to path: String, base: String?, skipping skipped: [String], bytesPerSecond: Int,
+        _ cluster: KnownCluster, through client: CoterieClient, to path: String, base: String?, skipping skipped: [String], bytesPerSecond: Int,
         progress: BackupProgress
     ) async throws -> BackupSummary {
         if FileManager.default.fileExists(atPath: path),
@@ -53,7 +55,7 @@ package struct BackupWriter: Sendable {
                 .cannotCreate, "\(path.printable) is not an empty directory: each backup needs a new one")
         }
         let base = try base.map { try BackupChain(checking: $0, progress: progress) }
-        let records = try await ClusterRecords(cluster)
+        let records = try await ClusterRecords(cluster, client)
         let overrides = await records.overrides()
         return try await BackupWriter(path, records, base: base, bytesPerSecond: bytesPerSecond, progress: progress)
             .write(overrides: overrides, skipping: skipped)
@@ -157,7 +159,7 @@ package struct BackupWriter: Sendable {
             var (keys, bytes) = (0, 0)
             for found in stretch {
                 bytes += found.key.bytes.readableBytes + (found.objects.first?.readableBytes ?? 0)
-                guard let record = try liveRecord(of: found, kinds) else { continue }
+                guard let record = try await liveRecord(of: found, kinds) else { continue }
                 let count = record.key == Accounts.key ? 0 : 1
                 try deleteEarlier(before: record.key)
                 if old != record {
@@ -177,8 +179,8 @@ package struct BackupWriter: Sendable {
         return Part(group: group, checksum: checksum, summary: summary, gap: scan.gap)
     }
 
-    /// Nil for a deleted key, and for the answers that the store keeps for retries: no retry reaches a restored cluster.
-    private func liveRecord(of found: GroupScan.Found, _ kinds: TypeKinds) throws -> StoredRecord? {
+    /// Nil for a deleted key, and for the store's own keys: pages are saved with their key, and no retry reaches a restored cluster.
+    private func liveRecord(of found: GroupScan.Found, _ kinds: TypeKinds) async throws -> StoredRecord? {
         guard let first = found.objects.first, !found.key.isReserved, let kind = kinds[found.key]
         else { return nil }
         let type = kind.holdsContents ? nil : try? TypeRegistry.standard[kind.rawValue]
@@ -188,6 +190,26 @@ package struct BackupWriter: Sendable {
             type?.settle(&object)
         }
         guard type?.isThere(object) ?? !object.siblings.isEmpty else { return nil }
+        if kind == .redis, try RedisState(object, .outline).tree != nil { return try await record(ofPaged: found.key, object) }
         return StoredRecord(found.key, found.objects.count == 1 ? first : object.encoded())
+    }
+
+    /// The scan meets a collection's pages at different times, so they need not fit together. The key's holder reads them instead.
+    private func record(ofPaged key: ObjectKey, _ object: CausalObject) async throws -> StoredRecord? {
+        var value: RedisValue
+        do {
+            value = try await holders.collection(at: key)
+        } catch let fault as RedisKeyFault {
+            throw CommandFailure(.failed, "nothing was saved: \(key) cannot be read: \(fault)".printable)
+        }
+        if value.content == .nothing { return nil }
+        // Plain writes add elements beside the tree. The holder does not know those that only a hint has.
+        value.content = value.content.adding(RedisValue(try RedisState(object)).content)
+        let bytes = SavedValue.bytes(of: value)
+        guard bytes.readableBytes <= RemoteKey.mostBytes else {
+            let text = "nothing was saved: \(key) has more than \(RemoteKey.mostBytes) bytes, the most that a record holds"
+            throw CommandFailure(.failed, text.printable)
+        }
+        return StoredRecord(key, bytes)
     }
 }

@@ -1,8 +1,11 @@
 // The nodes of a cluster as a backup asks them for records.
 
+import CoterieClient
 import CoterieCommandSupport
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTransfer
+import CoterieRedisTypes
 import CoterieRing
 import CoterieServer
 import CoterieTransport
@@ -33,18 +36,25 @@ protocol RecordHolders: Sendable {
     func refreshLayout() async
     func page(of source: RecordSource, in group: Group, from start: ByteBuffer, at member: Member) async
         -> Result<RecordPage, PageFailure>
+    /// The value of a key whose elements lie in pages.
+    func collection(at key: ObjectKey) async throws -> RedisValue
 }
 
-/// A running cluster, through `/admin`.
+/// A running cluster, through `/admin` and a client.
 final class ClusterRecords: RecordHolders {
+    private let client: CoterieClient
     private let security: ClientSecurity
     private let newest: Mutex<Layout>
 
     var layout: Layout { newest.withLock { $0 } }
 
-    init(_ cluster: KnownCluster) async throws {
-        security = cluster.security
+    init(_ cluster: KnownCluster, _ client: CoterieClient) async throws {
+        (security, self.client) = (cluster.security, client)
         newest = Mutex(try await Catalog(of: cluster).decodedLayout())
+    }
+
+    func collection(at key: ObjectKey) async throws -> RedisValue {
+        try await patiently { _ in try await RemoteKey(key, through: client).read() }
     }
 
     func refreshLayout() async { _ = await catalogs() }

@@ -88,11 +88,11 @@ package struct BackupDirectory: Sendable {
         }
         let decoder = JSONDecoder()
         decoder.dateDecodingStrategy = .iso8601
-        if let format = try? decoder.decode(Versioned.self, from: json).manifest.format, format != Manifest.newestFormat
+        if let format = try? decoder.decode(Versioned.self, from: json).manifest.format, !(1 ... Manifest.newestFormat).contains(format)
         {
             throw CommandFailure(
                 .badData,
-                "\(path.printable) has the format \(format), and this program reads format \(Manifest.newestFormat): use a newer coterie"
+                "\(path.printable) has the format \(format), and this program reads formats 1 to \(Manifest.newestFormat): use a newer coterie"
             )
         }
         guard let sealed = try? decoder.decode(Sealed.self, from: json) else {

@@ -37,7 +37,8 @@ package struct Manifest: Codable, Hashable, Sendable {
         package var path: String
     }
 
-    static let newestFormat = 1
+    /// Format 2 adds lists, and records that hold a collection in place of an object.
+    static let newestFormat = 2
 
     init(_ layout: Layout, overrides: [Catalog.Override], began: Date) {
         (cluster, self.began, partitions, self.overrides) = (

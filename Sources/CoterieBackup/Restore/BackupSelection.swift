@@ -40,7 +40,7 @@ package struct BackupSelection: Sendable {
 struct SavedKey: Sendable {
     let key: ObjectKey
     let kind: TypeKind
-    let object: CausalObject
+    let value: SavedValue
     let bytes: Int
 }
 
@@ -62,16 +62,16 @@ struct SelectedKeys {
     mutating func next() throws(CommandFailure) -> [SavedKey] {
         var (keys, room) = ([SavedKey](), 4 << 20)
         while keys.count < 4_096, room > 0, let record = try reader.next() {
-            guard let bytes = record.object, let object = try? CausalObject(decoding: bytes) else {
+            guard let bytes = record.object, let value = try? SavedValue(decoding: bytes) else {
                 throw .damaged(path, "the record of \("\(record.key)".printable) is no object")
             }
-            if record.key == Accounts.key {
+            if record.key == Accounts.key, case .object(let object) = value {
                 accounts = Accounts(newestOf: object)
             } else if let kind = kinds[record.key],
                 let key = selection.target(of: record.key)
             {
                 keys.append(
-                    SavedKey(key: key, kind: kind, object: object, bytes: bytes.readableBytes + key.bytes.readableBytes)
+                    SavedKey(key: key, kind: kind, value: value, bytes: bytes.readableBytes + key.bytes.readableBytes)
                 )
                 room -= bytes.readableBytes
             }

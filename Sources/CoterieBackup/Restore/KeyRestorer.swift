@@ -6,6 +6,7 @@
 import CoterieCausality
 import CoterieClient
 import CoteriePrimitives
+import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
@@ -23,34 +24,41 @@ struct KeyRestorer: Sendable {
     let existing: ExistingKeys?
     let savedAt: WallTime
 
-    private static let attempts = 12
-    private static let passing: Set<CoterieError.Code> = [
-        .unreachable, .insufficientReplicas, .timeout, .notInSync, .overloaded, .shuttingDown, .ownerLost,
-        .rightsUnreachable,
-        // A bucket type that was just created has not reached every node.
-        .unknownBucketType,
-    ]
-
     /// False if the target's own value was kept.
-    func restore(_ key: ObjectKey, _ object: CausalObject, _ kind: TypeKind) async throws -> Bool {
+    func restore(_ key: ObjectKey, _ saved: SavedValue, _ kind: TypeKind) async throws -> Bool {
         let found = existing == nil ? CausalObject() : try await read(key)
         let isThere =
             kind.holdsContents ? !found.siblings.isEmpty : try TypeRegistry.standard[kind.rawValue].isThere(found)
         if isThere, existing == .keep { return false }
+        let object: CausalObject
+        switch saved {
+        case .collection(let value): return try await replace(key, with: value)
+        case .object(let saved): object = saved
+        }
+        if kind == .redis {
+            return try await replace(key, with: RedisUnion.value(of: RedisUnion.withoutExpiredAdditions(object, at: savedAt)))
+        }
         if kind.holdsContents {
             try await put(Recreation.contents(of: object, kind), key, over: found.context)
             return true
         }
-        var steps = try Recreation.steps(for: object, kind, at: savedAt)
+        var steps = try Recreation.steps(for: object, kind)
         if isThere, kind == .bcounter {
             steps = try Recreation.steps(
                 fromStock: BoundedCounter.value(of: found).amount, to: BoundedCounter.value(of: object).amount)
-        } else if isThere, kind == .redis {
-            steps.insert(RecreatingStep(operation: RedisOperation.remove.canonicalBytes()), at: 0)
         } else if isThere {
             try await patiently { _ in _ = try await perform(.delete(context: nil, condition: nil), key) }
         }
         for step in steps { try await perform(step, key) }
+        return true
+    }
+
+    private func replace(_ key: ObjectKey, with value: RedisValue) async throws -> Bool {
+        if let assignment = value.assignment {
+            try await perform(RecreatingStep(operation: assignment.canonicalBytes()), key)
+        } else {
+            try await patiently { _ in try await RemoteKey(key, through: client).replace(with: value) }
+        }
         return true
     }
 
@@ -94,16 +102,5 @@ struct KeyRestorer: Sendable {
         if operation.isWrite { options.w = .quorum } else { options.r = .quorum }
         (options.ordered, options.operationID, options.sloppy) = (.default, id, false)
         return try await client.perform(ClientRequest(key: key, operation: operation, options: options)).result
-    }
-
-    /// Tries for about half a minute, which outlasts a node's death.
-    private func patiently(_ body: (_ isRetry: Bool) async throws -> Void) async throws {
-        for attempt in 1... {
-            do {
-                return try await body(attempt > 1)
-            } catch let error as CoterieError where attempt < Self.attempts && Self.passing.contains(error.code) {
-                try await Task.sleep(for: .milliseconds(min(20 << attempt, 5_000)))
-            }
-        }
     }
 }

@@ -5,6 +5,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
@@ -36,12 +37,9 @@ enum Recreation {
         }
     }
 
-    /// - Parameter time: when the object was saved.
-    static func steps(for object: CausalObject, _ kind: TypeKind, at time: WallTime) throws(TypeFault)
-        -> [RecreatingStep]
-    {
+    /// Of any type with operations but `redis`, whose keys `RemoteKey` writes.
+    static func steps(for object: CausalObject, _ kind: TypeKind) throws(TypeFault) -> [RecreatingStep] {
         switch kind {
-        case .redis: try steps(for: RedisUnion.value(of: RedisUnion.withoutExpiredAdditions(object, at: time)))
         case .bcounter: try steps(fromStock: nil, to: BoundedCounter.value(of: object).amount)
         case .map: try steps(for: MapOf<SketchFields>.value(of: object))
         default: try steps(for: SketchFields.type(kind.rawValue).value(of: object), of: kind)
@@ -90,7 +88,7 @@ enum Recreation {
             }
         }
         return rounds.flatMap { round in
-            parts(of: round) { ($0.step.entries, $0.step.operation.readableBytes + $0.field.name.readableBytes) }
+            round.runs(within: RecreatingStep.most) { ($0.step.entries, $0.step.operation.readableBytes + $0.field.name.readableBytes) }
         }.map { part in
             RecreatingStep(
                 operation: MapOperation(updates: part.map { MapOperation.Update($0.field, $0.step.operation) })
@@ -99,47 +97,12 @@ enum Recreation {
         }
     }
 
-    private static func steps(for value: RedisValue) -> [RecreatingStep] {
-        func one(_ operation: RedisOperation) -> [RecreatingStep] {
-            [RecreatingStep(operation: operation.canonicalBytes())]
-        }
-        let filling: [RecreatingStep]
-        switch value.content {
-        case .nothing, .list: return []
-        case .string(let text): return one(.assign(text, value.until.map { .until($0) } ?? .forEver))
-        case .hash(let pairs):
-            filling = steps(pairs, { $0.name.readableBytes + $0.value.readableBytes }, RedisOperation.fields)
-        case .set(let members): filling = steps(members, \.readableBytes) { RedisOperation.addMembers(ElementList($0)) }
-        case .sortedSet(let scores): filling = steps(scores, \.member.readableBytes, RedisOperation.scores)
-        case .sketch(let sketch): filling = one(.count(sketch))
-        }
-        // The deadline comes last: after an earlier one had passed, the later steps would begin a key that never expires.
-        return filling + (value.until.map { one(.setLifetime($0)) } ?? [])
-    }
-
     private static func steps<Element>(
         _ elements: [Element], _ bytes: (Element) -> Int, _ operation: ([Element]) -> some Canonical
     ) -> [RecreatingStep] {
-        parts(of: elements) { (1, bytes($0)) }.map {
+        elements.runs(within: RecreatingStep.most) { (1, bytes($0)) }.map {
             RecreatingStep(operation: operation($0).canonicalBytes(), entries: $0.count)
         }
-    }
-
-    /// The fewest runs that keep to `RecreatingStep.most`. An element that exceeds it is a run of its own.
-    private static func parts<Element>(of elements: [Element], size: (Element) -> (entries: Int, bytes: Int))
-        -> [[Element]]
-    {
-        var (parts, room) = ([[Element]](), (entries: 0, bytes: 0))
-        for element in elements {
-            let (entries, bytes) = size(element)
-            if entries > room.entries || bytes > room.bytes {
-                parts.append([])
-                room = RecreatingStep.most
-            }
-            parts[parts.count - 1].append(element)
-            room = (room.entries - entries, room.bytes - bytes)
-        }
-        return parts
     }
 }
 

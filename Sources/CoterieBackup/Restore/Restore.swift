@@ -7,6 +7,7 @@ import CoterieClient
 import CoterieCommandSupport
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTransfer
 import CoterieRing
 import CoterieServer
 import CoterieTypes
@@ -136,13 +137,13 @@ package struct Restore: Sendable {
         var summary = RestoreSummary()
         for saved in keys {
             do {
-                if try await restorer.restore(saved.key, saved.object, saved.kind) {
+                if try await restorer.restore(saved.key, saved.value, saved.kind) {
                     summary.restored += 1
                 } else {
                     summary.kept += 1
                 }
             } catch
-                where error is TypeFault || (error as? CoterieError).map({ Self.refusals.contains($0.code) }) == true
+                where error is TypeFault || error is RedisKeyFault || (error as? CoterieError).map({ Self.refusals.contains($0.code) }) == true
             {
                 summary.add(RestoreSummary(refused: 1, refusals: ["\(saved.key): \(error)".printable]))
             }

@@ -15,13 +15,14 @@ struct ImportCommand: AsyncParsableCommand {
             line, the others are written, and the exit code is then 65.
 
             JSON Lines may have any size, and CSV up to \(SettingText.text(ofSize: CSVFile.mostBytes)). From Redis, \
-            strings, hashes, sets and sorted sets are copied with their TTLs.
+            strings, lists, hashes, sets and sorted sets are copied with their TTLs, each database into that of its \
+            number. A URL that ends with a number copies only that database.
 
             Examples:
               coterie import carts carts.jsonl
               coterie import users users.csv --key email
               zcat carts.jsonl.gz | coterie import carts -
-              coterie import --from redis://localhost:6379/0
+              coterie import --from redis://localhost:6379
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -44,7 +45,7 @@ struct ImportCommand: AsyncParsableCommand {
             guard file != nil else { throw ValidationError("Give a bucket and a file, or --from redis://HOST:PORT.") }
         } else if bucket != nil || format != nil || key != nil || flags.givenType != nil {
             throw ValidationError(
-                "--from takes no bucket, file, --format, --key or --type: it fills the bucket that Redis clients see.")
+                "--from takes no bucket, file, --format, --key or --type: it fills the buckets that Redis clients see.")
         }
     }
 
@@ -79,10 +80,29 @@ struct ImportCommand: AsyncParsableCommand {
 
     private func copy(_ server: RedisServer) async throws {
         try await DataSession.run(cluster, flags, isWrite: true) { session in
-            let target = try await TransferBucket("redis", type: "redis", flags, session)
             let connection = try await RedisConnection(to: server)
             defer { connection.close() }
-            try await run(RedisScan(connection), into: target, TransferProgress())
+            var databases = server.database.map { [$0] } ?? []
+            if databases.isEmpty { databases = try await connection.usedDatabases() }
+            if let beyond = databases.first(where: { redis.toDatabase ?? $0 >= RedisDatabase.count }) {
+                throw CommandFailure(
+                    .usage,
+                    "nothing was imported: Coterie has no database \(beyond); copy one at a time, and this one with --to-database")
+            }
+            let progress = TransferProgress()
+            var names: [String] = []
+            try await progress.watch {
+                for number in databases.isEmpty ? [0] : databases {
+                    let bucket = RedisDatabase.bucketName(redis.toDatabase ?? number)
+                    let target = try await TransferBucket(bucket, type: RedisDatabase.typeName, flags, session)
+                    // A connection begins in database 0, and a Redis Cluster has no other.
+                    if number > 0 { try await connection.perform(["SELECT", "\(number)"]) }
+                    var source = RedisScan(connection, database: number)
+                    try await Importer(target: target, progress: progress).run(&source)
+                    names.append(target.name)
+                }
+            }
+            try progress.finish("imported into \(names.joined(separator: ", "))", json: flags.json, on: .standard)
         }
     }
 

@@ -30,7 +30,8 @@ struct Row: Sendable {
     /// Where a report says that the row is.
     enum Place: Hashable, Sendable {
         case line(Int)
-        case key(ByteBuffer)
+        /// `database`: of the Redis server that is copied.
+        case key(ByteBuffer, database: Int = 0)
     }
 
     let place: Place

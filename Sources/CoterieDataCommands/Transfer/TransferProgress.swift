@@ -10,6 +10,8 @@ struct TransferReport: Encodable, Sendable {
     struct Problem: Encodable, Sendable {
         var line: Int?
         var key: JSONValue?
+        /// Of a Redis server, unless it is 0.
+        var database: Int?
         let reason: String
     }
 
@@ -100,7 +102,9 @@ final class TransferProgress: Sendable {
         let name: String
         switch place {
         case .line(let number): (problem.line, name) = (number, "\(file):\(number)")
-        case .key(let key): (problem.key, name) = (JSONValue(bytes: key), "key \(JSONValue(bytes: key).line)")
+        case .key(let key, let database):
+            (problem.key, problem.database) = (JSONValue(bytes: key), database == 0 ? nil : database)
+            name = "key \(JSONValue(bytes: key).line)" + (database == 0 ? "" : " of database \(database)")
         }
         report.failed += 1
         if report.problems.count < TransferReport.mostProblems { report.problems.append(problem) }

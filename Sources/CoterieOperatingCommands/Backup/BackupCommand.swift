@@ -2,7 +2,9 @@
 
 import ArgumentParser
 import CoterieBackup
+import CoterieClient
 import CoterieCommandSupport
+import CoterieDataCommands
 import CoterieServer
 import Foundation
 
@@ -55,9 +57,11 @@ struct BackupCommand: ParsableCommand {
 
         func run() async throws {
             let (known, path, base, rate) = (try cluster.find(), options.directory, base, rate.bytesPerSecond)
-            let summary = try await BackupProgress.shown { [skippedTypes] in
-                try await BackupWriter.save(
-                    known, to: path, base: base, skipping: skippedTypes, bytesPerSecond: rate, progress: $0)
+            let summary = try await BackupProgress.shown { [skippedTypes] progress in
+                try await known.withClient(afterFailure: "nothing was saved") {
+                    try await BackupWriter.save(
+                        known, through: $0, to: path, base: base, skipping: skippedTypes, bytesPerSecond: rate, progress: progress)
+                }
             }
             if options.json { return Output.standard.line(try JSONText.of(summary)) }
             let changes =
@@ -122,6 +126,24 @@ struct BackupCommand: ParsableCommand {
 }
 
 func counted(_ count: Int, _ noun: String) -> String { "\(grouped(count)) \(noun)\(count == 1 ? "" : "s")" }
+
+extension KnownCluster {
+    /// - Parameter consequence: the line that follows the error of a request.
+    func withClient<Result>(afterFailure consequence: String, _ body: (CoterieClient) async throws -> Result)
+        async throws -> Result
+    {
+        let client = try DataSession(self).client
+        do {
+            let result = try await body(client)
+            await client.close()
+            return result
+        } catch {
+            await client.close(grace: .zero)
+            guard let error = error as? CoterieError else { throw error }
+            throw CommandFailure(error.exitStatus, "\("\(error)".printable)\n\(consequence)")
+        }
+    }
+}
 
 extension BackupProgress {
     /// Runs the work until it ends or Ctrl-C is pressed. A terminal shows one moving line, and a log gets a line every ten seconds.

@@ -4,7 +4,6 @@ import ArgumentParser
 import CoterieBackup
 import CoterieClient
 import CoterieCommandSupport
-import CoterieDataCommands
 import CoterieServer
 
 extension ExistingKeys: ExpressibleByArgument {}
@@ -54,20 +53,10 @@ struct RestoreCommand: AsyncParsableCommand {
         )
         let summary = try await BackupProgress.shown { progress in
             let chain = try BackupChain(checking: path, progress: progress)
-            let client = try DataSession(known).client
-            let restore = Restore(
-                chain, selection, into: known, through: client, existing: existing, bytesPerSecond: rate,
-                progress: progress)
-            do {
-                let summary = try await restore.run()
-                await client.close()
-                return summary
-            } catch {
-                await client.close(grace: .zero)
-                guard let error = error as? CoterieError else { throw error }
-                throw CommandFailure(
-                    error.exitStatus,
-                    "\("\(error)".printable)\nthe restore is not complete: repeat it with --existing replace")
+            return try await known.withClient(afterFailure: "the restore is not complete: repeat it with --existing replace") {
+                try await Restore(
+                    chain, selection, into: known, through: $0, existing: existing, bytesPerSecond: rate, progress: progress
+                ).run()
             }
         }
         if options.json { Output.standard.line(try JSONText.of(summary)) } else { print(summary) }

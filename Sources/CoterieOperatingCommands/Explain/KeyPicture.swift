@@ -84,6 +84,9 @@ struct KeyPicture: Encodable, Sendable {
         let live: Int
         /// Labels of events that other replicas name and this one has not seen.
         let lacks: [String]
+
+        /// Of a collection in pages, for example.
+        static let valueNotShown = "live events, whose value cannot be shown here"
     }
 
     let bucketType: String

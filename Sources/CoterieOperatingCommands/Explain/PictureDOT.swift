@@ -11,7 +11,8 @@ enum PictureDOT {
         let name = KeyName(type: picture.bucketType, bucket: picture.bucket, key: picture.key).text
         lines.append("  label=\(quoted("\(name) (\(picture.datatype))"));")
         for replica in picture.replicas {
-            let text = (replica.trouble ?? replica.value?.line ?? "nothing live").printable
+            let absence = replica.live > 0 ? KeyPicture.Replica.valueNotShown : "nothing live"
+            let text = (replica.trouble ?? replica.value?.line ?? absence).printable
             let style = replica.trouble == nil ? "solid" : "dashed"
             lines.append(
                 "  \(quoted(replica.node)) [shape=box, style=\(style), label=\(quoted("\(replica.node)\n\(text)"))];")

@@ -40,6 +40,7 @@ struct PictureText {
 
     private static func shown(_ replica: KeyPicture.Replica) -> String {
         guard let value = replica.value else {
+            if replica.live > 0 { return KeyPicture.Replica.valueNotShown }
             return replica.knowsNothing
                 ? "nothing: never written here, or deleted and forgotten" : "nothing live; what was seen is known"
         }

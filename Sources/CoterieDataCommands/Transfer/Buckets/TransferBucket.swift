@@ -1,9 +1,11 @@
 // A bucket of any kind as import and export see it: read all that a key holds, or make it hold just what a row says.
 
+import CoterieCausality
 import CoterieClient
 import CoterieCommandSupport
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
 import CoterieServer
@@ -32,7 +34,11 @@ struct TransferBucket: Sendable {
         client = session.client
         bucket = client.bucket(name, type: type)
         options = flags.options
-        _ = try await bucket.read("coterie", options: options)
+        do throws(CoterieError) {
+            _ = try await bucket.read("coterie", options: options)
+        } catch  where error.code == .unreadableContent {
+            // A collection in pages happens to have this name.
+        }
         guard let known = client.layout?.bucketType(named: type) else {
             throw CoterieError(.unreachable, "no node has told the layout of the cluster")
         }
@@ -49,6 +55,17 @@ struct TransferBucket: Sendable {
     func seemsEmpty() async -> Bool {
         var keys = bucket.keys(pageTimeout: pageTimeout).makeAsyncIterator()
         do { return try await keys.next() == nil } catch { return false }
+    }
+
+    func objectKey(_ key: ByteBuffer) -> ObjectKey {
+        ObjectKey(type: ByteBuffer(string: bucket.type), bucket: ByteBuffer(string: bucket.name), key: key)
+    }
+
+    /// As the replicas hold it.
+    func object(of key: ByteBuffer) async throws -> CausalObject {
+        let reply = try await client.perform(ClientRequest(key: objectKey(key), operation: .get, options: options))
+        guard case .object(let object) = reply.result else { throw RowFault("a read was answered as a write") }
+        return object
     }
 
     /// Nil where the key has no value.
@@ -89,6 +106,8 @@ struct TransferBucket: Sendable {
         while true {
             do {
                 return try await body(attempt == 0)
+            } catch let fault as RedisKeyFault {
+                throw RowFault("\(fault)")
             } catch let error as CoterieError {
                 if Self.faultsOfOneKey.contains(error.code) { throw RowFault("\(error)") }
                 guard attempt < Self.pauses.count, mayRetry(after: error) else { throw error }

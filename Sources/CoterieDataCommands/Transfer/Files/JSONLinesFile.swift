@@ -7,8 +7,8 @@ import Foundation
 import NIOCore
 
 struct JSONLinesFile: RowSource {
-    /// Room for the largest object of a default node, if each of its bytes is an escape.
-    static let mostLineBytes = 128 << 20
+    /// A Redis collection is one line, however large.
+    static let mostLineBytes = 1 << 30
     private static let pieceBytes = 64 << 10
 
     private let name: String

@@ -2,6 +2,7 @@
 
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
@@ -49,6 +50,10 @@ enum RedisRecord {
             let members = try value.unquoted("a set").listOfBytes("a set")
             guard !members.isEmpty else { throw RowFault("a set cannot be empty") }
             return .set(of: members)
+        case "list":
+            let elements = try value.unquoted("a list").listOfBytes("a list")
+            guard !elements.isEmpty else { throw RowFault("a list cannot be empty") }
+            return .list(elements)
         case "zset":
             return .sortedSet(
                 of: try pairs(value, "a zset").map { (name, value) throws(RowFault) in
@@ -60,7 +65,7 @@ enum RedisRecord {
                 throw RowFault("the value is no hyperloglog that coterie export has written")
             }
             return .sketch(sketch)
-        default: throw RowFault("redisType is string, hash, set, zset or hyperloglog, not \"\(type)\"")
+        default: throw RowFault("redisType is string, list, hash, set, zset or hyperloglog, not \"\(type)\"")
         }
     }
 
@@ -93,15 +98,5 @@ enum RedisRecord {
             throw RowFault("\(what) is an object or a list of pairs, and is not empty")
         }
         return try pairs.map { (pair) throws(RowFault) in (try pair[0].bytes("a name in \(what)"), pair[1]) }
-    }
-}
-
-// Collections in the order in which a read returns them, and with each name once, so that equal ones compare equal.
-extension RedisValue.Content {
-    static func hash(of pairs: [RedisPair]) -> Self { .hash(pairs.lastOfEach(\.name)) }
-    static func set(of members: [ByteBuffer]) -> Self { .set(members.lastOfEach { $0 }) }
-
-    static func sortedSet(of scores: [RedisScore]) -> Self {
-        .sortedSet(scores.lastOfEach(\.member).sorted(by: RedisScore.isOrdered))
     }
 }

@@ -14,7 +14,7 @@ struct RedisConnection {
     private let channel: any Channel
     private let name: String
 
-    /// Connects, logs in and selects the database.
+    /// Connects and logs in.
     init(to server: RedisServer) async throws {
         name = "Redis at \(server.endpoint)"
         do {
@@ -31,19 +31,28 @@ struct RedisConnection {
         } catch {
             throw CommandFailure(.unreachable, "\(name) cannot be reached: \(DialFailure.text(error))")
         }
-        var greeting = server.database == 0 ? [] : [["SELECT", "\(server.database)"]]
-        if let password = server.password { greeting.insert(["AUTH", server.user, password].compactMap { $0 }, at: 0) }
+        guard let password = server.password else { return }
         do {
-            for words in greeting {
-                if let error = try await send([words.map { ByteBuffer(string: $0) }])[0].error {
-                    // A server that lacks AUTH repeats the arguments.
-                    throw refusal(of: words[0], server.password.map { error.replacing($0, with: "…") } ?? error)
-                }
-            }
+            try await perform(["AUTH", server.user, password].compactMap { $0 }, hiding: password)
         } catch {
             close()
             throw error
         }
+    }
+
+    /// Throws if the server refuses the command.
+    /// - Parameter secret: a server that lacks a command repeats its arguments.
+    @discardableResult
+    func perform(_ words: [String], hiding secret: String? = nil) async throws -> RedisReply {
+        let reply = try await send([words.map { ByteBuffer(string: $0) }])[0]
+        guard let error = reply.error else { return reply }
+        throw refusal(of: words[0], secret.map { error.replacing($0, with: "…") } ?? error)
+    }
+
+    /// The numbers of the databases that have keys, ascending.
+    func usedDatabases() async throws -> [Int] {
+        let text = String(buffer: try await perform(["INFO", "keyspace"]).bytes ?? ByteBuffer())
+        return text.matches(of: /db(\d+):keys=/).compactMap { Int($0.1) }.sorted()
     }
 
     func close() { channel.close(promise: nil) }
@@ -76,7 +85,10 @@ struct RedisConnection {
     /// What ends an import because of an error reply.
     func refusal(of command: String, _ error: String) -> CommandFailure {
         let isLogin = command == "AUTH" || ["NOAUTH", "NOPERM"].contains { error.hasPrefix($0) }
-        let advice = error.hasPrefix("NOAUTH") ? "\ngive --from-password-file, or set REDISCLI_AUTH" : ""
+        let advice =
+            error.hasPrefix("NOAUTH")
+            ? "\ngive --from-password-file, or set REDISCLI_AUTH"
+            : command == "INFO" ? "\nend --from with the number of a database, such as /0" : ""
         return CommandFailure(
             isLogin ? .notPermitted : .failed, "\(name) refuses \(command): \(error.printable)\(advice)")
     }

@@ -12,7 +12,8 @@ struct RedisServer: Sendable {
     let tls: ClientTLS?
     let user: String?
     let password: String?
-    let database: Int
+    /// Nil: all.
+    let database: Int?
 }
 
 struct RedisOptions: ParsableArguments {
@@ -32,7 +33,15 @@ struct RedisOptions: ParsableArguments {
         completion: .file())
     var fromCa: String?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp("The database to fill, 0 to 15; else that of the URL's number.", valueName: "number"))
+    var toDatabase: Int?
+
     func validate() throws {
+        if let toDatabase, from == nil || !(0 ..< RedisDatabase.count).contains(toDatabase) {
+            throw ValidationError("--to-database needs --from, and is 0 to \(RedisDatabase.count - 1).")
+        }
         if from == nil, fromPasswordFile != nil || fromCa != nil {
             throw ValidationError("--from-password-file and --from-ca need --from.")
         }
@@ -49,6 +58,9 @@ struct RedisOptions: ParsableArguments {
         guard scheme == "rediss" || fromCa == nil else {
             throw CommandFailure(.usage, "--from-ca is for TLS: begin --from with rediss://")
         }
+        guard toDatabase == nil || url.path.count > 1 else {
+            throw CommandFailure(.usage, "--to-database takes one database: end --from with its number, such as /0")
+        }
         let user = url.user.flatMap { $0.isEmpty ? nil : $0 }
         let password =
             try url.password ?? fromPasswordFile.map(LoginOptions.password(in:)) ?? environment["REDISCLI_AUTH"]
@@ -57,7 +69,7 @@ struct RedisOptions: ParsableArguments {
         }
         return RedisServer(
             endpoint: endpoint, tls: scheme == "rediss" ? try tls() : nil, user: user, password: password,
-            database: Int(database))
+            database: url.path.count <= 1 ? nil : Int(database))
     }
 
     private func tls() throws(CommandFailure) -> ClientTLS {

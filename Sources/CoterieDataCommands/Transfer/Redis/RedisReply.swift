@@ -14,6 +14,9 @@ enum RedisReply: Equatable, Sendable {
     var integer: Int? { if case .integer(let number) = self { number } else { nil } }
     var error: String? { if case .error(let text) = self { text } else { nil } }
 
+    /// Of an array its strings, and of a string itself.
+    var strings: [ByteBuffer] { if case .array(let items) = self { items.compactMap(\.bytes) } else { bytes.map { [$0] } ?? [] } }
+
     /// The reply of `SCAN` and its kin. The cursor is nil behind the last page.
     var page: (cursor: ByteBuffer?, items: [ByteBuffer])? {
         guard case .array(let parts) = self, parts.count == 2, let cursor = parts[0].bytes,

@@ -1,7 +1,8 @@
-// Walks over the keys of a Redis database. Only `SCAN` and its kin read collections, so the server keeps serving others.
+// Walks over the keys of a Redis database. Collections are read page by page, so the server keeps serving others.
 
 import CoterieCommandSupport
 import CoteriePrimitives
+import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieWire
 import NIOCore
@@ -14,21 +15,24 @@ struct RedisScan: RowSource {
         let until: WallTime?
         /// Of a string; for a collection a guess at its first page.
         var bytes = 64 << 10
+
+        var kind: CollectionKind? { CollectionKind(rawValue: type) }
     }
 
-    private static let scans = ["hash": "HSCAN", "set": "SSCAN", "zset": "ZSCAN"]
-    private static let pageSize = ["COUNT", "1000"].map { ByteBuffer(string: $0) }
+    private static let pageElements = 1_000
+    private static let pageSize = ["COUNT", "\(pageElements)"].map { ByteBuffer(string: $0) }
     private static let start = ByteBuffer(string: "0")
     private static let batchBytes = 32 << 20
-    /// No node can be set up to hold more under one key.
-    private static let mostBytes = Limits.widest.maxValueBytes
-    private static let tooLarge = RowFault("it has more than \(mostBytes) bytes, which no key of Coterie holds")
+    /// No node can be set up to hold a longer string.
+    private static let mostStringBytes = Limits.widest.maxValueBytes
 
     private let connection: RedisConnection
+    private let database: Int
     private var cursor: ByteBuffer? = start
     private var listed: ArraySlice<Listed> = []
 
-    init(_ connection: RedisConnection) { self.connection = connection }
+    /// - Parameter database: the one that the connection has selected.
+    init(_ connection: RedisConnection, database: Int) { (self.connection, self.database) = (connection, database) }
 
     mutating func next() async throws -> [Row]? {
         guard !listed.isEmpty else { return try await list() }
@@ -43,8 +47,11 @@ struct RedisScan: RowSource {
         var rows: [Row] = []
         for (key, reply) in zip(batch, replies) {
             // A long collection may be large: each is read on its own, so that only one is held at a time.
-            if reply.page?.cursor != nil, batch.count > 1 {
+            let isLong = key.kind == .list ? reply.strings.count == Self.pageElements : reply.page?.cursor != nil
+            if isLong, batch.count > 1 {
                 listed.append(Listed(key: key.key, type: key.type, until: key.until, bytes: Self.batchBytes + 1))
+            } else if isLong, key.kind == .list {
+                rows.append(try await row(ofLongList: key))
             } else {
                 rows.append(try await row(of: key, beginningWith: reply))
             }
@@ -72,7 +79,7 @@ struct RedisScan: RowSource {
             var found = Listed(key: key, type: type.bytes.map { String(buffer: $0) } ?? "", until: until)
             if found.type == "string" { found.bytes = lengths.popFirst()?.integer ?? 0 }
             if let fault = Self.objection(to: found, error: type.error ?? ttl.error) {
-                refused.append(Row(at: .key(key), bytes: 0) { () throws(RowFault) in throw fault })
+                refused.append(Row(at: .key(key, database: database), bytes: 0) { () throws(RowFault) in throw fault })
             } else {
                 listed.append(found)
             }
@@ -87,46 +94,70 @@ struct RedisScan: RowSource {
 
     private static func objection(to key: Listed, error: String?) -> RowFault? {
         if let error { return RowFault("Redis answers: \(error)") }
-        guard ["string", "none"].contains(key.type) || scans[key.type] != nil else {
-            return RowFault("it is a \(key.type); Coterie holds strings, hashes, sets and sorted sets")
+        guard ["string", "none"].contains(key.type) || key.kind != nil else {
+            return RowFault("it is a \(key.type); Coterie holds strings, lists, hashes, sets and sorted sets")
         }
-        return key.bytes > mostBytes ? tooLarge : nil
+        return key.bytes > mostStringBytes ? tooLarge(mostStringBytes) : nil
+    }
+
+    private static func tooLarge(_ most: Int) -> RowFault {
+        RowFault("it has more than \(most) bytes, the most that can be copied")
+    }
+
+    private static func range(of key: Listed, _ first: Int, _ last: Int) -> RedisConnection.Command {
+        [ByteBuffer(string: "LRANGE"), key.key, ByteBuffer(string: "\(first)"), ByteBuffer(string: "\(last)")]
     }
 
     private static func command(reading key: Listed, from cursor: ByteBuffer) -> RedisConnection.Command {
-        guard let scan = scans[key.type] else { return [ByteBuffer(string: "GET"), key.key] }
-        return [ByteBuffer(string: scan), key.key, cursor] + pageSize
+        guard let kind = key.kind else { return [ByteBuffer(string: "GET"), key.key] }
+        if kind == .list { return range(of: key, 0, pageElements - 1) }
+        return [ByteBuffer(string: kind.readCommand), key.key, cursor] + pageSize
     }
 
     private func row(of key: Listed, beginningWith first: RedisReply) async throws -> Row {
         var (reply, items, bytes) = (first, [ByteBuffer](), 0)
         while true {
-            let more = reply.page?.items ?? reply.bytes.map { [$0] } ?? []
+            let more = reply.page?.items ?? reply.strings
             items += more
             bytes += more.reduce(0) { $0 + $1.readableBytes + 1 }
-            guard let cursor = reply.page?.cursor, bytes <= Self.mostBytes else { break }
+            guard let cursor = reply.page?.cursor, bytes <= RemoteKey.mostBytes else { break }
             reply = try await connection.send([Self.command(reading: key, from: cursor)])[0]
         }
-        return Row(at: .key(key.key), bytes: bytes) { () throws(RowFault) in
-            if let error = reply.error { throw RowFault("Redis answers: \(error)") }
-            guard bytes <= Self.mostBytes else { throw Self.tooLarge }
-            return Entry(key: key.key, data: .redis(RedisValue(try Self.content(items, key.type), until: key.until)))
+        return row(of: key, items, error: reply.error)
+    }
+
+    /// Positions shift when a list changes. So its pages count only if `WATCH` has seen no change; otherwise one command reads all.
+    private func row(ofLongList key: Listed) async throws -> Row {
+        let watch = try await connection.send([[ByteBuffer(string: "WATCH"), key.key]])[0]
+        var (items, bytes, isAtEnd) = ([ByteBuffer](), 0, false)
+        while watch.error == nil, !isAtEnd, bytes <= RemoteKey.mostBytes {
+            let reply = try await connection.send([Self.range(of: key, items.count, items.count + Self.pageElements - 1)])[0]
+            guard reply.error == nil else { break }
+            let page = reply.strings
+            items += page
+            bytes += page.reduce(0) { $0 + $1.readableBytes + 1 }
+            isAtEnd = page.count < Self.pageElements
+        }
+        let verdict = try await connection.send([[ByteBuffer(string: "MULTI")], [ByteBuffer(string: "EXEC")]])[1]
+        if bytes > RemoteKey.mostBytes || isAtEnd && verdict == .array([]) { return row(of: key, items, error: nil) }
+        let all = try await connection.send([Self.range(of: key, 0, -1)])[0]
+        return row(of: key, all.strings, error: all.error)
+    }
+
+    private func row(of key: Listed, _ items: [ByteBuffer], error: String?) -> Row {
+        let bytes = items.reduce(0) { $0 + $1.readableBytes + 1 }
+        return Row(at: .key(key.key, database: database), bytes: bytes) { () throws(RowFault) in
+            if let error { throw RowFault("Redis answers: \(error)") }
+            guard bytes <= RemoteKey.mostBytes else { throw Self.tooLarge(RemoteKey.mostBytes) }
+            return Entry(key: key.key, data: .redis(RedisValue(try Self.content(items, key.kind), until: key.until)))
         }
     }
 
-    private static func content(_ items: [ByteBuffer], _ type: String) throws(RowFault) -> RedisValue.Content {
+    private static func content(_ items: [ByteBuffer], _ kind: CollectionKind?) throws(RowFault) -> RedisValue.Content {
         guard let first = items.first else { return .nothing }
-        let pairs = stride(from: 1, to: items.count, by: 2).lazy.map { (items[$0 - 1], items[$0]) }
-        switch type {
-        case "hash": return .hash(of: pairs.map { RedisPair($0, $1) })
-        case "set": return .set(of: items)
-        case "zset":
-            return .sortedSet(
-                of: try Array(pairs).map { (member, text) throws(RowFault) in
-                    guard let score = Double(String(buffer: text)) else { throw RowFault("a score is not a number") }
-                    return RedisScore(member, score)
-                })
-        default:
+        if let kind {
+            do { return try RedisValue.Content(kind, items: items) } catch { throw RowFault("\(error)") }
+        } else {
             // Redis keeps one as a string: "HYLL", its encoding, and three zeros.
             guard
                 !["HYLL\0\0\0\0", "HYLL\u{1}\0\0\0"].contains(where: { first.readableBytesView.starts(with: $0.utf8) })
