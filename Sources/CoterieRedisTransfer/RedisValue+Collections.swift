@@ -22,7 +22,9 @@ extension RedisValue.Content {
         case .zset:
             self = .sortedSet(
                 of: try Array(pairs).map { (member, text) throws(RedisKeyFault) in
-                    guard let score = Double(String(buffer: text)) else { throw RedisKeyFault("a score is not a number") }
+                    guard let score = Double(String(buffer: text)) else {
+                        throw RedisKeyFault("a score is not a number")
+                    }
                     return RedisScore(member, score)
                 })
         }

@@ -89,7 +89,8 @@ extension RemoteKey {
             // -1: no TTL. -2: the key has gone, and what was read of it keeps the TTL that it had.
             if deadline != -2 { until = deadline < 0 ? nil : WallTime(milliseconds: Int64(deadline)) }
             guard bytes <= RemoteKey.mostBytes else {
-                throw RedisKeyFault("it has more than \(RemoteKey.mostBytes) bytes, the most that one key may have here")
+                throw RedisKeyFault(
+                    "it has more than \(RemoteKey.mostBytes) bytes, the most that one key may have here")
             }
         }
     }

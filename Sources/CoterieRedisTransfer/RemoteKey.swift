@@ -48,7 +48,8 @@ package struct RemoteKey: Sendable {
     func run(_ task: RedisProcedure.Task, isWrite: Bool = false, at version: ByteBuffer? = nil) async throws
         -> [RESPValue]?
     {
-        let answer = try await send(RedisProcedure(task, watching: version.map { [RedisPair(name, $0)] } ?? []), isWrite)
+        let answer = try await send(
+            RedisProcedure(task, watching: version.map { [RedisPair(name, $0)] } ?? []), isWrite)
         if answer.ending == .changed { return nil }
         for case .error(let error) in answer.replies { throw RedisKeyFault(error.description) }
         guard answer.ending == .done else { throw RedisKeyFault.unexpected }
@@ -73,7 +74,8 @@ extension RemoteKey {
             let reply = try await client.perform(ClientRequest(key: key, operation: operation, options: options))
             guard let answer = reply.answer.flatMap({ try? ProcedureAnswer(decoding: $0, as: "an answer") }) else {
                 throw CoterieError(
-                    .ownerLost, "the reply for \(key) lacks the command's answer", outcome: isWrite ? .unknown : .notApplied)
+                    .ownerLost, "the reply for \(key) lacks the command's answer",
+                    outcome: isWrite ? .unknown : .notApplied)
             }
             return answer
         }

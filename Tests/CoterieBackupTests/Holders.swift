@@ -3,6 +3,8 @@
 import CoterieCausality
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTransfer
+import CoterieRedisTypes
 import CoterieRing
 import CoterieTypes
 import Foundation
@@ -25,6 +27,9 @@ final class Holders: RecordHolders {
     /// Runs after each page, with all nodes.
     let afterPage = Mutex<(@Sendable (RecordSource, inout [MemberNumber: Node]) -> Void)?>(nil)
 
+    /// What any key in pages reads as; nil: it cannot be read.
+    let paged = Mutex<RedisValue?>(nil)
+
     static let group = Group(partition: PartitionIndex(0), n: 3)
 
     init() throws {
@@ -38,6 +43,7 @@ final class Holders: RecordHolders {
                 name: "test", partitions: 1, replicas: 3, members: members,
                 bucketTypes: [
                     BucketType(name: "default", n: 3, kind: .siblings), BucketType(name: "cache", n: 1, kind: .lww),
+                    BucketType(name: "redis", n: 3, kind: .redis),
                 ]))
         nodes = Mutex(Dictionary(uniqueKeysWithValues: members.map { ($0.number, Node()) }))
     }
@@ -61,6 +67,11 @@ final class Holders: RecordHolders {
     }
 
     func refreshLayout() {}
+
+    func collection(at key: ObjectKey) throws -> RedisValue {
+        guard let value = paged.withLock({ $0 }) else { throw RedisKeyFault("a page is lost") }
+        return value
+    }
 
     /// Pages are short, and of another length at each member.
     func page(of source: RecordSource, in group: Group, from start: ByteBuffer, at member: Member) -> Result<
@@ -103,11 +114,10 @@ func contents(of path: String) throws -> [String: [String]] {
     var selected = try SelectedKeys(
         BackupChain(checking: path, progress: BackupProgress()), Holders.group, BackupSelection())
     return Dictionary(
-        uniqueKeysWithValues: try selected.next().map {
-            (
-                String(buffer: $0.key.key),
-                try Recreation.contents(of: $0.object, $0.kind).map { String(buffer: $0.value) }.sorted()
-            )
+        uniqueKeysWithValues: try selected.next().map { saved in
+            let name = String(buffer: saved.key.key)
+            guard case .object(let object) = saved.value else { return (name, []) }
+            return (name, try Recreation.contents(of: object, saved.kind).map { String(buffer: $0.value) }.sorted())
         })
 }
 

@@ -45,7 +45,7 @@ private func perform(
             T.merge(
                 try perform(operations.map { $0.canonicalBytes() }, type, by: UInt32(member + 1)).object, into: &saved)
         }
-        let steps = try Recreation.steps(for: saved, TypeKind(rawValue: T.name), at: now)
+        let steps = try Recreation.steps(for: saved, TypeKind(rawValue: T.name))
         let (new, widest) = try perform(steps.map(\.operation), type, by: 9)
         #expect(widest <= Limits().maxUpdateEntries && T.isThere(new))
         return (saved, new)
@@ -95,20 +95,5 @@ private func perform(
                 .update("h", DistinctCount.self, DistinctAddition(bytes("a"), bytes("b"))),
                 .update("r", ReplicatedRegister.self, bytes("x")),
             ])
-    }
-
-    @Test func everyRedisFamilyKeepsItsValueAndDeadline() throws {
-        let deadline = WallTime(milliseconds: 5_000)
-        var sketch = DistinctSketch()
-        sketch.insert(bytes("a"))
-        let fillings: [RedisOperation] = [
-            .assign(bytes("text")), .fields(elements(0 ..< 1_200).map { RedisPair($0, $0) }),
-            .addMembers(ElementList(elements(0 ..< 1_200))),
-            .scores([RedisScore(bytes("a"), 1.5), RedisScore(bytes("b"), -.infinity)]), .count(sketch),
-        ]
-        for filling in fillings {
-            try check(RedisUnion.self, [filling])
-            try check(RedisUnion.self, [filling, .setLifetime(deadline)])
-        }
     }
 }

@@ -4,6 +4,7 @@ import CoterieClient
 import CoterieCommandSupport
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
 import Foundation
@@ -141,7 +142,8 @@ private struct AwkwardData {
     }
 
     private mutating func redis() -> RedisValue.Content {
-        switch generator.below(5) {
+        switch generator.below(6) {
+        case 4: return .list(several())
         case 0: return .hash(of: several().map { RedisPair($0, bytes()) })
         case 1: return .set(of: several())
         case 2:

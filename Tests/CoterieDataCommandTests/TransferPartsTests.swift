@@ -17,7 +17,7 @@ import Testing
     @Test func aURLNamesHostLoginAndDatabase() throws {
         let plain = try server("redis://localhost", environment: ["REDISCLI_AUTH": "sesame"])
         #expect(plain.endpoint == Endpoint(host: "localhost", port: 6379))
-        #expect(plain.tls == nil && plain.user == nil && plain.password == "sesame" && plain.database == 0)
+        #expect(plain.tls == nil && plain.user == nil && plain.password == "sesame" && plain.database == nil)
         let full = try server("rediss://ada:p%40ss@[::1]:6380/3")
         #expect(full.endpoint == Endpoint(host: "::1", port: 6380))
         #expect(full.tls != nil && full.user == "ada" && full.password == "p@ss" && full.database == 3)

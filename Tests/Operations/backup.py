@@ -78,11 +78,38 @@ def check_other_kinds(nodes: Cluster) -> None:
     assert list(redis(nodes.ports("redis")[0], asked)) == ["1.5", "4102444800000", "0", "3"]
 
 
-def save(coterie: Path, folder: str, keys: int, is_calm: bool) -> int:
+def write_collections(nodes: Cluster, count: int) -> None:
+    port = nodes.ports("redis")[0]
+    for start in range(0, count, 500):
+        numbers = range(start, min(start + 500, count))
+        jobs, scores = " ".join(f"job{n}" for n in numbers), " ".join(f"{n}.5 m{n}" for n in numbers)
+        list(redis(port, [f"RPUSH jobs {jobs}", f"ZADD ranking {scores}"]))
+    list(redis(port, ["PEXPIREAT ranking 4102444800000", "SELECT 3", "RPUSH short a b a"]))
+
+
+def check_collections(nodes: Cluster, count: int) -> None:
+    """Compares an export, then deletes the collections, imports that export, and compares again."""
+    port = nodes.ports("redis")[0]
+    for way in ("restored", "imported"):
+        nodes.run("export redis keys.jsonl --type redis")
+        rows = {row["key"]: row for row in map(json.loads, (nodes.folder / "keys.jsonl").read_text().splitlines())}
+        assert rows["jobs"]["value"] == [f"job{n}" for n in range(count)] + ["later"]
+        assert rows["ranking"]["value"] == {f"m{n}": n + 0.5 for n in range(count)}
+        asked = ["LLEN jobs", "ZCARD ranking", "PEXPIRETIME ranking", "SELECT 3", "LLEN short", "LINDEX short 1"]
+        assert list(redis(port, asked)) == [str(count + 1), str(count), "4102444800000", "OK", "3", "b"]
+        print(f"ok  a list and a sorted set of {count:,} elements are {way}", flush=True)
+        if way == "restored":
+            (nodes.folder / "two.jsonl").write_text("".join(f"{json.dumps(rows[k])}\n" for k in ("jobs", "ranking")))
+            list(redis(port, ["DEL ranking", "RPUSH jobs surplus"]))
+            expect("an import", nodes.run("import redis two.jsonl --type redis"), "2 written")
+
+
+def save(coterie: Path, folder: str, keys: int, elements: int, is_calm: bool) -> int:
     """Returns how many writes of the load the last backup must have."""
     with cluster(coterie, 3 if is_calm else 5) as source:
         port = source.ports("redis")[0]
         write_other_kinds(source)
+        write_collections(source, elements)
         assert all(redis(port, (f"SET key:{n} {value(n)}" for n in range(keys))))
         load = Load(port)
         if not is_calm:
@@ -92,6 +119,7 @@ def save(coterie: Path, folder: str, keys: int, is_calm: bool) -> int:
             wait("writes go on without n5", lambda: load.acknowledged > enough)
         timed(source, f"backup create {folder}/full")
         list(redis(port, (f"DEL key:{n}" for n in range(0, keys, 100))))
+        list(redis(port, ["RPUSH jobs later"]))
         acknowledged = load.acknowledged
         timed(source, f"backup create {folder}/later --base {folder}/full")
         load.is_wanted = False
@@ -126,10 +154,11 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("coterie", type=Path)
     parser.add_argument("--keys", type=int, default=20_000)
+    parser.add_argument("--elements", type=int, default=60_000, help="of a list and of a sorted set")
     parser.add_argument("--calm", action="store_true", help="three nodes and no load, for the times")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="coterie-backup-") as folder:
-        acknowledged = save(options.coterie, folder, options.keys, options.calm)
+        acknowledged = save(options.coterie, folder, options.keys, options.elements, options.calm)
         subprocess.run(["sha256sum", "--check", "--quiet", "SHA256SUMS"], cwd=f"{folder}/full", check=True)
         with cluster(options.coterie, 3, "" if options.calm else "--partitions 64") as target:
             timed(target, f"backup restore {folder}/later")
@@ -140,6 +169,7 @@ def main() -> None:
                 assert found == str(n), f"load:{n} is {found}"
             print(f"ok  {options.keys:,} keys, and {acknowledged:,} that were written under load")
             check_other_kinds(target)
+            check_collections(target, options.elements)
         if not options.calm:
             save_hints_while_slots_move(options.coterie, folder)
 

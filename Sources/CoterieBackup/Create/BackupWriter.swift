@@ -45,7 +45,8 @@ package struct BackupWriter: Sendable {
 
     /// Saves a running cluster into a new or empty directory. A backup that fails leaves no file behind.
     package static func save(
-        _ cluster: KnownCluster, through client: CoterieClient, to path: String, base: String?, skipping skipped: [String], bytesPerSecond: Int,
+        _ cluster: KnownCluster, through client: CoterieClient, to path: String, base: String?,
+        skipping skipped: [String], bytesPerSecond: Int,
         progress: BackupProgress
     ) async throws -> BackupSummary {
         if FileManager.default.fileExists(atPath: path),
@@ -190,7 +191,9 @@ package struct BackupWriter: Sendable {
             type?.settle(&object)
         }
         guard type?.isThere(object) ?? !object.siblings.isEmpty else { return nil }
-        if kind == .redis, try RedisState(object, .outline).tree != nil { return try await record(ofPaged: found.key, object) }
+        if kind == .redis, try RedisState(object, .outline).tree != nil {
+            return try await record(ofPaged: found.key, object)
+        }
         return StoredRecord(found.key, found.objects.count == 1 ? first : object.encoded())
     }
 
@@ -207,7 +210,8 @@ package struct BackupWriter: Sendable {
         value.content = value.content.adding(RedisValue(try RedisState(object)).content)
         let bytes = SavedValue.bytes(of: value)
         guard bytes.readableBytes <= RemoteKey.mostBytes else {
-            let text = "nothing was saved: \(key) has more than \(RemoteKey.mostBytes) bytes, the most that a record holds"
+            let text =
+                "nothing was saved: \(key) has more than \(RemoteKey.mostBytes) bytes, the most that a record holds"
             throw CommandFailure(.failed, text.printable)
         }
         return StoredRecord(key, bytes)

@@ -88,7 +88,8 @@ package struct BackupDirectory: Sendable {
         }
         let decoder = JSONDecoder()
         decoder.dateDecodingStrategy = .iso8601
-        if let format = try? decoder.decode(Versioned.self, from: json).manifest.format, !(1 ... Manifest.newestFormat).contains(format)
+        if let format = try? decoder.decode(Versioned.self, from: json).manifest.format,
+            !(1 ... Manifest.newestFormat).contains(format)
         {
             throw CommandFailure(
                 .badData,

@@ -36,7 +36,8 @@ struct KeyRestorer: Sendable {
         case .object(let saved): object = saved
         }
         if kind == .redis {
-            return try await replace(key, with: RedisUnion.value(of: RedisUnion.withoutExpiredAdditions(object, at: savedAt)))
+            return try await replace(
+                key, with: RedisUnion.value(of: RedisUnion.withoutExpiredAdditions(object, at: savedAt)))
         }
         if kind.holdsContents {
             try await put(Recreation.contents(of: object, kind), key, over: found.context)

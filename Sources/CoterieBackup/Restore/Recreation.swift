@@ -88,7 +88,9 @@ enum Recreation {
             }
         }
         return rounds.flatMap { round in
-            round.runs(within: RecreatingStep.most) { ($0.step.entries, $0.step.operation.readableBytes + $0.field.name.readableBytes) }
+            round.runs(within: RecreatingStep.most) {
+                ($0.step.entries, $0.step.operation.readableBytes + $0.field.name.readableBytes)
+            }
         }.map { part in
             RecreatingStep(
                 operation: MapOperation(updates: part.map { MapOperation.Update($0.field, $0.step.operation) })

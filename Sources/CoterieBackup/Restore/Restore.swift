@@ -143,7 +143,8 @@ package struct Restore: Sendable {
                     summary.kept += 1
                 }
             } catch
-                where error is TypeFault || error is RedisKeyFault || (error as? CoterieError).map({ Self.refusals.contains($0.code) }) == true
+                where error is TypeFault || error is RedisKeyFault
+                || (error as? CoterieError).map({ Self.refusals.contains($0.code) }) == true
             {
                 summary.add(RestoreSummary(refused: 1, refusals: ["\(saved.key): \(error)".printable]))
             }

@@ -87,7 +87,8 @@ struct ImportCommand: AsyncParsableCommand {
             if let beyond = databases.first(where: { redis.toDatabase ?? $0 >= RedisDatabase.count }) {
                 throw CommandFailure(
                     .usage,
-                    "nothing was imported: Coterie has no database \(beyond); copy one at a time, and this one with --to-database")
+                    "nothing was imported: Coterie has no database \(beyond); copy one at a time, and this one with --to-database"
+                )
             }
             let progress = TransferProgress()
             var names: [String] = []

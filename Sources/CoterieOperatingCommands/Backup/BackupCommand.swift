@@ -60,7 +60,8 @@ struct BackupCommand: ParsableCommand {
             let summary = try await BackupProgress.shown { [skippedTypes] progress in
                 try await known.withClient(afterFailure: "nothing was saved") {
                     try await BackupWriter.save(
-                        known, through: $0, to: path, base: base, skipping: skippedTypes, bytesPerSecond: rate, progress: progress)
+                        known, through: $0, to: path, base: base, skipping: skippedTypes, bytesPerSecond: rate,
+                        progress: progress)
                 }
             }
             if options.json { return Output.standard.line(try JSONText.of(summary)) }

@@ -53,9 +53,12 @@ struct RestoreCommand: AsyncParsableCommand {
         )
         let summary = try await BackupProgress.shown { progress in
             let chain = try BackupChain(checking: path, progress: progress)
-            return try await known.withClient(afterFailure: "the restore is not complete: repeat it with --existing replace") {
+            return try await known.withClient(
+                afterFailure: "the restore is not complete: repeat it with --existing replace"
+            ) {
                 try await Restore(
-                    chain, selection, into: known, through: $0, existing: existing, bytesPerSecond: rate, progress: progress
+                    chain, selection, into: known, through: $0, existing: existing, bytesPerSecond: rate,
+                    progress: progress
                 ).run()
             }
         }

@@ -25,9 +25,8 @@ extension TransferBucket {
             try await handle.update(assignment, options: options)
             return .written
         }
-        let found: RedisValue?
         // What cannot be read can still be replaced.
-        do { found = try await redisValue(of: key) } catch is RedisKeyFault { found = nil }
+        let found = try? await redisValue(of: key)
         if found == value { return .unchanged }
         if found?.content == value.content {
             try await handle.update(.setLifetime(value.until), options: options)

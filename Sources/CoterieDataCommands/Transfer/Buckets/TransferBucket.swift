@@ -34,15 +34,18 @@ struct TransferBucket: Sendable {
         client = session.client
         bucket = client.bucket(name, type: type)
         options = flags.options
-        do throws(CoterieError) {
-            _ = try await bucket.read("coterie", options: options)
-        } catch  where error.code == .unreadableContent {
-            // A collection in pages happens to have this name.
-        }
+        try await Self.probe(bucket, options)
         guard let known = client.layout?.bucketType(named: type) else {
             throw CoterieError(.unreachable, "no node has told the layout of the cluster")
         }
         kind = known.kind
+    }
+
+    private static func probe(_ bucket: Bucket, _ options: RequestOptions) async throws {
+        do { _ = try await bucket.read("coterie", options: options) } catch {
+            // A collection in pages may happen to have this name.
+            if error.code != .unreadableContent { throw error }
+        }
     }
 
     var name: String { ((bucket.type == "default" ? "" : "\(bucket.type)/") + bucket.name).printable }

@@ -15,7 +15,9 @@ enum RedisReply: Equatable, Sendable {
     var error: String? { if case .error(let text) = self { text } else { nil } }
 
     /// Of an array its strings, and of a string itself.
-    var strings: [ByteBuffer] { if case .array(let items) = self { items.compactMap(\.bytes) } else { bytes.map { [$0] } ?? [] } }
+    var strings: [ByteBuffer] {
+        if case .array(let items) = self { items.compactMap(\.bytes) } else { bytes.map { [$0] } ?? [] }
+    }
 
     /// The reply of `SCAN` and its kin. The cursor is nil behind the last page.
     var page: (cursor: ByteBuffer?, items: [ByteBuffer])? {

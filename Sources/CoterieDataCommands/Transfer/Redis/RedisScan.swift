@@ -131,7 +131,9 @@ struct RedisScan: RowSource {
         let watch = try await connection.send([[ByteBuffer(string: "WATCH"), key.key]])[0]
         var (items, bytes, isAtEnd) = ([ByteBuffer](), 0, false)
         while watch.error == nil, !isAtEnd, bytes <= RemoteKey.mostBytes {
-            let reply = try await connection.send([Self.range(of: key, items.count, items.count + Self.pageElements - 1)])[0]
+            let reply = try await connection.send([
+                Self.range(of: key, items.count, items.count + Self.pageElements - 1)
+            ])[0]
             guard reply.error == nil else { break }
             let page = reply.strings
             items += page
