@@ -22,9 +22,10 @@
 # make random       the random tests of single modules with more seeds (SEEDS=n multiplies them)
 # make scenario     Scenarios/ on the simulator, and the directed schedules (SEEDS=n)
 # make scenario-processes   Scenarios/ on real nodes
-# make clients      the next three
+# make clients      the next four
 # make riak-client  the integration tests of Riak's Python client, also while a node is killed
 # make redis-tools  redis-benchmark and redis-cli against three nodes (REDIS_REQUESTS=n)
+# make redis-libraries   redis-py, Flask-Limiter, Django, RQ and Celery; a queue while nodes are killed (LIBRARIES_FLAGS=--help)
 # make secure-hosts three hosts with TLS and passwords, and those clients (network namespaces need root)
 # make backup       five nodes under load are saved, destroyed and restored into three (BACKUP_FLAGS="--calm --keys 1000000")
 # make alerts       a real Prometheus scrapes three nodes, and an alert fires when two die
@@ -248,7 +249,7 @@ scenario: release test-build
 scenario-processes: release
 	@$(SCRIPTS)/unprivileged $(COTERIE) scenario run Scenarios --on processes
 
-clients: riak-client redis-tools secure-hosts
+clients: riak-client redis-tools redis-libraries secure-hosts
 
 riak-client: release
 	@$(NEED) python3-venv
@@ -258,6 +259,10 @@ REDIS_REQUESTS ?= 20000
 redis-tools: release
 	@$(NEED) redis-tools python3
 	@$(SCRIPTS)/redis-tools $(COTERIE) $(REDIS_REQUESTS)
+
+redis-libraries: release
+	@$(NEED) python3-venv
+	@$(SCRIPTS)/redis-libraries $(COTERIE) $(PRODUCTS)/redis-libraries $(LIBRARIES_FLAGS)
 
 secure-hosts: release
 	@$(NEED) redis-tools curl openssl python3-venv iproute2
