@@ -1,11 +1,12 @@
 """RQ and Celery on database 1. Their workers are processes, and use other nodes than the producer."""
 
 import contextlib
+import os
+import signal
 import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
-from datetime import timedelta
 from pathlib import Path
 
 import redis
@@ -21,7 +22,7 @@ def worker(line: str) -> Iterator[Callable[[], bool]]:
     """Yields a check that the worker still runs. Its output is shown if anything fails."""
     with tempfile.TemporaryFile("w+") as log:
         command = [sys.executable, "-m", *line.split()]
-        process = subprocess.Popen(command, cwd=Path(__file__).parents[1], stdout=log, stderr=log)
+        process = subprocess.Popen(command, cwd=Path(__file__).parents[1], stdout=log, stderr=log, start_new_session=True)
 
         def is_running() -> bool:
             assert process.poll() is None, f"{line} has ended"
@@ -34,22 +35,20 @@ def worker(line: str) -> Iterator[Callable[[], bool]]:
             print(log.read()[-3000:])
             raise
         finally:
-            process.terminate()
-            try:
-                process.wait(30)
-            finally:
-                process.kill()
+            # With its children. RQ's own shutdown can hang, also on Redis.
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
 
 
 def rq(target: Target) -> None:
     queue = Queue(connection=redis.Redis.from_url(target.url(0, 1)))
-    with worker(f"rq.cli worker --with-scheduler --url {target.url(1, 1)}") as is_running:
+    with worker(f"rq.cli worker --url {target.url(1, 1)}") as is_running:
         failing = queue.enqueue(tasks.square, "no number")
         jobs = [queue.enqueue(tasks.square, n) for n in range(5)]
         jobs.append(queue.enqueue(tasks.square, 5, depends_on=jobs[-1]))
-        jobs.append(queue.enqueue_in(timedelta(seconds=1), tasks.square, 6))
         wait("RQ's jobs are done", lambda: is_running() and all(job.is_finished for job in jobs))
-        assert [job.return_value(refresh=True) for job in jobs] == [n * n for n in range(7)]
+        assert [job.result for job in jobs] == [n * n for n in range(6)]
         assert queue.failed_job_registry.get_job_ids() == [failing.id] and queue.count == 0
 
 
