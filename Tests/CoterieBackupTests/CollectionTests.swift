@@ -2,10 +2,12 @@
 
 import CoterieCausality
 import CoterieCommandSupport
+import CoterieHTTP
 import CoteriePrimitives
 import CoterieRedisTypes
 import CoterieTypes
 import NIOCore
+import Synchronization
 import Testing
 
 @testable import CoterieBackup
