@@ -22,10 +22,11 @@
 # make random       the random tests of single modules with more seeds (SEEDS=n multiplies them)
 # make scenario     Scenarios/ on the simulator, and the directed schedules (SEEDS=n)
 # make scenario-processes   Scenarios/ on real nodes
-# make clients      the next four
+# make clients      the next five
 # make riak-client  the integration tests of Riak's Python client, also while a node is killed
 # make redis-tools  redis-benchmark and redis-cli against three nodes (REDIS_REQUESTS=n)
 # make redis-differential   random commands get the replies of a real Redis (DIFFERENTIAL_FLAGS="--seed 2 --count n")
+# make redis-libraries   redis-py, Flask-Limiter, Django, RQ and Celery; a queue while nodes are killed (LIBRARIES_FLAGS=--help)
 # make secure-hosts three hosts with TLS and passwords, and those clients (network namespaces need root)
 # make backup       five nodes under load are saved, destroyed and restored into three (BACKUP_FLAGS="--calm --keys 1000000")
 # make alerts       a real Prometheus scrapes three nodes, and an alert fires when two die
@@ -249,7 +250,7 @@ scenario: release test-build
 scenario-processes: release
 	@$(SCRIPTS)/unprivileged $(COTERIE) scenario run Scenarios --on processes
 
-clients: riak-client redis-tools redis-differential secure-hosts
+clients: riak-client redis-tools redis-differential redis-libraries secure-hosts
 
 riak-client: release
 	@$(NEED) python3-venv
@@ -263,6 +264,10 @@ redis-tools: release
 redis-differential: release
 	@$(NEED) redis-server python3
 	@$(SCRIPTS)/redis-differential $(COTERIE) $(DIFFERENTIAL_FLAGS)
+
+redis-libraries: release
+	@$(NEED) python3-venv
+	@$(SCRIPTS)/redis-libraries $(COTERIE) $(PRODUCTS)/redis-libraries $(LIBRARIES_FLAGS)
 
 secure-hosts: release
 	@$(NEED) redis-tools curl openssl python3-venv iproute2
