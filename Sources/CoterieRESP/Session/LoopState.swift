@@ -11,6 +11,9 @@ final class LoopState: @unchecked Sendable {
     let scripts: ScriptCache
     let cursors = ScanCursors()
     let rankings: Rankings
+    let subscriptions = Subscriptions()
+    let waitingRoom = WaitingRoom()
+    let subscriberLimits: Subscriber.Limits
     /// Keys that were lately found to lie in pages. A read of one goes straight to its holder.
     private var paged: Set<KeyMark> = []
 
@@ -20,6 +23,7 @@ final class LoopState: @unchecked Sendable {
         (self.settings, scripts) = (settings, ScriptCache(limits: settings.scripts))
         rankings = Rankings(limit: settings.rankingBytes)
         runner = RedisRunner(rankings: rankings)
+        subscriberLimits = (settings.maxSubscriptions, settings.maxSubscriberBytes)
     }
 
     func isPaged(_ key: @autoclosure () -> KeyMark) -> Bool { !paged.isEmpty && paged.contains(key()) }
