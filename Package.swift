@@ -230,7 +230,8 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
                 "Replication", "Latency",
-                "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "Scripting", "C_CCoterieSystem",
+                "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "Scripting",
+                "C_CCoterieSystem",
             ],
             [
                 nioCore, nioPosix, logging, tracing, deque,
@@ -252,14 +253,16 @@ let package = Package(
         module(
             "DataCommands",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP", "Server",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP",
+                "Server",
                 "Client", "CommandSupport",
             ],
             [nioCore, nioPosix, argumentParser, .product(name: "SwiftCSV", package: "SwiftCSV")]),
         module(
             "Backup",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "FileDisk", "Transport", "Access",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "FileDisk",
+                "Transport", "Access",
                 "HTTP", "Server",
                 "Client", "CommandSupport",
             ], [nioCore, http1, crypto]),
@@ -436,7 +439,8 @@ let package = Package(
         tests(
             "DataCommand",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Lab", "Transport", "HTTP", "Server",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Lab", "Transport",
+                "HTTP", "Server",
                 "Client", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands",
             ],
             [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
@@ -445,12 +449,14 @@ let package = Package(
         tests(
             "Backup",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "HTTP", "Server", "CommandSupport",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "HTTP", "Server",
+                "CommandSupport",
                 "Backup",
             ],
             [nioCore]),
         tests(
-            "RedisTransfer", uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "RedisTransfer"],
+            "RedisTransfer",
+            uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "RedisTransfer"],
             [nioCore]),
         tests("Lab", uses: ["Primitives", "Ring", "Latency", "Lab"]),
         tests(

@@ -172,8 +172,11 @@ package final class FakeNode: AdminGateway {
         case .buckets(let type):
             return .items(live.filter { $0.key.type == type }.map { ListedPage.Item(name: $0.key.bucket) }, next: nil)
         case .keys(let bucket):
-            let (keys, most) = (within(bucket, live).map(\.key).filter { !$0.bytes.isOrderedBefore(page.start) }, Int(page.maxItems))
-            return .items(keys.prefix(most).map { ListedPage.Item(name: $0.key) }, next: keys.dropFirst(most).first?.bytes)
+            let (keys, most) = (
+                within(bucket, live).map(\.key).filter { !$0.bytes.isOrderedBefore(page.start) }, Int(page.maxItems)
+            )
+            return .items(
+                keys.prefix(most).map { ListedPage.Item(name: $0.key) }, next: keys.dropFirst(most).first?.bytes)
         case .terms(let bucket, let range):
             return .items(
                 within(bucket, live).flatMap { key, object in

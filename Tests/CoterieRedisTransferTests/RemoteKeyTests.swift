@@ -11,7 +11,9 @@ import Testing
 private func elements(_ range: Range<Int>) -> [ByteBuffer] { range.map { ByteBuffer(string: "element \($0)") } }
 
 private func content(_ kind: CollectionKind, _ count: Int) -> RedisValue.Content {
-    let (names, scores) = (elements(0 ..< count), [0.1, -.infinity, .infinity, 1e300, .leastNonzeroMagnitude, 0x1p53 + 2])
+    let (names, scores) = (
+        elements(0 ..< count), [0.1, -.infinity, .infinity, 1e300, .leastNonzeroMagnitude, 0x1p53 + 2]
+    )
     return switch kind {
     case .list: .list(names)
     case .set: .set(of: names)

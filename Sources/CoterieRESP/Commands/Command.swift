@@ -43,7 +43,9 @@ final class Command: Sendable {
         _ manners: Manners = [], _ summary: String, _ perform: @escaping Perform
     ) {
         (self.name, self.syntax, self.group, self.keys, isWrite) = (name, syntax, group, keys, writes)
-        (self.manners, self.summary, self.perform, words, data) = (manners, summary, perform, wordCounts(of: syntax), nil)
+        (self.manners, self.summary, self.perform, words, data) = (
+            manners, summary, perform, wordCounts(of: syntax), nil
+        )
     }
 
     /// - Parameter perform: what the listener does around the data command.
@@ -65,7 +67,8 @@ extension Command {
     private static let ofListener = listing + transactions + scripts + messages + connection + server + cluster + own
 
     static let all =
-        DataCommand.all.filter { data in !ofListener.contains { $0.name == data.name } }.map { Command($0) } + ofListener
+        DataCommand.all.filter { data in !ofListener.contains { $0.name == data.name } }.map { Command($0) }
+        + ofListener
 
     private static let byName = Dictionary(uniqueKeysWithValues: all.map { (Word($0.name), $0) })
 

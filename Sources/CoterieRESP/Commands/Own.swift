@@ -20,8 +20,12 @@ extension Command {
         .init(
             "COTERIE.PUT", "key value [CONTEXT context]", .coterie, keys: .first, writes: true, [],
             "Assigns a string, with a context only over what was read", RESPClient.putWithContext),
-        .init("COTERIE.RECEIPT", "", .coterie, .runsAlone, "What the answer to the last command was worth", RESPClient.receipt),
-        .init("COTERIE.EXPLAIN", "key", .coterie, keys: .first, [], "Where a key lives, and why it is as it is", RESPClient.explain),
+        .init(
+            "COTERIE.RECEIPT", "", .coterie, .runsAlone, "What the answer to the last command was worth",
+            RESPClient.receipt),
+        .init(
+            "COTERIE.EXPLAIN", "key", .coterie, keys: .first, [], "Where a key lives, and why it is as it is",
+            RESPClient.explain),
     ]
 }
 
@@ -124,7 +128,8 @@ extension RESPClient {
         let key = database.key(arguments[1])
         return .ask(requests.reading(key)) { (reply) throws(RESPError) in
             let object = try Requests.object(reply)
-            let type: String = if case .simple(let name) = try self.requests.reply(of: "TYPE", to: object) { name } else { "" }
+            let type: String =
+                if case .simple(let name) = try self.requests.reply(of: "TYPE", to: object) { name } else { "" }
             let ends = try self.requests.reply(of: "PEXPIRETIME", to: object)
             let layout = self.node.layout
             let n = layout.bucketType(named: Database.type)?.n ?? 0

@@ -27,9 +27,12 @@ struct Transaction {
 extension Command {
     static let transactions: [Command] = [
         .init("MULTI", "", .transactions, [.neverQueues, .endsReadAhead], "Begins a transaction", RESPClient.multi),
-        .init("EXEC", "", .transactions, [.neverQueues, .endsReadAhead, .runsAlone], "Runs a transaction", RESPClient.exec),
         .init(
-            "DISCARD", "", .transactions, [.neverQueues, .endsReadAhead, .runsAlone], "Drops a transaction", RESPClient.discard),
+            "EXEC", "", .transactions, [.neverQueues, .endsReadAhead, .runsAlone], "Runs a transaction", RESPClient.exec
+        ),
+        .init(
+            "DISCARD", "", .transactions, [.neverQueues, .endsReadAhead, .runsAlone], "Drops a transaction",
+            RESPClient.discard),
         .init(
             "WATCH", "key ...", .transactions, keys: .all, [.neverQueues, .runsAlone],
             "Makes the next transaction depend on these keys staying as they are", RESPClient.watch),
@@ -61,7 +64,8 @@ extension RESPClient {
         try checkTogether(keys + transaction.watched.keys.prefix(1))
         try hold(arguments)
         return requests.order(RedisProcedure(.versions(names)), at: keys[0], isWrite: false) { answer in
-            for case (let key, .bulk(let version)) in zip(keys, answer.replies) where self.transaction.watched[key] == nil {
+            for case (let key, .bulk(let version)) in zip(keys, answer.replies)
+            where self.transaction.watched[key] == nil {
                 self.transaction.watched[key] = version.detached
                 self.transaction.bytes += version.readableBytes
             }

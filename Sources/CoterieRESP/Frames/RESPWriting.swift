@@ -32,7 +32,9 @@ extension ByteBuffer {
         case .pairs(let parts):
             guard version == .three else { return write(parts, as: .array, version) }
             writeHead(of: .array, parts: parts.count / 2, version)
-            for first in stride(from: 0, to: parts.count - 1, by: 2) { write([parts[first], parts[first + 1]], as: .array, version) }
+            for first in stride(from: 0, to: parts.count - 1, by: 2) {
+                write([parts[first], parts[first + 1]], as: .array, version)
+            }
         case .null: writeStaticString(version == .two ? "$-1\r\n" : "_\r\n")
         case .nullArray: writeStaticString(version == .two ? "*-1\r\n" : "_\r\n")
         case .array(let parts): write(parts, as: .array, version)
@@ -101,4 +103,3 @@ extension ByteWriter {
 
     package mutating func endLine() { integer(UInt16(0x0d0a)) }
 }
-

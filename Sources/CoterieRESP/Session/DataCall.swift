@@ -27,7 +27,9 @@ struct DataCall: Sendable {
     let keys: [ObjectKey]
 
     init(_ command: DataCommand, _ arguments: Arguments, for client: RESPClient) {
-        (self.command, self.arguments, self.client, places) = (command, arguments, client, command.keys.places(in: arguments))
+        (self.command, self.arguments, self.client, places) = (
+            command, arguments, client, command.keys.places(in: arguments)
+        )
         let all = places.map { client.database.key(arguments[$0]) }
         var seen: Set<ObjectKey> = []
         keys = all.count < 2 ? all : all.filter { seen.insert($0).inserted }
@@ -46,7 +48,9 @@ struct DataCall: Sendable {
     /// A command that sets a TTL begins once the clock is confirmed. A node that has just started holds a read back until it has heard
     /// the other members' time, so a read of the key serves as the wait.
     func begin(then: @escaping Then = { .answer($0) }) throws(RESPError) -> Step {
-        guard let setsTTL = command.setsTTL, !client.node.isClockAgreed, setsTTL(arguments) else { return try route(then) }
+        guard let setsTTL = command.setsTTL, !client.node.isClockAgreed, setsTTL(arguments) else {
+            return try route(then)
+        }
         return .ask(requests.reading(home, names: [], needsValues: false)) { (_) throws(RESPError) in
             guard client.node.isClockAgreed else { throw .unconfirmedClock }
             return try route(then)
@@ -57,7 +61,9 @@ struct DataCall: Sendable {
     /// - Parameter then: gets every answer, also an error; nil if nothing was applied and a later try may succeed.
     func attempt(then: @escaping @Sendable (RESPValue?) -> Step) -> Step {
         .ask(requests.running(procedure, at: home, isWrite: true, .always)) { reply in
-            if let failure = reply.result.failure, failure.isTransient, failure.outcome == .notApplied { return then(nil) }
+            if let failure = reply.result.failure, failure.isTransient, failure.outcome == .notApplied {
+                return then(nil)
+            }
             do throws(RESPError) {
                 return try finish(Requests.orderedAnswer(reply, isWrite: true)) { then($0) }
             } catch {
@@ -93,7 +99,9 @@ struct DataCall: Sendable {
     }
 
     private func order(_ then: @escaping Then) -> Step {
-        requests.order(procedure, at: home, isWrite: command.isWrite) { (answer) throws(RESPError) in try finish(answer, then) }
+        requests.order(procedure, at: home, isWrite: command.isWrite) { (answer) throws(RESPError) in
+            try finish(answer, then)
+        }
     }
 
     private func read(_ then: @escaping Then) -> Step { readPlainly(then) { order(then) } }
@@ -101,7 +109,8 @@ struct DataCall: Sendable {
     /// - Parameter otherwise: if the command needs more than its keys' own objects.
     func readPlainly(_ then: @escaping Then, otherwise: @escaping @Sendable () throws(RESPError) -> Step) -> Step {
         let need: DataCommand.Need = if case .reads(let need) = command.access { need } else { .whole }
-        let names = need == .outline ? [] : need == .named || need == .namedLengths ? Array(arguments.dropFirst(2)) : nil
+        let names =
+            need == .outline ? [] : need == .named || need == .namedLengths ? Array(arguments.dropFirst(2)) : nil
         let omitsValues = need == .outline || need == .namedLengths
         let reads = keys.map { requests.reading($0, names: names, needsValues: !omitsValues) }
         let evaluate: @Sendable ([ClientReply]) throws(RESPError) -> Step = { (replies) throws(RESPError) in

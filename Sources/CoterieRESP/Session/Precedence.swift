@@ -23,7 +23,8 @@ struct Precedence {
         }
         // A login may change the user, and a command of several steps must end as the user that began it.
         // A subscriber's `HELLO` changes the form of its messages, which must not pass the answer.
-        let changesClient = !command.needsLogin && (client.node.session.control.requiresLogin || client.subscriber != nil)
+        let changesClient =
+            !command.needsLogin && (client.node.session.control.requiresLogin || client.subscriber != nil)
         if command.manners.contains(.runsAlone) || changesClient || command.data?.timeout != nil {
             (reach, ordering) = (.everything, .never)
             return

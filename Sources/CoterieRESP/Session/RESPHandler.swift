@@ -113,7 +113,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                 let reach = Reach.key(KeyMark(key), isWrite: false)
                 guard answers.admits(reach) else { return ahead.prepend(.get(key)) }
                 client.statistics.commands.add(1, ordering: .relaxed)
-                perform(.ask(client.requests.reading(key), then: answerString), timer.begin(.get(key), ticket(for: reach)))
+                perform(
+                    .ask(client.requests.reading(key), then: answerString), timer.begin(.get(key), ticket(for: reach)))
                 if slice.isOver(lookingEvery: 4) { return session.rest() }
                 continue
             case .set(let key, let value):
@@ -166,7 +167,10 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         let waiting = reader.waiting
         guard waiting > 0, ahead.isEmpty else { return }
         while ahead.count < Self.mostAhead.commands, waiting - reader.waiting < Self.mostAhead.bytes {
-            if !client.transaction.isOpen, !isListening, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead) { continue }
+            if !client.transaction.isOpen, !isListening, reader.nextUsual(atMost: Self.longestCopiedCommand, readAhead)
+            {
+                continue
+            }
             do throws(ProtocolFault) {
                 guard let words = try reader.next() else {
                     if ahead.isEmpty, access.isTooLongForStranger(reader.waiting) {

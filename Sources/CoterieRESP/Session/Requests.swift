@@ -45,7 +45,8 @@ struct Requests: Sendable {
 
     func terms(home: ObjectKey) -> SpaceTerms {
         let (node, isClockAgreed) = (client.node, client.node.isClockAgreed)
-        let occasion = Occasion(minter: ReplicaID(member: node.info.member, incarnation: Incarnation(nonce: 0)), now: node.now)
+        let occasion = Occasion(
+            minter: ReplicaID(member: node.info.member, incarnation: Incarnation(nonce: 0)), now: node.now)
         var terms = SpaceTerms(home: home, partition: PartitionIndex(0), occasion: occasion, within: node.limits)
         (terms.isClockAgreed, terms.maxBytes) = (isClockAgreed, node.limits.maxHeldBytes)
         return terms
@@ -87,7 +88,8 @@ struct Requests: Sendable {
 
     // MARK: Procedures and operations
 
-    func running(_ procedure: RedisProcedure, at home: ObjectKey, isWrite: Bool, _ ordering: Ordering) -> ClientRequest {
+    func running(_ procedure: RedisProcedure, at home: ObjectKey, isWrite: Bool, _ ordering: Ordering) -> ClientRequest
+    {
         var (options, route) = (client.options, RedisOperation.Route.conditional)
         options.procedure = Procedure(procedure.canonicalBytes())
         switch ordering {
@@ -96,7 +98,8 @@ struct Requests: Sendable {
         case .write(let plain): route = plain
         }
         let operation = RedisOperation.procedure(route).canonicalBytes(expecting: 2)
-        return ClientRequest(key: home, operation: isWrite ? .update(operation, context: nil, id: nil) : .get, options: options)
+        return ClientRequest(
+            key: home, operation: isWrite ? .update(operation, context: nil, id: nil) : .get, options: options)
     }
 
     /// Nil if the procedure was not ordered, and must be.
@@ -104,7 +107,9 @@ struct Requests: Sendable {
         if let failure = reply.result.failure { throw RESPError(failure, isWrite: isWrite) }
         guard let bytes = reply.answer else { return nil }
         let answer: ProcedureAnswer
-        do throws(TypeFault) { answer = try ProcedureAnswer(decoding: bytes, as: "an answer") } catch { throw .bad("\(error)") }
+        do throws(TypeFault) { answer = try ProcedureAnswer(decoding: bytes, as: "an answer") } catch {
+            throw .bad("\(error)")
+        }
         return answer.ending == .needsHolder ? nil : try answer.checked()
     }
 
@@ -126,9 +131,11 @@ struct Requests: Sendable {
     /// Performs an operation, and answers OK.
     /// - Parameter seen: the context for a guard `unchanged`.
     @inline(__always)
-    func write(_ operation: RedisOperation, to key: consuming ObjectKey, bytes: Int, seen: VersionVector? = nil) -> Step {
+    func write(_ operation: RedisOperation, to key: consuming ObjectKey, bytes: Int, seen: VersionVector? = nil) -> Step
+    {
         let update = Operation.update(operation.canonicalBytes(expecting: bytes + 24), context: seen, id: nil)
-        return .write(ClientRequest(key: key, operation: update, options: client.options)) { (reply) throws(RESPError) in
+        return .write(ClientRequest(key: key, operation: update, options: client.options)) {
+            (reply) throws(RESPError) in
             if let failure = reply.result.failure { throw RESPError(failure, isWrite: true) }
             return .answer(.ok)
         }
@@ -137,13 +144,17 @@ struct Requests: Sendable {
     // MARK: The two commonest commands, which the connection reads without making words of them
 
     @inline(__always)
-    func set(_ key: ObjectKey, _ value: ByteBuffer) -> Step { write(.assign(value), to: key, bytes: value.readableBytes) }
+    func set(_ key: ObjectKey, _ value: ByteBuffer) -> Step {
+        write(.assign(value), to: key, bytes: value.readableBytes)
+    }
 
     /// What a `GET` makes of its reply.
     func string(in reply: ClientReply) throws(RESPError) -> RESPValue {
         let object = try Self.object(reply)
         if object.siblings.isEmpty { return .null }
-        if client.node.isClockAgreed, let value = RedisUnion.plainString(of: object, at: client.node.now) { return .bulk(value) }
+        if client.node.isClockAgreed, let value = RedisUnion.plainString(of: object, at: client.node.now) {
+            return .bulk(value)
+        }
         return try self.reply(of: "GET", to: object)
     }
 }

@@ -27,7 +27,9 @@ enum Turn: ~Copyable {
         // An `EXEC` ends its transaction in any case.
         if !command.words.contains(count), command.name != "EXEC" {
             self = .answer(.error(.wrongCount(for: command.name)))
-        } else if count > Self.mostKeys, command.keys.last < 0 || command.keys.places(in: arguments).count > Self.mostKeys {
+        } else if count > Self.mostKeys,
+            command.keys.last < 0 || command.keys.places(in: arguments).count > Self.mostKeys
+        {
             self = .answer(
                 .error(.bad("too many keys for '\(command.name.lowercased())' command: at most \(Self.mostKeys) words"))
             )
