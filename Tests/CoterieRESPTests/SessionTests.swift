@@ -111,7 +111,7 @@ import Testing
     @Test func anAnswerThatIsTooLongIsRefused() throws {
         let client = try Conversation()
         _ = try client.say(Conversation.command(["SADD", "s", String(repeating: "x", count: 5_000)]))
-        #expect(try client.say("SRANDMEMBER s -1000000\r\n").hasPrefix("-ERR the answer would be too long"))
+        #expect(try client.say("SRANDMEMBER s -1000000\r\n").hasPrefix("-ERR the command needs too much"))
         #expect(try client.say("SCARD s\r\n") == ":1\r\n")
     }
 

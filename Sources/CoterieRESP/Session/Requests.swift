@@ -48,6 +48,7 @@ struct Requests: Sendable {
         let occasion = Occasion(
             minter: ReplicaID(member: node.info.member, incarnation: Incarnation(nonce: 0)), now: node.now)
         var terms = SpaceTerms(home: home, partition: PartitionIndex(0), occasion: occasion, within: node.limits)
+        // No frame carries what is computed here.
         (terms.isClockAgreed, terms.maxBytes) = (isClockAgreed, node.limits.maxHeldBytes)
         return terms
     }
