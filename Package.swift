@@ -197,7 +197,7 @@ let package = Package(
         module(
             "Gateway", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport", "Access"],
             [nioCore, logging, deque]),
-        module("Scripting", uses: ["RedisCommands", "C_CCoterieLua"], [nioCore, crypto]),
+        module("Scripting", uses: ["Primitives", "RedisCommands", "C_CCoterieLua"], [nioCore, crypto]),
         module("RiakConventions", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"], [nioCore]),
         module(
             "HTTP",
@@ -220,14 +220,18 @@ let package = Package(
             exclude: ["riak.proto", "Requests/requests.proto"]),
         module(
             "RESP",
-            uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire", "Transport", "Access", "Gateway"],
+            uses: [
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire", "Transport",
+                "Access", "Gateway",
+            ],
             [nioCore, nioPosix, logging, deque]),
         module(
             "Server",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage",
                 "Replication", "Latency",
-                "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "C_CCoterieSystem",
+                "FileDisk", "Transport", "Credentials", "Access", "Gateway", "HTTP", "Riak", "RESP", "Scripting",
+                "C_CCoterieSystem",
             ],
             [
                 nioCore, nioPosix, logging, tracing, deque,
@@ -239,6 +243,8 @@ let package = Package(
                 nioCore, nioPosix, logging, tracing, deque,
                 .product(name: "Metrics", package: "swift-metrics"),
             ]),
+        module(
+            "RedisTransfer", uses: ["Primitives", "Types", "RedisTypes", "RedisCommands", "Wire", "Client"], [nioCore]),
 
         // The command line, by audience.
         module(
@@ -247,14 +253,16 @@ let package = Package(
         module(
             "DataCommands",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "HTTP", "Server",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP",
+                "Server",
                 "Client", "CommandSupport",
             ],
             [nioCore, nioPosix, argumentParser, .product(name: "SwiftCSV", package: "SwiftCSV")]),
         module(
             "Backup",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "FileDisk", "Transport", "Access",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "FileDisk",
+                "Transport", "Access",
                 "HTTP", "Server",
                 "Client", "CommandSupport",
             ], [nioCore, http1, crypto]),
@@ -364,7 +372,7 @@ let package = Package(
         tests(
             "RedisCommands", uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Seeds"],
             [nioCore]),
-        tests("Scripting", uses: ["RedisCommands", "Scripting"], [nioCore]),
+        tests("Scripting", uses: ["Primitives", "RedisCommands", "Scripting"], [nioCore]),
         tests("Gateway", uses: ["Primitives", "Wire", "Transport", "Gateway"], [nioCore]),
         // A node in memory, for the tests of the protocols.
         .target(
@@ -372,7 +380,8 @@ let package = Package(
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire",
-                "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieRedisCommands", "CoterieSeeds", nioCore, logging,
+                "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieRedisCommands",
+                "CoterieSeeds", nioCore, logging,
             ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
         tests("Access", uses: ["Primitives", "Ring", "Wire", "Transport", "Access", "Gateway", "FakeNode"], [nioCore]),
         tests(
@@ -387,7 +396,7 @@ let package = Package(
             "RESP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Transport", "Access", "Gateway",
-                "RESP", "RedisCommands",
+                "RESP", "RedisCommands", "Scripting",
                 "FakeNode",
             ],
             [nioCore, logging, embedded],
@@ -430,7 +439,8 @@ let package = Package(
         tests(
             "DataCommand",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "Lab", "Transport", "HTTP", "Server",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Lab", "Transport",
+                "HTTP", "Server",
                 "Client", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands",
             ],
             [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
@@ -439,9 +449,14 @@ let package = Package(
         tests(
             "Backup",
             uses: [
-                "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Wire", "HTTP", "Server", "CommandSupport",
+                "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "HTTP", "Server",
+                "CommandSupport",
                 "Backup",
             ],
+            [nioCore]),
+        tests(
+            "RedisTransfer",
+            uses: ["Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "RedisTransfer"],
             [nioCore]),
         tests("Lab", uses: ["Primitives", "Ring", "Latency", "Lab"]),
         tests(

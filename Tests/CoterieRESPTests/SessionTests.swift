@@ -58,7 +58,9 @@ import Testing
         let client = try Conversation()
         // Plain writes leave it in one object, which each read brings.
         _ = try client.say("COTERIE.OPT ORDERED off\r\n")
-        for part in [0 ..< 500, 500 ..< 1_000] { _ = try client.say(Conversation.command(["SADD", "s"] + part.map { "\($0)" })) }
+        for part in [0 ..< 500, 500 ..< 1_000] {
+            _ = try client.say(Conversation.command(["SADD", "s"] + part.map { "\($0)" }))
+        }
         for _ in 0 ..< 8 { #expect(try client.say("SCARD s\r\n") == ":1000\r\n") }
         let before = client.node.fake.requests.count
         client.node.change { $0.isHeld = true }
@@ -109,7 +111,7 @@ import Testing
     @Test func anAnswerThatIsTooLongIsRefused() throws {
         let client = try Conversation()
         _ = try client.say(Conversation.command(["SADD", "s", String(repeating: "x", count: 5_000)]))
-        #expect(try client.say("SRANDMEMBER s -1000000\r\n").hasPrefix("-ERR the answer would be too long"))
+        #expect(try client.say("SRANDMEMBER s -1000000\r\n").hasPrefix("-ERR the command needs too much"))
         #expect(try client.say("SCARD s\r\n") == ":1\r\n")
     }
 

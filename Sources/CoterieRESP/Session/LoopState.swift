@@ -7,6 +7,9 @@ import CoterieRedisCommands
 final class LoopState: @unchecked Sendable {
     /// For commands that only read, over what a plain read has found.
     let runner: RedisRunner
+    let settings: RESPListener.Settings
+    let scripts: ScriptCache
+    let cursors = ScanCursors()
     let rankings: Rankings
     let subscriptions = Subscriptions()
     let waitingRoom = WaitingRoom()
@@ -17,6 +20,7 @@ final class LoopState: @unchecked Sendable {
     private static let mostPaged = 16_384
 
     init(settings: RESPListener.Settings) {
+        (self.settings, scripts) = (settings, ScriptCache(limits: settings.scripts))
         rankings = Rankings(limit: settings.rankingBytes)
         runner = RedisRunner(rankings: rankings)
         subscriberLimits = (settings.maxSubscriptions, settings.maxSubscriberBytes)
