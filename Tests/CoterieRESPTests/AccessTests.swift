@@ -30,10 +30,11 @@ import Testing
 
     private func refusal(of command: Command, for persona: Persona) -> String? {
         let listsKeys = ["SCAN", "KEYS", "RANDOMKEY", "DBSIZE"].contains(command.name)
+        let usesChannel = command.publishes || ["SUBSCRIBE", "SSUBSCRIBE"].contains(command.name)
         switch persona {
         case .stranger: return ["QUIT", "RESET"].contains(command.name) ? nil : "-NOAUTH"
-        case .guest, .monitor, .outsider: return command.keys != .none || listsKeys ? "-NOPERM" : nil
-        case .reader: return command.isWrite ? "-NOPERM" : nil
+        case .guest, .monitor, .outsider: return command.keys != .none || listsKeys || usesChannel ? "-NOPERM" : nil
+        case .reader: return command.isWrite || command.publishes ? "-NOPERM" : nil
         case .writer, .admin: return nil
         }
     }
@@ -46,8 +47,11 @@ import Testing
         for command in Command.all where command.name != "AUTH" {
             node.fake.state.withLock { $0.requests = [] }
             let client = try Conversation(node, as: try await persona.session(at: control))
-            let answer = try client.say(
+            var answer = try client.say(
                 Conversation.command(words(of: command).map { command.name == "HELLO" && $0 == "1" ? "3" : $0 }))
+            // A blocking command may have found nothing.
+            client.channel.embeddedEventLoop.advanceTime(by: .seconds(1))
+            answer += try client.heard()
             if let refusal = refusal(of: command, for: persona) {
                 #expect(answer.hasPrefix(refusal) && !answer.contains("secret"), "\(command.name): \(answer)")
                 #expect(node.fake.requests.isEmpty, "\(command.name)")
