@@ -21,8 +21,8 @@ from rq import Queue
 def worker(line: str) -> Iterator[Callable[[], bool]]:
     """Yields a check that the worker still runs. Its output is shown if anything fails."""
     with tempfile.TemporaryFile("w+") as log:
-        command = [sys.executable, "-m", *line.split()]
-        process = subprocess.Popen(command, cwd=Path(__file__).parents[1], stdout=log, stderr=log, start_new_session=True)
+        command, folder = [sys.executable, "-m", *line.split()], Path(__file__).parents[1]
+        process = subprocess.Popen(command, cwd=folder, stdout=log, stderr=log, start_new_session=True)
 
         def is_running() -> bool:
             assert process.poll() is None, f"{line} has ended"
