@@ -222,7 +222,7 @@ let package = Package(
             "RESP",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisCommands", "Ring", "Wire", "Transport",
-                "Access", "Gateway",
+                "Access", "Gateway", "Scripting",
             ],
             [nioCore, nioPosix, logging, deque]),
         module(
