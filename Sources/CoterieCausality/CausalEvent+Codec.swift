@@ -1,7 +1,7 @@
 // The sent form of an event by itself.
 //
 //     event := version (1), first dot, base vector, dropped count varint, dropped dots that ascend strictly, joined vector,
-//              payload count varint, payload length varints, payloads
+//              payload count varint, payload length varints, payloads, and perhaps a hash varint for each dropped dot
 //
 // Canonical: equal events have equal bytes.
 
@@ -18,7 +18,7 @@ extension CausalEvent {
         for dot in dropped { sum += ByteWriter.size(dot) }
         sum += ByteWriter.size(joined) + varintSize(UInt64(payloads.count))
         for payload in payloads { sum += varintSize(UInt64(payload.readableBytes)) + payload.readableBytes }
-        return sum
+        return droppedHashes.reduce(sum) { $0 + varintSize(UInt64($1)) }
     }
 
     /// Appends the event.
@@ -33,6 +33,7 @@ extension CausalEvent {
             writer.varint(UInt64(payloads.count))
             for payload in payloads { writer.varint(UInt64(payload.readableBytes)) }
             for payload in payloads { payload.withUnsafeReadableBytes { writer.raw($0) } }
+            for hash in droppedHashes { writer.varint(UInt64(hash)) }
         }
     }
 
@@ -85,8 +86,12 @@ extension CausalEvent {
             cursor.skip(length)
             payloads.append(payload)
         }
-        return CausalEvent(
+        var event = CausalEvent(
             run: DotRun(first, count: max(1, count)), base: base, dropped: dropped, payloads: payloads, joined: joined)
+        for _ in 0 ..< (cursor.remaining > 0 ? dropped.count : 0) {
+            event.droppedHashes.append(UInt32(try cursor.varint(.digest, in: 0 ... UInt64(UInt32.max))))
+        }
+        return event
     }
 
     private static func dots(from cursor: inout ByteCursor) throws(EncodingFault) -> [Dot] {

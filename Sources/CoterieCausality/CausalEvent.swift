@@ -51,6 +51,8 @@ public struct CausalEvent: Hashable, Sendable {
     /// Where the event replaced the whole key: all that its client had seen of it, known to the minter or not. Empty in
     /// events that change a part: they must not vouch for what their minter does not hold.
     public let joined: VersionVector
+    /// Of a large set or map: the hash of each dropped entry, by which a replica finds its page. Otherwise empty.
+    package var droppedHashes: [UInt32] = []
 
     /// `run` must have a dot for each payload, one where there is none, and lie behind what `base` has of its replica.
     public init(
@@ -72,7 +74,10 @@ public struct CausalEvent: Hashable, Sendable {
 
     /// The same event, whose payloads may be kept for long: without the message in which they came.
     public var detached: CausalEvent {
-        CausalEvent(run: run, base: base, dropped: dropped, payloads: payloads.map(\.detached), joined: joined)
+        var event = CausalEvent(
+            run: run, base: base, dropped: dropped, payloads: payloads.map(\.detached), joined: joined)
+        event.droppedHashes = droppedHashes
+        return event
     }
 
     /// Its payloads under their dots.

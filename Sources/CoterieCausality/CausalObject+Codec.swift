@@ -39,13 +39,13 @@ extension CausalObject {
         forEachHead { entry, distance, length in
             sum += varintSize(UInt64(entry)) + varintSize(distance) + varintSize(UInt64(length)) + length
         }
-        return sum
+        return sum + (remainder?.encodedSize ?? 0)
     }
 
     /// Whether `encodedSize` is more than so many bytes. Far below them it takes no look at each sibling of a large object.
     public func isLarger(than bytes: Int) -> Bool {
         // A head has two varints of 32 bits and one of 63; version and count take less than a head.
-        ByteWriter.size(context) + payloadBytes + 19 * (siblings.count + 1) > bytes && encodedSize > bytes
+        ByteWriter.size(context) + payloadBytes + 19 * (entryCount + 1) > bytes && encodedSize > bytes
     }
 
     /// Appends the object.
@@ -53,6 +53,7 @@ extension CausalObject {
 
     /// Writes its `encodedSize` bytes.
     public func encode(into writer: inout ByteWriter) {
+        precondition(remainder == nil, "an excerpt is encoded")
         writer.byte(Self.formatVersion)
         writer.vector(context)
         writer.varint(UInt64(siblings.count))

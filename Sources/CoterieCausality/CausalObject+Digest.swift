@@ -13,7 +13,7 @@ import NIOCore
 extension CausalObject {
     /// The state as one number; 0 of the empty object. O(siblings + entries), no allocation.
     public var digest: UInt64 {
-        var sum = CausalDigest.hash(context)
+        var sum = CausalDigest.hash(context) ^ (remainder?.digest ?? 0)
         siblings.visit { sum ^= CausalDigest.hash(liveDot: $0.dot) }
         return sum
     }

@@ -15,6 +15,8 @@ public struct CausalObject: Hashable, Sendable {
     public internal(set) var context: VersionVector
     /// The concurrent values, ascending by dot.
     public internal(set) var siblings: SiblingList
+    /// Nil unless the object is an excerpt.
+    package var remainder: Remainder?
 
     /// Of a key that was never written, or whose marker is gone.
     public init() {
@@ -33,10 +35,10 @@ public struct CausalObject: Hashable, Sendable {
     }
 
     /// Deleted: nothing is live, and what was seen is still known.
-    public var isTombstone: Bool { siblings.isEmpty && !context.isEmpty }
+    public var isTombstone: Bool { siblings.isEmpty && !context.isEmpty && remainder == nil }
 
     /// Of all siblings together. O(siblings).
-    public var payloadBytes: Int { siblings.payloadBytes }
+    public var payloadBytes: Int { siblings.payloadBytes + (remainder?.payloadBytes ?? 0) }
 
     /// About what it takes in memory, in bytes. O(siblings).
     public var memory: Int { payloadBytes + siblings.count * MemoryLayout<Sibling>.stride }

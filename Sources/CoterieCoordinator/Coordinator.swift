@@ -281,7 +281,12 @@ package final class Coordinator: NodePart {
                 reads.answered(coordination, by: me, ReplicaAnswer(local), now, &effects)
             }
         case .write(let id):
-            if let coordination = requests[id] { ownerWrites.loaded(coordination, local, now, &effects) }
+            guard let coordination = requests[id] else { return }
+            if case .writing(let machine) = coordination.phase {
+                writes.wholeLoaded(coordination, machine, local, now, &effects)
+            } else {
+                ownerWrites.loaded(coordination, local, now, &effects)
+            }
         case .control, .repair, .ordering: preconditionFailure("\(token) is no token of the coordinator")
         }
     }

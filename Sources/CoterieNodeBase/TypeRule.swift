@@ -89,6 +89,14 @@ package enum TypeRule: Sendable {
         }
     }
 
+    /// Nil unless large objects are stored in pages.
+    package var hashOrdered: (any HashOrdered.Type)? {
+        switch self {
+        case .siblings, .lastWriterWins: nil
+        case .typed(let type): type.hashOrdered
+        }
+    }
+
     /// Nil unless the type folds while owners are away.
     package var outageFolding: (any OutageFolding.Type)? {
         switch self {
@@ -100,6 +108,7 @@ package enum TypeRule: Sendable {
     /// See `Projecting`. Nil if the type has no projections.
     package func project(_ object: CausalObject, _ projection: Projection) -> CausalObject? {
         guard case .typed(let type) = self else { return projection.omitsValues ? omittingValues(of: object) : nil }
+        if let part = projection.part { return type.hashOrdered?.projection(of: object, onto: part) }
         let part = type.projecting?.projection(of: object, onto: projection.names)
         return projection.omitsValues ? part.map(omittingValues) : part
     }
@@ -122,7 +131,16 @@ package enum TypeRule: Sendable {
     /// See `Projecting.merge`.
     package func merge(_ part: CausalObject, _ other: CausalObject, _ projection: Projection) -> CausalObject? {
         guard case .typed(let type) = self else { return nil }
-        return type.projecting?.merge(part, other, onto: projection.names)
+        switch projection.part {
+        case nil: return type.projecting?.merge(part, other, onto: projection.names)
+        case .entries:
+            var both = part.merged(with: other)
+            type.settle(&both)
+            return both
+        case .count:
+            // A replica that has seen all that the other has seen holds their merge.
+            return part.context.descends(other.context) ? part : other.context.descends(part.context) ? other : nil
+        }
     }
 
     /// See `ReplicatedType.end(of:)`.

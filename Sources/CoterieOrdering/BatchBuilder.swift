@@ -166,7 +166,8 @@ extension OrderedOutcome {
                     Failure(
                         .insufficientReplicas, "no majority of the owners holds what the update rests on (\(observed))")
                 )
-            case .applied, .answered: preconditionFailure("a draft is never applied, and runs no procedure")
+            case .applied, .answered, .needsWhole:
+                preconditionFailure("a draft is never applied, runs no procedure, and has a whole object")
             }
     }
 }

@@ -11,6 +11,7 @@ import CoterieNodeBase
 import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
+import CoterieTypes
 import CoterieWire
 
 /// What came of a merge.
@@ -59,7 +60,18 @@ package final class Merger: NodePart {
             return answers.refuse(incoming, isSuccessor ? .notInSync : code, member, &effects)
         }
         if view.isTooOld(incoming.round) { return answers.refuseOld(incoming, member, &effects) }
-        merge(incoming, over: store.load(incoming.group, incoming.key, &effects), from: member, now, &effects)
+        merge(incoming, over: load(for: incoming, &effects), from: member, now, &effects)
+    }
+
+    /// The own object, or as much of it as an event needs. Only a whole object shows that one of its pages has regressed, which may be
+    /// so until the store serves again.
+    private func load(for incoming: Store, _ effects: inout Effects) -> LocalObject {
+        guard incoming.digest != nil, state.service == .serving else {
+            return store.load(incoming.group, incoming.key, &effects)
+        }
+        return store.load(incoming.group, incoming.key, &effects) { order in
+            (try? CausalEvent(decoding: incoming.object)).flatMap { order.hashes(touchedBy: $0) }
+        }
     }
 
     /// Merges a store, once the own record is at hand, and reports a failure as an event.
@@ -346,6 +358,8 @@ package final class Merger: NodePart {
             answers.acknowledge(incoming, to: member, &effects)
             return .handled
         }
+        // The minter has forgotten something, and only the whole object tells whether that is live (rule 3).
+        if own.isExcerpt, own.context[event.run.replica] > event.previous { return askForWhole(early, &effects) }
         guard own.context.descends(event.base) || omits(.base) else {
             // What a successor lacks comes with its scan, and what a silent member wrote comes with anti-entropy. Both take long.
             let isOnItsWay = event.base.lastDots.allSatisfy {
@@ -418,7 +432,7 @@ package final class Merger: NodePart {
                     answers.refuse(early.store, .wrongEpoch, early.member, &effects)
                     continue
                 }
-                let local = store.load(early.store.group, early.store.key, &effects)
+                let local = load(for: early.store, &effects)
                 if case .object(let own) = local, let digest = early.store.digest, !view.isTooOld(early.store.round) {
                     _ = take(early, made: digest, over: own, now, &effects)
                 } else {

@@ -74,6 +74,8 @@ package enum WriteOutcome {
     case lacksRoom(RoomDemand)
     /// The write's procedure has changed nothing, and has this answer.
     case answered(ByteBuffer)
+    /// The object was an excerpt, and the write cannot travel as an event alone.
+    case needsWhole
 }
 
 /// What an ordered command makes of its object. Nothing is stored, and no dot is spent.
@@ -134,6 +136,7 @@ package final class Minting: NodePart {
         let first = try freshDot(intent, over: local, asFallback: false, &effects)
         var draft = Draft(object: local, run: DotRun(first))
         if let other = try perform(intent, on: &draft, over: local, asFallback: false, now, &effects) { return other }
+        if local.isExcerpt, draft.event == nil { return .needsWhole }
         if draft.isRepeat { return draft.asRepeat }
         ownWrites += 1
         do throws(StorageFailure) {
@@ -384,9 +387,11 @@ package final class Minting: NodePart {
     }
 
     private func reportIfWorthFolding(_ local: CausalObject, _ intent: borrowing WriteIntent) {
-        guard intent.rule.isWorthFolding(local, by: store.minter.identity, entries: settings.foldedEntries) else {
-            return
-        }
+        // An excerpt shows only its own fields. The others are looked at whenever the object has grown by about an eighth.
+        let isDue =
+            local.isExcerpt && local.entryCount.trailingZeroBitCount + local.entryCount.leadingZeroBitCount >= 60
+        guard intent.rule.isWorthFolding(local, by: store.minter.identity, entries: isDue ? 0 : settings.foldedEntries)
+        else { return }
         events.append(.worthFolding(KeptKey(group: intent.group, key: intent.key)))
     }
 
@@ -402,6 +407,11 @@ package final class Minting: NodePart {
         draft.discarded = type.settle(&draft.object, since: local)
         if draft.object.siblings.count == count, store.isLarge(draft.object) {
             draft.event = store.isLarge(local) ? event : event.detached
+            if let order = type.hashOrdered, case let dropped = event.dropped.compactMap(local.sibling),
+                dropped.count == event.dropped.count
+            {
+                draft.event?.droppedHashes = dropped.map { order.hash(of: $0) }
+            }
         }
     }
 
@@ -417,7 +427,7 @@ package final class Minting: NodePart {
     private func remember(
         _ draft: borrowing Draft, of key: ObjectKey, _ rule: TypeRule, over local: CausalObject, _ now: Now
     ) {
-        guard merger.memory.isOn, !local.siblings.isEmpty,
+        guard merger.memory.isOn, !local.siblings.isEmpty, !local.isExcerpt,
             rule.isTyped
                 ? !draft.object.holds(draft.run.first) : max(draft.object.siblings.count, local.siblings.count) > 1
         else { return }
@@ -442,7 +452,7 @@ package final class Minting: NodePart {
     private func checkSize(
         of object: CausalObject, over local: CausalObject, _ rule: TypeRule, _ key: ObjectKey, _ effects: inout Effects
     ) throws(Failure) {
-        let count = object.siblings.count
+        let count = object.entryCount
         if object.isLarger(than: limits.maxObjectBytes), object.isLarger(than: local.encodedSize),
             !isLargeByHistory(object, over: local, rule)
         {

@@ -7,6 +7,7 @@ import CoterieNodeBase
 import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
+import CoterieTypes
 import CoterieWire
 import NIOCore
 
@@ -63,6 +64,9 @@ package final class Reader: NodePart {
             let cost = store.cost(group, key, isWhole: fetch.abridgement == nil)
             if cost > allowance { return refuse(fetch, needing: cost, member, &effects) }
         }
+        if let part = fetch.abridgement?.projection?.part, store.hasSoundPages(group, key) {
+            return answer(fetch, from: store.engine.get(part.hashes, group, key.bytes), member, &effects)
+        }
         // Pages pay only where entries are looked up.
         switch store.engine.find(
             group, key.bytes, pagedBy: { fetch.abridgement?.projection == nil ? nil : view.rule(of: key).labelling })
@@ -86,6 +90,8 @@ package final class Reader: NodePart {
         switch result {
         case .pending(let ticket): return store.awaitLoad(ticket, fetch.group, fetch.key, .fetch(fetch, from: member))
         case .absent: return answer(fetch, .absent, member, &effects)
+        case .found where fetch.abridgement?.projection?.part != nil:
+            return answer(fetch, withPartOf: store.interpret(result, fetch.key, &effects), member, &effects)
         case .found(let bytes) where fetch.digest == nil: return answer(fetch, .object(bytes), member, &effects)
         case .found(let bytes):
             if let digest = try? CausalObject.digest(ofEncoded: bytes) {
@@ -95,6 +101,14 @@ package final class Reader: NodePart {
         }
         _ = store.interpret(result, fetch.key, &effects)
         answer(fetch, .refused(.corrupt), member, &effects)
+    }
+
+    private func answer(_ fetch: Fetch, withPartOf local: LocalObject, _ member: MemberNumber, _ effects: inout Effects)
+    {
+        guard case .object(let object) = local else { return answer(fetch, .refused(.corrupt), member, &effects) }
+        if object.digest == fetch.digest { return answer(fetch, .same, member, &effects) }
+        let part = store.project(object, of: fetch.key, fetch.abridgement?.projection)
+        answer(fetch, part.map { .projection($0.encoded()) } ?? .object(object.encoded()), member, &effects)
     }
 
     func answer(_ fetch: Fetch, with hints: HintContent, _ member: MemberNumber, _ effects: inout Effects) {
@@ -174,6 +188,11 @@ package final class Reader: NodePart {
         guard objection(to: group, asked.key, epoch: epoch) == nil,
             acceptors.verdict(onReading: asked.key, in: group, .forAnyBatch) == .proceed
         else { return nil }
+        if store.hasSoundPages(group, asked.key) {
+            if let known = store.knownObject(group, asked.key) { return known.context }
+            guard case .found(let head) = store.engine.engine.get(group, asked.key.bytes) else { return nil }
+            return StoredHead(decoding: head)?.context
+        }
         return switch store.engine.find(group, asked.key.bytes, pagedBy: { nil }) {
         case .known(let object, _): object.context
         case .read(.absent): VersionVector()

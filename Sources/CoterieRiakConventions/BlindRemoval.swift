@@ -36,13 +36,23 @@ package indirect enum BlindRemoval: Sendable {
         return update.operation == false.canonicalBytes() ? .flag : nil
     }
 
+    /// The elements, or the names of the outermost fields.
+    private var names: [ByteBuffer] {
+        switch self {
+        case .elements(let elements): elements
+        case .fields(let removed, let within): (removed + within.map(\.field)).map(\.name)
+        case .flag: []
+        }
+    }
+
     /// The read before the update. It needs no more replicas than the client asked of the write.
-    package static func read(of key: ObjectKey, before write: RequestOptions) -> ClientRequest {
+    package func read(of key: ObjectKey, before write: RequestOptions) -> ClientRequest {
         var options = RequestOptions()
         options.r = write.r ?? write.w
         options.timeout = write.timeout
         options.sloppy = write.sloppy
         options.ordered = write.ordered
+        options.projection = Projection(of: .entries(HashRanges(names: names)))
         return ClientRequest(key: key, operation: .get, options: options)
     }
 

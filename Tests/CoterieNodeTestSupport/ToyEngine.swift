@@ -24,6 +24,8 @@ package final class ToyEngine: StorageEngine {
     package private(set) var appliedBatches = 0
     /// Of keys and values.
     package private(set) var appliedBytes = 0
+    /// Of the records that were asked for.
+    package private(set) var readBytes = 0
     private var writtenBytes = 0
     package private(set) var tidyings = 0
     package private(set) var isTidyingPutOff = false
@@ -53,6 +55,7 @@ package final class ToyEngine: StorageEngine {
     package init() {}
 
     package func get(_ group: Group, _ key: ByteBuffer) -> ReadResult {
+        readBytes += values[Place(group: group, key: key)]?.readableBytes ?? 0
         if readsAreSlow, values[Place(group: group, key: key)] != nil {
             nextTicket += 1
             let ticket = LoadTicket(rawValue: nextTicket)

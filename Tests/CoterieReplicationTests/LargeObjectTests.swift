@@ -21,18 +21,30 @@ private func remove(_ number: Int, context: VersionVector? = nil) -> ClientReque
     update("k", ReplicatedSet.self, .remove(element(number)), context: context) { $0.w = .all }
 }
 
+/// A field of a map lies in one page, so a map with a large field is stored as a base and patches.
+private func addToField(_ numbers: Range<Int>) -> ClientRequest {
+    update("k", ReplicatedMap.self, .update("s", ReplicatedSet.self, SetOperation(adds: numbers.map(element)))) {
+        $0.w = .all
+    }
+}
+
 extension TestCluster {
+    /// The live entries of the map, as a quorum has them.
+    fileprivate func entriesOfMap(through node: Int) -> Int? {
+        call(node, get("k", type: "maps")).object?.siblings.count
+    }
+
     /// What all engines have taken, in bytes.
     fileprivate var stored: Int { numbers.reduce(0) { $0 + nodes[$1]!.engine.appliedBytes } }
 
-    /// How many patches a node keeps.
+    /// How many patches and pages a node keeps.
     fileprivate func patches(_ number: Int) -> Int {
         let engine = self[number].engine
         return engine.groups.filter { $0.n > 100 }.reduce(0) { $0 + engine.count(in: $1) }
     }
 
-    fileprivate func expectEqualReplicas(_ count: Int, _ comment: Comment? = nil) {
-        let objects = (1 ... 3).map { held($0, "k", type: "sets") }
+    fileprivate func expectEqualReplicas(_ count: Int, type: String = "sets", _ comment: Comment? = nil) {
+        let objects = (1 ... 3).map { held($0, "k", type: type) }
         #expect(objects.allSatisfy { $0 == objects[0] }, comment)
         #expect(objects[0]?.siblings.count == count, comment)
     }
@@ -41,7 +53,7 @@ extension TestCluster {
 @Suite struct LargeObjectTests {
     private let everywhere: (inout RequestOptions) -> Void = { $0.w = .all }
 
-    @Test func anAdditionMovesAndStoresTheElementAndNotTheSet() throws {
+    @Test func anAdditionMovesTheElementAndStoresItsPage() throws {
         var costs: [(sent: Int, stored: Int)] = []
         for size in [500, 5_000] {
             let cluster = try TestCluster()
@@ -60,7 +72,7 @@ extension TestCluster {
             costs.append((sent, cluster.stored - before))
             cluster.expectEqualReplicas(size + 2)
         }
-        #expect(costs.allSatisfy { $0.sent < 2 * 100 && $0.stored < 3 * 150 }, "\(costs)")
+        #expect(costs.allSatisfy { $0.sent < 2 * 100 && $0.stored < 3 * 2_500 }, "\(costs)")
     }
 
     /// Patches are joined, and in the end the whole is written anew: reading one takes few records, and writing costs a few
@@ -69,17 +81,17 @@ extension TestCluster {
         var settings = ReplicationSettings()
         settings.largeObjectBytes = 1_000
         let cluster = try TestCluster(settings: settings)
-        #expect(cluster.call(1, add(0 ..< 500, everywhere)).isStored)
+        #expect(cluster.call(1, addToField(0 ..< 500)).isStored)
         let before = cluster.stored
         var most = 0
         for number in 500 ..< 2_000 {
-            #expect(cluster.call(1 + number % 3, add(number ..< number + 1, everywhere)).isStored)
+            #expect(cluster.call(1 + number % 3, addToField(number ..< number + 1)).isStored)
             most = max(most, cluster.patches(1))
         }
         #expect(most > 15 && most < 64, "\(most)")
         let each = (cluster.stored - before) / 1_500 / 3
         #expect(each < 1_000, "\(each) bytes at each replica for each element")
-        cluster.expectEqualReplicas(2_000)
+        cluster.expectEqualReplicas(2_000, type: "maps")
     }
 
     @Test(arguments: [false, true]) func aRestartedReplicaHasAllOfItAndGoesOn(readsAreSlow: Bool) throws {
@@ -137,11 +149,11 @@ extension TestCluster {
         }
     }
 
-    @Test func aDeletedSetLeavesNoPatches() throws {
+    @Test func aDeletedSetLeavesNoPages() throws {
         let cluster = try TestCluster(settings: .fastRounds())
         #expect(cluster.call(1, add(0 ..< 500, everywhere)).isStored)
         #expect(cluster.call(1, add(500 ..< 501, everywhere)).isStored)
-        #expect(cluster.patches(3) == 1)
+        #expect(cluster.patches(3) > 1)
         #expect(cluster.call(1, delete("k", type: "sets") { $0.w = .all }).isStored)
         #expect((1 ... 3).map(cluster.patches) == [0, 0, 0])
         cluster.pass(.seconds(30))
@@ -150,45 +162,43 @@ extension TestCluster {
 
     @Test func aPatchThatCannotBeReadIsALostReplicaAndNeverAnOlderState() throws {
         let cluster = try TestCluster()
-        #expect(cluster.call(1, add(0 ..< 500, everywhere)).isStored)
-        #expect(cluster.call(1, add(500 ..< 501, everywhere)).isStored)
+        #expect(cluster.call(1, addToField(0 ..< 900)).isStored)
+        #expect(cluster.call(1, addToField(900 ..< 901)).isStored)
         let engine = cluster[3].engine
         let patches = try #require(engine.groups.first { $0.n > 100 })
         let key = try #require(engine.keys(in: patches, from: ByteBuffer(), limit: 1).first)
         cluster.restart(3)
         cluster[3].engine.corrupt.insert(key)
-        let found = cluster.call(3, get("k", type: "sets") { $0.r = .quorum })
-        #expect(found.value(ReplicatedSet.self)?.count == 501)
+        #expect(cluster.entriesOfMap(through: 3) == 901)
         cluster.pass(.seconds(2))
-        cluster.expectEqualReplicas(501)
+        cluster.expectEqualReplicas(901, type: "maps")
     }
 
     /// Rot may take a record so that nobody knows whose it was. What is left must not look as if its elements had been deleted.
     @Test func aPatchThatIsMissingAmongOthersIsSeen() throws {
         let cluster = try TestCluster()
-        #expect(cluster.call(1, add(0 ..< 500, everywhere)).isStored)
-        for number in 500 ..< 503 { #expect(cluster.call(1, add(number ..< number + 1, everywhere)).isStored) }
+        #expect(cluster.call(1, addToField(0 ..< 900)).isStored)
+        for number in 900 ..< 903 { #expect(cluster.call(1, addToField(number ..< number + 1)).isStored) }
         cluster.restart(3)
         let engine = cluster[3].engine
         let patches = try #require(engine.groups.first { $0.n > 100 })
         let keys = engine.keys(in: patches, from: ByteBuffer(), limit: 10)
         #expect(keys.count == 3)
         try engine.apply(Batch([Change(group: patches, key: keys[1], action: .remove)]))
-        let found = cluster.call(3, get("k", type: "sets") { $0.r = .quorum })
-        #expect(found.value(ReplicatedSet.self)?.count == 503)
+        #expect(cluster.entriesOfMap(through: 3) == 903)
         cluster.pass(.seconds(2))
-        cluster.expectEqualReplicas(503)
+        cluster.expectEqualReplicas(903, type: "maps")
     }
 
     @Test(arguments: [false, true]) func whatIsKnownInMemoryHidesNoLostPatch(isMissing: Bool) throws {
         let cluster = try TestCluster()
-        #expect(cluster.call(1, add(0 ..< 500, everywhere)).isStored)
-        for number in 500 ..< 503 { #expect(cluster.call(1, add(number ..< number + 1, everywhere)).isStored) }
+        #expect(cluster.call(1, addToField(0 ..< 900)).isStored)
+        for number in 900 ..< 903 { #expect(cluster.call(1, addToField(number ..< number + 1)).isStored) }
         let engine = cluster[3].engine
         let patches = try #require(engine.groups.first { $0.n > 100 })
         let key = engine.keys(in: patches, from: ByteBuffer(), limit: 3)[1]
         if isMissing { engine.lose(patches, key) } else { engine.corrupt.insert(key) }
-        _ = cluster.call(1, get("k", type: "sets") { $0.r = .all })
+        _ = cluster.call(1, get("k", type: "maps") { $0.r = .all })
         #expect(cluster[3].machine.counters.faults > 0)
     }
 

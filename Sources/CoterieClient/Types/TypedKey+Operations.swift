@@ -58,10 +58,6 @@ extension TypedKey where T == ReplicatedSet {
 
     /// The elements, ascending by their bytes.
     public var members: [ByteBuffer] { get async throws(CoterieError) { try await value } }
-
-    public func contains(_ element: some ByteConvertible) async throws(CoterieError) -> Bool {
-        try await value.contains(element.storedBytes)
-    }
 }
 
 extension TypedKey where T == GrowOnlySet {
@@ -155,7 +151,7 @@ extension TypedKey where T == ReplicatedMap {
 
     /// The value of one field; nil where the map has no such field.
     public func value<F: ReplicatedType>(_ field: String, _ type: F.Type) async throws(CoterieError) -> F.Value? {
-        let map = try await value
+        let map = try await read(HashRanges(names: [ByteBuffer(string: field)]), options: RequestOptions()).value
         do {
             return try map.value(field, type)
         } catch {

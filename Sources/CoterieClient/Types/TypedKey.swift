@@ -33,15 +33,44 @@ public struct TypedKey<T: ReplicatedType>: Sendable {
     /// - Parameter floor: what the answer must have seen: one's own update, an earlier read.
     public func read(
         atLeast floor: KeyContext? = nil, options: RequestOptions = RequestOptions()
+    ) async throws(CoterieError) -> TypedValue<T.Value> { try await read(nil, atLeast: floor, options: options) }
+
+    /// Of a set or a map, the value has only the entries of these hashes. Other types are read whole.
+    package func read(
+        _ hashes: HashRanges?, atLeast floor: KeyContext? = nil, options: RequestOptions
     ) async throws(CoterieError) -> TypedValue<T.Value> {
+        let order = hashes == nil ? nil : T.self as? any HashOrdered.Type
+        let part = order == nil ? nil : hashes.map(CollectionPart.entries)
+        return try await read(part, floor, options) { (answer, key) throws(CoterieError) in
+            let object = part.flatMap { order?.projection(of: answer, onto: $0) } ?? answer
+            return (try value(of: object, key), !object.siblings.isEmpty)
+        }
+    }
+
+    /// How many elements or fields a set or a map has.
+    package func readCount(
+        atLeast floor: KeyContext? = nil, options: RequestOptions
+    ) async throws(CoterieError) -> TypedValue<Int> {
+        try await read(.count, floor, options) { (answer, _) throws(CoterieError) in
+            let count = (T.self as? any HashOrdered.Type)?.count(inAnswer: answer) ?? 0
+            return (count, count > 0)
+        }
+    }
+
+    private func read<Value>(
+        _ part: CollectionPart?, _ floor: KeyContext?, _ options: RequestOptions,
+        _ show: (CausalObject, ObjectKey) throws(CoterieError) -> (Value, isThere: Bool)
+    ) async throws(CoterieError) -> TypedValue<Value> {
         let object = try bucket.objectKey(key)
         var options = options
         if let floor { options.floor = try floor.vector(for: object) }
+        options.projection = part.flatMap(Projection.init(of:))
         let fetched = try await bucket.fetchObject(object, options)
         try checkType(fetched.receipt)
+        let (value, isThere) = try show(fetched.object, object)
         return TypedValue(
-            value: try value(of: fetched.object, object), isThere: !fetched.object.siblings.isEmpty,
-            context: KeyContext(key: object, vector: fetched.object.context), receipt: fetched.receipt)
+            value: value, isThere: isThere, context: KeyContext(key: object, vector: fetched.object.context),
+            receipt: fetched.receipt)
     }
 
     /// Takes back the printable form of a context of this key.
@@ -103,7 +132,7 @@ public struct TypedKey<T: ReplicatedType>: Sendable {
         if let given { return given }
         var reading = options
         reading.returnBody = false
-        return try await read(options: reading).context
+        return try await read(HashRanges(hashes: []), options: reading).context
     }
 
     private func value(of object: CausalObject, _ key: ObjectKey) throws(CoterieError) -> T.Value {

@@ -136,7 +136,7 @@ final class QuorumReads: NodePart {
         case .wait: return replica.acceptors.awaitBatch(in: coordination.plan.group, forRead: coordination.id)
         case .refuse: return ownAnswered(.failed(.notInSync), machine, coordination)
         }
-        let local = replica.store.load(coordination.plan.group, coordination.key, &effects)
+        let local = replica.store.load(machine.projection?.part, coordination.plan.group, coordination.key, &effects)
         guard case .pending(let ticket) = local else { return ownAnswered(ReplicaAnswer(local), machine, coordination) }
         replica.store.awaitLoad(ticket, coordination.plan.group, coordination.key, for: .read(coordination.id))
     }

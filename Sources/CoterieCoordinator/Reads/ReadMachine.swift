@@ -6,6 +6,7 @@
 import CoterieCausality
 import CoterieNodeBase
 import CoteriePrimitives
+import CoterieTypes
 import CoterieWire
 import NIOCore
 
@@ -422,7 +423,8 @@ final class ReadMachine {
 
     private func merge(projection part: CausalObject, rule: TypeRule) {
         if !isProjected { (merged, isProjected) = (merged.isEmpty ? part : project(merged, rule), true) }
-        if merged.hasSameDots(as: part) {
+        // Different counts may stand under one dot.
+        if projection?.part == .count ? merged.context == part.context : merged.hasSameDots(as: part) {
             merged.merge(part)
             return
         }

@@ -268,6 +268,7 @@ final class Forwarder: NodePart {
                     "no owner can be reached, and the update rests on more than this fallback knows (\(observed))")
             case .answered(let answer): writes.finish(coordination, answering: answer, now, &effects)
             case .lacksRoom: throw DiskHealth.noRoom
+            case .needsWhole: preconditionFailure("a hint is never an excerpt")
             case .demands(let why, _), .elsewhere(let why): throw Failure(.operationRefused, why)
             }
         } catch {

@@ -76,6 +76,24 @@ final class OwnerWrites: NodePart {
     }
 
     func load(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
+        guard case .update(let operation, _, _) = coordination.request.operation else {
+            return loadWhole(coordination, now, &effects)
+        }
+        let local = replica.store.load(coordination.plan.group, coordination.key, &effects) { order in
+            doesWithExcerpt(coordination) ? order.names(in: operation).map(HashRanges.init(names:)) : nil
+        }
+        write(coordination, over: local, now, &effects)
+    }
+
+    /// The whole object is needed for a merge, for an answer that shows it, and for a hint.
+    private func doesWithExcerpt(_ coordination: Coordination) -> Bool {
+        coordination.preparation.found == nil && !coordination.plan.options.returnBody
+            && !coordination.request.options.returnsPrevious
+            && (coordination.plan.fallbacks.isEmpty
+                || coordination.plan.owners.allSatisfy { $0 == me || view.isWell($0) })
+    }
+
+    private func loadWhole(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) {
         write(
             coordination, over: replica.store.load(coordination.plan.group, coordination.key, &effects), now, &effects)
     }
@@ -94,6 +112,8 @@ final class OwnerWrites: NodePart {
 
     private func write(_ coordination: Coordination, over local: LocalObject, _ now: Now, _ effects: inout Effects) {
         switch local {
+        case .object(let object) where object.isExcerpt && !doesWithExcerpt(coordination):
+            loadWhole(coordination, now, &effects)
         case .object(let object): write(coordination, over: object, now, &effects)
         case .absent: write(coordination, over: CausalObject(), now, &effects)
         case .pending(let ticket):
@@ -129,6 +149,7 @@ final class OwnerWrites: NodePart {
                 writes.spread(coordination, write, now, &effects)
             case .behind(let observed): try readWhatWasSeen(observed, over: local, coordination, now, &effects)
             case .answered(let answer): writes.finish(coordination, answering: answer, now, &effects)
+            case .needsWhole: loadWhole(coordination, now, &effects)
             case .lacksRoom(let demand): awaitRoom(demand, coordination, now, &effects)
             case .elsewhere(let why): leaveToAnotherOwner(coordination, because: why, now, &effects)
             case .demands(let why, let demands): demand(demands, why, coordination, now, &effects)

@@ -58,6 +58,7 @@ final class QuorumWrites: NodePart {
         (coordination.asked, coordination.isFallback, coordination.phase) = (
             now.monotonic, target != nil, .writing(machine)
         )
+        if write.object.isExcerpt { machine.eventAlone = write.encoded }
         if let answer = write.answer { coordination.answer = answer }
         requests.keyQueues.release(coordination.key, &coordination.turn)
         if let target {
@@ -123,7 +124,9 @@ final class QuorumWrites: NodePart {
         _ effects: inout Effects
     ) {
         requests.renumber(coordination, from: now.monotonic)
-        let write = AppliedWrite(machine.object, machine.event, encoded: machine.object.encoded())
+        let write = AppliedWrite(
+            machine.object, machine.event, encoded: machine.eventAlone ?? machine.object.encoded(),
+            digest: machine.eventAlone == nil ? nil : machine.object.digest)
         spread(
             coordination, write, keptFor: coordination.isFallback ? machine.target(of: me) : nil, round: machine.round,
             now, &effects)
@@ -133,8 +136,9 @@ final class QuorumWrites: NodePart {
     }
 
     /// Sends the whole object to an owner that has not answered. Once the write is answered, anti-entropy brings the object.
-    private func sendWhole(_ coordination: Coordination, to member: MemberNumber) {
-        guard !coordination.isAnswered, case .writing(let machine) = coordination.phase, machine.isWaiting(for: member)
+    private func sendWhole(_ coordination: Coordination, to member: MemberNumber, _ effects: inout Effects) {
+        guard !coordination.isAnswered, case .writing(let machine) = coordination.phase, machine.isWaiting(for: member),
+            hasWhole(machine, coordination, &effects)
         else { return }
         counters.wholesSent += 1
         let store = store(of: machine, coordination, machine.object.encoded())
@@ -145,6 +149,31 @@ final class QuorumWrites: NodePart {
         }
     }
 
+    /// Loads the whole object if the write has an excerpt. False if that has to wait for the disk, or is lost.
+    private func hasWhole(_ machine: WriteMachine, _ coordination: Coordination, _ effects: inout Effects) -> Bool {
+        guard machine.object.isExcerpt else { return true }
+        guard !machine.awaitsWhole else { return false }
+        let (group, key) = (coordination.plan.group, coordination.key)
+        let local = replica.store.load(group, key, &effects)
+        guard case .pending(let ticket) = local else { return machine.takeWhole(local.known) }
+        machine.awaitsWhole = true
+        replica.store.awaitLoad(ticket, group, key, for: .write(coordination.id))
+        return false
+    }
+
+    /// The whole object has come from the disk. All get it, since the write does not remember who has asked.
+    func wholeLoaded(
+        _ coordination: Coordination, _ machine: WriteMachine, _ local: LocalObject, _ now: Now,
+        _ effects: inout Effects
+    ) {
+        guard exchange(&machine.awaitsWhole, with: false) else { return }
+        if machine.takeWhole(local.known), coordination.plan.epoch == layout.epoch {
+            respread(coordination, machine, isSecondQuorum: machine.isAskedAgain, now, &effects)
+        } else {
+            progress(coordination, machine, now, &effects)
+        }
+    }
+
     // MARK: Fallbacks
 
     /// Has the next fallback keep the write for an owner.
@@ -152,7 +181,9 @@ final class QuorumWrites: NodePart {
         for owner: MemberNumber, _ machine: WriteMachine, _ coordination: Coordination, _ now: Now,
         _ effects: inout Effects
     ) {
-        guard let member = machine.standIn(for: owner, where: { view.isWell($0) }) else { return }
+        guard !coordination.plan.fallbacks.isEmpty, hasWhole(machine, coordination, &effects),
+            let member = machine.standIn(for: owner, where: { view.isWell($0) })
+        else { return }
         var hint = store(of: machine, coordination, machine.object.encoded())
         (hint.event, hint.hintFor) = (nil, owner)
         hints.send(hint, to: member, now, &effects)
@@ -182,7 +213,7 @@ final class QuorumWrites: NodePart {
             switch reply.status {
             case .stored(let durable):
                 acknowledged(coordination, by: member, durable ? .durable : .stored, now, &effects)
-            case .lacksBase: sendWhole(coordination, to: member)
+            case .lacksBase: sendWhole(coordination, to: member, &effects)
             // All owners acknowledge anew under the newer layout, which has been asked for.
             case .refused(.wrongEpoch) where reply.epoch > layout.epoch: break
             case .refused: acknowledged(coordination, by: member, .failed, now, &effects)
@@ -209,7 +240,7 @@ final class QuorumWrites: NodePart {
         // A spared owner is needed now. It gets the write before a fallback's answer can make reads miss it.
         peers.noteRefusal(by: member, now)
         for (place, owner) in machine.owners.enumerated() where owner != me && machine.countedOn & 1 << place == 0 {
-            sendWhole(coordination, to: owner)
+            sendWhole(coordination, to: owner, &effects)
         }
     }
 
@@ -238,6 +269,7 @@ final class QuorumWrites: NodePart {
         case .enough:
             if machine.countedOn != 0 { peers.notePace(of: machine, asked: coordination.asked ?? now.monotonic, now) }
             finish(coordination, machine, result(of: coordination, machine), now, &effects)
+        case .failed where machine.awaitsWhole: break
         case .failed where machine.hasPutOffHints:
             for owner in machine.takePutOff() { askFallback(for: owner, machine, coordination, now, &effects) }
             progress(coordination, machine, now, &effects)

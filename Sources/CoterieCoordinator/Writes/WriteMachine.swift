@@ -7,12 +7,17 @@ import CoterieCausality
 import CoterieNodeBase
 import CoteriePrimitives
 import CoterieWire
+import NIOCore
 
 /// The state of one write. It is a class because each answer changes it in place.
 final class WriteMachine {
     let owners: [MemberNumber]
-    /// The local object after the write.
-    let object: CausalObject
+    /// The local object after the write. An excerpt gives way to a whole object, perhaps a later one, when that has to be sent.
+    var object: CausalObject
+    /// The event as it was sent, while `object` is an excerpt.
+    var eventAlone: ByteBuffer?
+    /// The whole object is being read.
+    var awaitsWhole = false
     /// The write's event; nil for an update that was already applied.
     let event: Store.Event?
     /// The round in which the object left the store.
@@ -120,6 +125,13 @@ final class WriteMachine {
         standIns.append(StandIn(member: member, target: target))
         if let place = place(of: target) { putOff &= ~(1 << place) }
         quorum.expectFallback()
+    }
+
+    /// Replaces the excerpt. False if the object has not seen the write, as after the loss of its record.
+    func takeWhole(_ whole: CausalObject) -> Bool {
+        guard !whole.isExcerpt, whole.context.descends(object.context) else { return false }
+        (object, eventAlone) = (whole, nil)
+        return true
     }
 
     var hasPutOffHints: Bool { putOff != 0 }

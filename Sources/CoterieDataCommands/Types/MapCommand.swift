@@ -23,7 +23,7 @@ struct MapCommand: AsyncParsableCommand {
               coterie map get users alice visits_counter
               coterie map remove users alice groups_set
             """,
-        subcommands: [Update.self, Remove.self, Get.self])
+        subcommands: [Update.self, Remove.self, Get.self, Count.self])
 
     static func request(_ arguments: TypedKeyArguments) -> TypedRequest<ReplicatedMap> {
         TypedRequest(arguments, ReplicatedMap.self, bucketType: "maps")
@@ -97,10 +97,13 @@ struct MapCommand: AsyncParsableCommand {
                 """)
 
         @OptionGroup var arguments: TypedKeyArguments
+        @OptionGroup var page: PageFlag
         @Argument(help: "The field, such as n_counter.") var field: String?
 
         func run() async throws {
-            try await MapCommand.request(arguments).read(hasNothing: true) { value in
+            let named = try? field.map { try MapCommand.operation("{\"remove\": \(try JSONText.of([$0]))}").removes }
+            try await MapCommand.request(arguments).read(hasNothing: true, names: named?.map(\.name), page: page) {
+                value in
                 if value.entries.isEmpty { return field == nil ? [] : nil }
                 let json = try TypeJSON.value(value.canonicalBytes(), of: "map")
                 guard let field else { return [json.line] }
@@ -108,5 +111,18 @@ struct MapCommand: AsyncParsableCommand {
                 return [found.line]
             }
         }
+    }
+
+    struct Count: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "count", abstract: "Print how many fields a map has, without those within its fields.",
+            discussion: """
+                Examples:
+                  coterie map count users alice
+                """)
+
+        @OptionGroup var arguments: TypedKeyArguments
+
+        func run() async throws { try await MapCommand.request(arguments).count() }
     }
 }

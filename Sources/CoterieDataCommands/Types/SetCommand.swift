@@ -20,7 +20,7 @@ struct SetCommand: AsyncParsableCommand {
               coterie set remove users online bob
               coterie set remove users online bob --context AQEB…
             """,
-        subcommands: [Add.self, Remove.self, Members.self, Contains.self])
+        subcommands: [Add.self, Remove.self, Members.self, Contains.self, Count.self])
 
     static func request(_ arguments: TypedKeyArguments) -> TypedRequest<ReplicatedSet> {
         TypedRequest(arguments, ReplicatedSet.self, bucketType: "sets")
@@ -78,11 +78,26 @@ struct SetCommand: AsyncParsableCommand {
             discussion: """
                 Examples:
                   coterie set members users online
+                  coterie set members users online --page 3/100
+                """)
+
+        @OptionGroup var arguments: TypedKeyArguments
+        @OptionGroup var page: PageFlag
+
+        func run() async throws { try await SetCommand.request(arguments).read(page: page) { $0.map(\.shownLine) } }
+    }
+
+    struct Count: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "count", abstract: "Print how many elements a set has.",
+            discussion: """
+                Examples:
+                  coterie set count users online
                 """)
 
         @OptionGroup var arguments: TypedKeyArguments
 
-        func run() async throws { try await SetCommand.request(arguments).read { $0.map(\.shownLine) } }
+        func run() async throws { try await SetCommand.request(arguments).count() }
     }
 
     struct Contains: AsyncParsableCommand {
@@ -98,7 +113,7 @@ struct SetCommand: AsyncParsableCommand {
 
         func run() async throws {
             let wanted = ByteBuffer(string: element)
-            try await SetCommand.request(arguments).read { $0.contains(wanted) ? ["yes"] : nil }
+            try await SetCommand.request(arguments).read(names: [wanted]) { $0.contains(wanted) ? ["yes"] : nil }
         }
     }
 }

@@ -36,6 +36,21 @@ struct SeenFlag: ParsableArguments {
     var context: String?
 }
 
+/// The flag that reads a set or a map in pages.
+struct PageFlag: ParsableArguments {
+    @Option(
+        name: .long,
+        help: ArgumentHelp("Read one of so many shares of about equal size, such as 3/100.", valueName: "page/pages"))
+    var page: String?
+
+    var hashes: HashRanges? { page.flatMap(HashRanges.init(page:)) }
+
+    func validate() throws {
+        guard let page, hashes == nil else { return }
+        throw ValidationError("--page must be \(HashRanges.pageForm), not \(page.quoted)")
+    }
+}
+
 /// One request on a key of the type `T`.
 struct TypedRequest<T: ReplicatedType> {
     let arguments: TypedKeyArguments
@@ -56,11 +71,14 @@ struct TypedRequest<T: ReplicatedType> {
     /// Reads the value and prints what `lines` makes of it. Ends with exit code 3 where the type has no value of nothing
     /// (`hasNothing`), or where `lines` is nil: what was asked for is not in it.
     /// - Parameter isVerbatim: the line is a stored value, which a file or a pipe gets unchanged.
+    /// - Parameter names: the only elements or fields that `show` looks at. JSON has the whole value nevertheless.
     func read(
-        hasNothing: Bool = false, isVerbatim: Bool = false, _ show: (T.Value) throws -> [String]?
+        hasNothing: Bool = false, isVerbatim: Bool = false, names: [ByteBuffer]? = nil, page: PageFlag? = nil,
+        _ show: (T.Value) throws -> [String]?
     ) async throws {
         try await DataSession.run(arguments.cluster, flags, isWrite: false) { session in
-            let found = try await key(session).read(options: flags.options)
+            let named = flags.json ? nil : names.map(HashRanges.init(names:))
+            let found = try await key(session).read(page?.hashes ?? named, options: flags.options)
             let lines = try show(found.value)
             if flags.json {
                 let names = MemberNames(session.client.layout)
@@ -74,10 +92,25 @@ struct TypedRequest<T: ReplicatedType> {
                 for line in lines ?? [] { Output.standard.line(line.printable) }
             }
             receipt(found.receipt, found.context.text, isWrite: false, session)
-            if lines == nil || hasNothing && !found.isThere {
+            if lines == nil || hasNothing && !found.isThere && page?.hashes == nil {
+                var isThere = found.isThere
+                if named != nil, !isThere { isThere = try await key(session).readCount(options: flags.options).isThere }
                 throw CommandFailure(
-                    .notFound, flags.json ? "" : (found.isThere ? "not found in " : "not found: ") + name.text)
+                    .notFound, flags.json ? "" : (isThere ? "not found in " : "not found: ") + name.text)
             }
+        }
+    }
+
+    /// Prints how many elements or fields there are.
+    func count() async throws {
+        try await DataSession.run(arguments.cluster, flags, isWrite: false) { session in
+            let found = try await key(session).readCount(options: flags.options)
+            let report = TypedReport(
+                name, datatype: T.name, found: found.isThere, value: .integer(found.value),
+                context: found.context.text,
+                receipt: ReceiptReport(found.receipt, isWrite: false, names: MemberNames(session.client.layout)))
+            Output.standard.line(flags.json ? try JSONText.of(report) : "\(found.value)")
+            receipt(found.receipt, found.context.text, isWrite: false, session)
         }
     }
 
@@ -97,7 +130,8 @@ struct TypedRequest<T: ReplicatedType> {
         isThere: (String, T.Value) -> Bool
     ) async throws {
         try await update(updating) { key, id, options in
-            let seen: (context: KeyContext, value: T.Value?) = try await look(flag, key, options)
+            let seen: (context: KeyContext, value: T.Value?) = try await look(
+                flag, key, options, names: (T.self as? any HashOrdered.Type)?.names(in: operation.canonicalBytes()))
             let missing = seen.value.map { value in names.filter { !isThere($0, value) } } ?? []
             let count = names.count - missing.count
             let done = "removed \(count) \(noun)\(count == 1 ? "" : "s")"
@@ -133,12 +167,12 @@ struct TypedRequest<T: ReplicatedType> {
 
     /// What a removing command acts on: what it was told, or what a quorum has now, and then the value too.
     private func look(
-        _ flag: SeenFlag, _ key: TypedKey<T>, _ options: RequestOptions
+        _ flag: SeenFlag, _ key: TypedKey<T>, _ options: RequestOptions, names: [ByteBuffer]? = nil
     ) async throws -> (context: KeyContext, value: T.Value?) {
         if let text = flag.context { return (try key.context(text), nil) }
         var reading = options
         reading.returnBody = false
-        let read = try await key.read(options: reading)
+        let read = try await key.read(names.map(HashRanges.init(names:)), options: reading)
         return (read.context, read.value)
     }
 

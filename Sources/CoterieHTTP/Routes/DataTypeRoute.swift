@@ -49,21 +49,24 @@ extension Routes {
     func readTyped(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
         let (bucketType, type) = try typedBucketType(path.type)
         let includesContext = try RequestParameters.boolean(query, "include_context") ?? true
-        return try await readTyped(call, path, key, query, bucketType) { object, objectKey throws(Problem) in
-            guard !object.siblings.isEmpty else { return Self.nothing(of: type, object, objectKey) }
-            return try Self.shown(object, objectKey, of: type, includesContext: includesContext)
+        let part = try PartQuery(query, of: type)
+        return try await readTyped(call, path, key, query, bucketType, part?.part) {
+            object, objectKey throws(Problem) in
+            guard part != nil || !object.siblings.isEmpty else { return Self.nothing(of: type, object, objectKey) }
+            return try Self.shown(object, part, objectKey, of: type, includesContext: includesContext)
         }
     }
 
     /// Reads the object, and shows it.
     private func readTyped(
         _ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query, _ bucketType: BucketType,
-        _ show: (CausalObject, ObjectKey) throws(Problem) -> Answer
+        _ part: CollectionPart? = nil, _ show: (CausalObject, ObjectKey) throws(Problem) -> Answer
     ) async throws -> Answer {
         let limits = gateway.limits
         let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
         var options = try RequestParameters(query, n: bucketType.n, limits: limits, isDelete: false).options
         options.returnBody = false
+        options.projection = part.flatMap(Projection.init(of:))
         options.floor = try call.headers.context(.minContext, of: objectKey, limits: limits)
         let reply = await data.perform(ClientRequest(key: objectKey, operation: .get, options: options))
         let names = ReceiptText(layout: gateway.layout)
@@ -78,10 +81,15 @@ extension Routes {
 
     /// `{"type":"set","value":["a"],"context":"…"}`.
     private static func shown(
-        _ object: CausalObject, _ key: ObjectKey, of type: AnyReplicatedType, includesContext: Bool
+        _ object: CausalObject, _ part: PartQuery?, _ key: ObjectKey, of type: AnyReplicatedType, includesContext: Bool
     ) throws(Problem) -> Answer {
         let context = CausalContext(object.context, of: key).vclock
-        var members: [String: JSONValue] = ["type": .string(type.name), "value": try value(of: object, type)]
+        var members: [String: JSONValue] = ["type": .string(type.name)]
+        if let count = part?.count(in: object) {
+            members["count"] = .integer(count)
+        } else {
+            members["value"] = try value(of: object, type, part)
+        }
         if includesContext, !typesWithoutContext.contains(type.name), !object.isEmpty {
             members["context"] = .string(context)
         }
@@ -96,9 +104,12 @@ extension Routes {
         ReplicatedCounter.name, GrowOnlySet.name, DistinctCount.name, ReplicatedMaximum.name, ReplicatedMinimum.name,
     ]
 
-    private static func value(of object: CausalObject, _ type: AnyReplicatedType) throws(Problem) -> JSONValue {
-        do {
-            return try TypeJSON.value(try type.value(of: object), of: type.name)
+    private static func value(of object: CausalObject, _ type: AnyReplicatedType, _ part: PartQuery? = nil)
+        throws(Problem) -> JSONValue
+    {
+        do throws(TypeFault) {
+            let value = if let part { try part.value(in: object) } else { try type.value(of: object) }
+            return try TypeJSON.value(value, of: type.name)
         } catch {
             // An overflowed counter is intact, and an update mends it.
             if case .refused(let why) = error { throw Problem(.conflict, ErrorCode.operationRefused.description, why) }
@@ -143,7 +154,7 @@ extension Routes {
         var answer = try await self.update(
             call, path, name, query, bucketType, update.operation, context
         ) { object, objectKey throws(Problem) in
-            try Self.shown(object, objectKey, of: type, includesContext: includesContext)
+            try Self.shown(object, nil, objectKey, of: type, includesContext: includesContext)
         }
         if key == nil {
             answer.status = .created
@@ -160,7 +171,7 @@ extension Routes {
     private func context(
         for removal: BlindRemoval, of key: ObjectKey, _ options: RequestOptions
     ) async throws(Problem) -> VersionVector {
-        let read = BlindRemoval.read(of: key, before: options)
+        let read = removal.read(of: key, before: options)
         var reply = await data.perform(read)
         if let again = removal.confirmation(of: read, answeredBy: reply) { reply = await data.perform(again) }
         var problem: Problem

@@ -23,10 +23,10 @@ package struct RoomDemand {
     /// - Parameter isPatched: only the change is written, as a rule.
     init(_ object: CausalObject, over own: CausalObject, _ rule: TypeRule, isPatched: Bool) {
         var isDeleted = object.siblings.isEmpty
-        if case .typed(let type) = rule { isDeleted = !type.isThere(object) }
+        if case .typed(let type) = rule { isDeleted = !object.isExcerpt && !type.isThere(object) }
         let payloadBytes = object.payloadBytes
         let growth = payloadBytes - own.payloadBytes
-        if own.siblings.isEmpty {
+        if own.entryCount == 0 {
             need = isDeleted ? .adjusting : .growing
         } else if isDeleted || growth <= 0 {
             need = .freeing

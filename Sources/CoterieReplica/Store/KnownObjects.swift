@@ -12,8 +12,12 @@ final class KnownObject {
     var object: CausalObject
     /// `object.digest`, kept with each change.
     var digest: UInt64
-    /// Bytes of the record that holds the base.
-    let baseBytes: Int
+    /// Bytes of the record that holds the base, or of all pages.
+    var baseBytes: Int
+    /// Nil unless the object is stored in pages. It then has no patches.
+    var paged: PagedRecords?
+    /// The object was found unfit for pages (`EntryPage.isCrowded`).
+    var isCrowded = false
     /// The patches on the base, in order.
     var patches: [Patch]
     /// The object's generation, and the bytes that it counts for there; nil if it is in none.
@@ -21,6 +25,18 @@ final class KnownObject {
 
     init(object: CausalObject, digest: UInt64, baseBytes: Int, patches: [Patch] = []) {
         (self.object, self.digest, self.baseBytes, self.patches) = (object, digest, baseBytes, patches)
+    }
+
+    convenience init(_ object: CausalObject, _ records: PagedRecords) {
+        self.init(object: object, digest: records.head.digest, baseBytes: records.bytes)
+        paged = records
+    }
+
+    /// What makes a later state of this one, and whether the event has told that. If not, the state may share the buffer of the message
+    /// that brought it, so the cache must take the detached patch instead.
+    func change(to later: CausalObject, by event: CausalEvent?) -> (patch: ObjectPatch, isTold: Bool)? {
+        if let told = event.flatMap({ later.patch(since: object, by: $0) }) { return (told, true) }
+        return later.patch(since: object).map { ($0.detached, false) }
     }
 
     struct Patch {
@@ -31,8 +47,8 @@ final class KnownObject {
 
     var patchBytes: Int { patches.indices.reduce(0) { $0 + patches[$1].bytes } }
 
-    /// The approximate memory: the payloads and the array of siblings.
-    var memory: Int { baseBytes + patchBytes + object.siblings.count * MemoryLayout<Sibling>.stride }
+    /// The approximate memory: the payloads, their copy in the pages, and the array of siblings.
+    var memory: Int { baseBytes + (paged?.bytes ?? patchBytes) + object.siblings.count * MemoryLayout<Sibling>.stride }
 }
 
 /// The cached objects, by group and key.

@@ -14,6 +14,7 @@ import CoterieNodeBase
 import CoteriePrimitives
 import CoterieRing
 import CoterieStorage
+import CoterieTypes
 import CoterieWire
 import NIOCore
 
@@ -69,6 +70,31 @@ package final class LocalStore: NodePart {
         return interpret(engine.get(group, key.bytes), key, &effects)
     }
 
+    /// For a read of some entries: an excerpt if the object lies in pages, and otherwise the whole.
+    package func load(_ part: CollectionPart?, _ group: Group, _ key: ObjectKey, _ effects: inout Effects)
+        -> LocalObject
+    {
+        guard let part, hasSoundPages(group, key) else { return load(group, key, &effects) }
+        return interpret(engine.get(part.hashes, group, key.bytes), key, &effects)
+    }
+
+    /// One lost page makes the whole object lost, so its other pages must not be used.
+    func hasSoundPages(_ group: Group, _ key: ObjectKey) -> Bool {
+        engine.pages.isPaged(group, key.bytes) && !lost.contains(key)
+    }
+
+    /// For a write: an excerpt if the object lies in pages and is not at hand, and otherwise the whole.
+    /// - Parameter touched: the hashes of all that the write reads or changes; nil if it needs the whole object.
+    @inline(__always)
+    package func load(
+        _ group: Group, _ key: ObjectKey, _ effects: inout Effects, touched: (any HashOrdered.Type) -> HashRanges?
+    ) -> LocalObject {
+        guard engine.takesExcerpts(group, key.bytes), pins[key] == nil,
+            let hashes = view.rule(of: key).hashOrdered.flatMap(touched)
+        else { return load(group, key, &effects) }
+        return load(.entries(hashes), group, key, &effects)
+    }
+
     /// Decodes a record. One that cannot be read is noted as lost, and is never taken for absent.
     package func interpret(_ result: ReadResult, _ key: ObjectKey, _ effects: inout Effects) -> LocalObject {
         switch result {
@@ -78,13 +104,26 @@ package final class LocalStore: NodePart {
             do throws(ObjectCodecError) {
                 return .object(try CausalObject(decoding: bytes))
             } catch {
-                recordIsLost(
-                    key, RecordFault(file: "", offset: 0, reason: "the record of \(key) is no object: \(error)"),
-                    &effects)
-                return .corrupt
+                return interpret(excerpt: bytes, or: error, key, &effects)
             }
         case .corrupt(let fault):
             recordIsLost(key, fault, &effects)
+            return .corrupt
+        }
+    }
+
+    private func interpret(
+        excerpt bytes: ByteBuffer, or fault: ObjectCodecError, _ key: ObjectKey, _ effects: inout Effects
+    )
+        -> LocalObject
+    {
+        do throws(RecordFault) {
+            guard let excerpt = Excerpt(decoding: bytes), let order = view.rule(of: key).hashOrdered else {
+                throw RecordFault(reason: "the record of \(key) is no object: \(fault)")
+            }
+            return .object(try excerpt.object(of: bytes, by: order))
+        } catch {
+            recordIsLost(key, error, &effects)
             return .corrupt
         }
     }
@@ -160,7 +199,17 @@ package final class LocalStore: NodePart {
     /// - Returns: nil if the ticket is not of this table, or the record is on its way again.
     func loaded(_ result: ReadResult, _ ticket: LoadTicket) -> (LoadTable.Entry, ReadResult)? {
         guard var entry = loads.remove(ticket) else { return nil }
-        let current = entry.isCurrent || omits(.reloading) ? result : engine.get(entry.group, entry.key.bytes)
+        var current = result
+        if case .found(let bytes) = result, let hashes = Excerpt(decoding: bytes)?.hashes {
+            // A pin keeps what is written, which must be whole. A dropped bucket type has no order any more.
+            if pins[entry.key] != nil || isDropped(entry.key) || lost.contains(entry.key) {
+                current = engine.get(entry.group, entry.key.bytes)
+            } else if !entry.isCurrent {
+                current = engine.get(hashes, entry.group, entry.key.bytes)
+            }
+        } else if !entry.isCurrent, !omits(.reloading) {
+            current = engine.get(entry.group, entry.key.bytes)
+        }
         guard case .pending(let next) = current else { return (entry, current) }
         entry.isCurrent = true
         loads.insert(entry, next)
@@ -220,7 +269,7 @@ package final class LocalStore: NodePart {
             return
         }
         let note = fresh.isEmpty ? ByteBuffer() : clocks.note(.handled(fresh), in: group)
-        try engine.put(object, encoded, by: event, note: note, group, key.bytes)
+        try engine.put(object, encoded, by: event, note: note, group, key.bytes) { view.rule(of: key).hashOrdered }
         clocks.handle(fresh, of: key.bytes, in: group)
         recordReturn(of: fresh, in: group)
         changed(key, to: .object(object))

@@ -1,9 +1,10 @@
-// Reads a large object from its base and patches, some of which may have to come from disk. The caller waits for one ticket, and gets the
-// whole object.
+// Reads a large object from its records, some of which may have to come from disk. The caller waits for one ticket, and gets the whole
+// object or an excerpt.
 
 import CoterieCausality
 import CoteriePrimitives
 import CoterieStorage
+import CoterieTypes
 import NIOCore
 
 /// Objects of which some record is being read from disk.
@@ -11,8 +12,10 @@ struct ReadingsOfParts {
     struct Reading {
         let group: Group
         let key: ByteBuffer
-        /// The patches' numbers, ascending.
+        /// The numbers of the patches or pages, ascending.
         let numbers: [UInt32]
+        /// Nil unless an excerpt is read.
+        var hashes: HashRanges?
         /// The base, then the patches; nil for a record that is still being read.
         var parts: [ReadResult?]
         /// The object has not been written since the reading began.
@@ -20,7 +23,11 @@ struct ReadingsOfParts {
 
         /// Whether exactly the known object's records were found.
         func isOf(_ known: KnownObject) -> Bool {
-            parts[0]?.size == known.baseBytes && numbers.count == known.patches.count
+            if let pages = known.paged?.pages {
+                return parts[0]?.size ?? 0 > 0 && numbers.count == pages.count
+                    && numbers.indices.allSatisfy { parts[$0 + 1]?.size == pages[$0].bytes.readableBytes }
+            }
+            return parts[0]?.size == known.baseBytes && numbers.count == known.patches.count
                 && numbers.indices.allSatisfy {
                     numbers[$0] == known.patches[$0].number && parts[$0 + 1]?.size == known.patches[$0].bytes
                 }
@@ -78,6 +85,19 @@ extension ObjectStore {
         result(of: Self.reading(group, key, numbers, get))
     }
 
+    /// Reads an `Excerpt` if the object lies in pages, and otherwise the whole object.
+    func get(_ hashes: HashRanges, _ group: Group, _ key: ByteBuffer) -> ReadResult {
+        pages.isPaged(group, key) ? result(of: reading(hashes, group, key)) : get(group, key)
+    }
+
+    private func reading(_ hashes: HashRanges?, _ group: Group, _ key: ByteBuffer) -> ReadingsOfParts.Reading {
+        let hashes = pages.isPaged(group, key) ? hashes : nil
+        let numbers = hashes.map { pages.numbers(of: $0, group, key) } ?? patchNumbers(group, key)
+        var reading = Self.reading(group, key, numbers) { engine.get($0, $1) }
+        reading.hashes = hashes
+        return reading
+    }
+
     /// Returns nil if all records are in memory, sound, and those of `known`. They then need no assembling, and `known` stays cached.
     func read(_ group: Group, _ key: ByteBuffer, _ numbers: [UInt32], unless known: KnownObject) -> ReadResult? {
         let reading = Self.reading(group, key, numbers, engine.get)
@@ -117,8 +137,7 @@ extension ObjectStore {
                 continue
             }
             // The object was written meanwhile, so it is read again.
-            let numbers = patchNumbers(reading.group, reading.key)
-            let again = Self.reading(reading.group, reading.key, numbers) { engine.get($0, $1) }
+            let again = self.reading(reading.hashes, reading.group, reading.key)
             if again.parts.contains(where: { $0?.isPending == true }) {
                 readings.begin(again, for: ticket)
             } else {
@@ -128,53 +147,69 @@ extension ObjectStore {
         events.replaceSubrange(first..., with: others)
     }
 
-    /// Assembles an object whose parts have all been read, and caches it.
+    /// Assembles what has all been read. A whole object is cached.
     private func assembled(_ reading: ReadingsOfParts.Reading) -> ReadResult {
-        if reading.numbers.isEmpty { return reading.parts[0] ?? .absent }
-        switch Self.object(of: reading) {
-        case .failure(let fault): return .corrupt(fault)
-        case .success(let whole):
+        if reading.numbers.isEmpty, reading.hashes == nil { return reading.parts[0] ?? .absent }
+        do throws(RecordFault) {
+            let (first, others) = try reading.records()
+            if let hashes = reading.hashes { return .found(Excerpt.encoded(hashes, head: first, pages: others)) }
+            let whole: KnownObject
+            if let head = StoredHead(decoding: first) {
+                let records = PagedRecords(head, others)
+                whole = KnownObject(try records.whole(), records)
+            } else {
+                whole = try Self.object(base: first, patches: others)
+            }
             remember(whole, reading.group, reading.key)
             return .found(whole.object.encoded())
+        } catch {
+            return .corrupt(error)
         }
     }
 
-    private static func object(of reading: ReadingsOfParts.Reading) -> Result<KnownObject, RecordFault> {
-        func fault(_ reason: String) -> RecordFault { RecordFault(file: "", offset: 0, reason: reason) }
+    private static func object(base: ByteBuffer, patches records: [(number: UInt32, bytes: ByteBuffer)])
+        throws(RecordFault) -> KnownObject
+    {
+        var object: CausalObject
+        var (digest, patches): (UInt64?, [KnownObject.Patch]) = (nil, [])
         do {
-            var base: CausalObject?
-            var digest: UInt64?
-            var (baseBytes, patches): (Int, [KnownObject.Patch]) = (0, [])
-            for (place, part) in reading.parts.enumerated() {
-                guard case .found(let bytes) = part else {
-                    if case .corrupt(let fault) = part { return .failure(fault) }
-                    return .failure(fault(place == 0 ? "patches without their base" : "a patch is gone"))
-                }
-                if place == 0 {
-                    base = try CausalObject(decoding: bytes)
-                    baseBytes = bytes.readableBytes
-                } else {
-                    let patch = try StoredPatch(decoding: bytes)
-                    digest = patch.digest
-                    patches.append(
-                        KnownObject.Patch(
-                            number: reading.numbers[place - 1], bytes: bytes.readableBytes, content: patch.content))
-                }
+            object = try CausalObject(decoding: base)
+            for (number, bytes) in records {
+                let patch = try StoredPatch(decoding: bytes)
+                digest = patch.digest
+                patches.append(KnownObject.Patch(number: number, bytes: bytes.readableBytes, content: patch.content))
             }
-            guard var object = base, let last = patches.last else { return .failure(fault("no record was read")) }
-            // Join from the end, where the small patches are.
-            let change = patches.dropLast().reversed().reduce(last.content) { $1.content.followed(by: $0) }
-            // A record has regressed, or came from elsewhere. The key is lost here, as with any unreadable record.
-            guard change.added.context.descends(object.context) else {
-                return .failure(fault("the patches were not made upon this base"))
-            }
-            object.apply(change)
-            let found = object.digest
-            guard found == digest ?? found else { return .failure(fault("a patch is missing among others")) }
-            return .success(KnownObject(object: object, digest: found, baseBytes: baseBytes, patches: patches))
         } catch {
-            return .failure(fault("a part of the object is none: \(error)"))
+            throw RecordFault(reason: "a part of the object is none: \(error)")
         }
+        guard let last = patches.last else { throw RecordFault(reason: "no record was read") }
+        // Join from the end, where the small patches are.
+        let change = patches.dropLast().reversed().reduce(last.content) { $1.content.followed(by: $0) }
+        // A record has regressed, or came from elsewhere. The key is lost here, as with any unreadable record.
+        guard change.added.context.descends(object.context) else {
+            throw RecordFault(reason: "the patches were not made upon this base")
+        }
+        object.apply(change)
+        let found = object.digest
+        guard found == digest ?? found else { throw RecordFault(reason: "a patch is missing among others") }
+        return KnownObject(object: object, digest: found, baseBytes: base.readableBytes, patches: patches)
+    }
+}
+
+extension ReadingsOfParts.Reading {
+    /// The record under the object's key, and those under its sub-keys.
+    fileprivate func records() throws(RecordFault) -> (ByteBuffer, [(number: UInt32, bytes: ByteBuffer)]) {
+        func bytes(_ place: Int) throws(RecordFault) -> ByteBuffer {
+            switch parts[place] {
+            case .found(let bytes): return bytes
+            case .corrupt(let fault): throw fault
+            default: throw RecordFault(reason: place == 0 ? "patches without their base" : "a patch is gone")
+            }
+        }
+        return (
+            try bytes(0),
+            try numbers.indices.map { (place) throws(RecordFault) in (numbers[place], try bytes(place + 1)) }
+        )
     }
 }
 

@@ -1,6 +1,7 @@
-// The store as the replica sees it: an engine in which a large object is a base and a few patches.
+// The store as the replica sees it: an engine in which a large object has several records.
 //
-// Adding to a set of 100,000 elements writes a patch of the element's size. What must hold: **a read of a key returns its whole object, in
+// A set or a map is a head and pages (`PagedRecords`), so that an update needs only the pages of its elements. Any other large object is
+// a base and a few patches, and a change writes a patch of its own size. What must hold: **a read of a key returns its whole object, in
 // the bytes that it would have as one record.** So scans, offers, the scrub, digests and tombstone removal know nothing of patches. Base
 // and patches are ordinary keys: the engine vouches for them, and a change of several is one batch. If one of them is unreadable, the
 // object is lost; it never reads as an older state.
@@ -11,12 +12,12 @@
 //     the base's, and an object has at most a few dozen patches. This is the logarithmic method of Bentley and Saxe ("Decomposable
 //     searching problems", 1980).
 //
-// Rejected: one key for each element. That writes least, but a type is a function of the whole object, also a user's own type. Each merge
-// and each read would gather a hundred thousand records.
+// Rejected: pages for all types. Other types, also a user's own, are functions of the whole object.
 
 import CoterieCausality
 import CoteriePrimitives
 import CoterieStorage
+import CoterieTypes
 import NIOCore
 
 /// An engine whose large objects are kept as a base and patches. Used from one event loop; not thread-safe.
@@ -28,11 +29,15 @@ final class ObjectStore {
     /// Known objects whose records were found sound in this tick.
     private var checked: Set<KnownObjects.Place> = []
     var readings = ReadingsOfParts()
+    let pages: PageStore
+    /// Objects in which an excerpt has met a crowded page. They are loaded whole next, and then leave their pages.
+    private var crowded: Set<KnownObjects.Place> = []
 
     init(_ engine: any StorageEngine, largeBytes: Int, knownBytes: Int) {
         self.engine = engine
         self.largeBytes = largeBytes
         known = KnownObjects(limit: knownBytes)
+        pages = PageStore(engine: engine, pageBytes: max(1, min(largeBytes, 64 << 10) / 2))
     }
 
     /// Whether the object is stored as patches, and its events are sent alone. A single value is never large: each change replaces all of
@@ -40,8 +45,9 @@ final class ObjectStore {
     func isLarge(_ object: CausalObject) -> Bool {
         let count = object.siblings.count
         // A sibling has three bytes or more beside its payload.
-        return count > 1
-            && (count >= largeBytes / Self.leastEntryBytes || object.payloadBytes + 3 * count >= largeBytes)
+        return object.isExcerpt
+            || count > 1
+                && (count >= largeBytes / Self.leastEntryBytes || object.payloadBytes + 3 * count >= largeBytes)
     }
 
     /// Entries count as at least this many bytes, because the time to process an object grows with their number, however short they are.
@@ -68,17 +74,28 @@ final class ObjectStore {
 
     /// The digest of the object that is stored under the key. O(1) if the object is cached.
     func digest(of object: CausalObject, _ group: Group, _ key: ByteBuffer) -> UInt64 {
-        object.siblings.count > 1 ? known[group, key]?.digest ?? object.digest : object.digest
+        object.siblings.count > 1 && !object.isExcerpt ? known[group, key]?.digest ?? object.digest : object.digest
     }
 
     /// The digest of any state of the key, derived from the cached state; nil if none is cached.
     func digest(ofAnyState object: CausalObject, _ group: Group, _ key: ByteBuffer) -> UInt64? {
-        known[group, key].map { object.digest(near: $0.object, whoseDigestIs: $0.digest) }
+        object.isExcerpt
+            ? object.digest : known[group, key].map { object.digest(near: $0.object, whoseDigestIs: $0.digest) }
+    }
+
+    /// Whether a write should load an excerpt: the object lies in pages, and is not cached.
+    @inline(__always)
+    func takesExcerpts(_ group: Group, _ key: ByteBuffer) -> Bool {
+        pages.isPaged(group, key) && known[group, key] == nil
+            && !crowded.contains(KnownObjects.Place(group: group, key: key))
     }
 
     /// About how many bytes a request for the key loads or moves. A part of an object that is in memory counts as one entry of average size.
     func cost(_ group: Group, _ key: ByteBuffer, isWhole: Bool) -> Int {
-        guard !known.isEmpty, let found = known[group, key] else { return engine.size(group, key) }
+        guard !known.isEmpty, let found = known[group, key] else {
+            let isPaged = isWhole && pages.isPaged(group, key)
+            return engine.size(group, key) + (isPaged ? patchNumbers(group, key).count * pages.pageBytes : 0)
+        }
         return (found.baseBytes + found.patchBytes) / (isWhole ? 1 : max(1, found.object.siblings.count))
     }
 
@@ -109,9 +126,10 @@ final class ObjectStore {
     ///   - encoded: the object's bytes, if the caller has them.
     ///   - event: the event that turned the stored state into this object, if known. It must be `detached`.
     ///   - note: the record's annotation (`ClockAnnotation`).
+    ///   - order: of the key's type, if that has pages.
     func put(
         _ object: CausalObject, _ encoded: ByteBuffer?, by event: CausalEvent? = nil,
-        note: ByteBuffer, _ group: Group, _ key: ByteBuffer
+        note: ByteBuffer, _ group: Group, _ key: ByteBuffer, order: () -> (any HashOrdered.Type)?
     ) throws(StorageFailure) {
         guard isLarge(object) else {
             switch encoded {
@@ -119,11 +137,74 @@ final class ObjectStore {
             case nil: return try put(object.encoded(), note: note, group, key)
             }
         }
-        if let before = known[group, key], try patch(before, to: object, by: event, note, group, key) { return }
+        let (order, before) = (order(), known[group, key])
+        if let order, let remainder = object.remainder {
+            return try put(excerpt: object, remainder, note, group, key, order)
+        }
+        if let before, let order, before.paged != nil {
+            if try rewritePages(of: before, to: object, by: event, note, group, key, order) { return }
+        } else if let before, order == nil || before.isCrowded {
+            if try patch(before, to: object, by: event, note, group, key) { return }
+        }
+        if let order, try putInPages(object, note, group, key, order) { return }
         let whole = encoded ?? object.encoded()
         try put(whole, note: note, group, key)
         guard let kept = try? CausalObject(decoding: whole.detached) else { return }
-        remember(KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes), group, key)
+        let stored = KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes)
+        stored.isCrowded = order != nil
+        remember(stored, group, key)
+    }
+
+    private func put(
+        excerpt object: CausalObject, _ remainder: Remainder, _ note: ByteBuffer, _ group: Group, _ key: ByteBuffer,
+        _ order: any HashOrdered.Type
+    ) throws(StorageFailure) {
+        guard let records = Excerpt(decoding: remainder.records)?.records else {
+            preconditionFailure("a remainder without its records")
+        }
+        let rewrite = records.rewrite(
+            dropping: remainder.loaded.lacking(in: object.siblings),
+            adding: object.siblings.lacking(in: remainder.loaded), to: object, digest: object.digest,
+            pageBytes: pages.pageBytes, by: order)
+        try pages.write(rewrite, note: note, group, key)
+        replaced(group, key)
+        if rewrite.isCrowded { crowded.insert(KnownObjects.Place(group: group, key: key.detached)) }
+    }
+
+    /// Writes the pages that have changed, and only then updates the cache. Returns false if all should be written instead.
+    private func rewritePages(
+        of stored: KnownObject, to object: CausalObject, by event: CausalEvent?, _ note: ByteBuffer, _ group: Group,
+        _ key: ByteBuffer, _ order: any HashOrdered.Type
+    ) throws(StorageFailure) -> Bool {
+        guard let (change, isTold) = stored.change(to: object, by: event),
+            change.added.siblings.count <= max(16, object.siblings.count / 2),
+            stored.paged?.isSparse(pageBytes: pages.pageBytes) == false,
+            let rewrite = stored.paged?.rewrite(
+                dropping: change.dropped.compactMap(stored.object.sibling), adding: Array(change.added.siblings),
+                to: object, digest: change.digest(after: stored.digest, stored.object.context),
+                pageBytes: pages.pageBytes, by: order), !rewrite.isCrowded
+        else { return false }
+        try pages.write(rewrite, note: note, group, key)
+        readings.changed(key, group)
+        if isTold { stored.object = object } else { stored.object.apply(change) }
+        stored.paged?.take(rewrite)
+        (stored.digest, stored.baseBytes) = (rewrite.head.digest, stored.paged?.bytes ?? 0)
+        remember(stored, group, key)
+        return true
+    }
+
+    /// Writes all pages anew. Returns false if the object is unfit for pages.
+    private func putInPages(
+        _ object: CausalObject, _ note: ByteBuffer, _ group: Group, _ key: ByteBuffer, _ order: any HashOrdered.Type
+    ) throws(StorageFailure) -> Bool {
+        let rewrite = PagedRecords.Rewrite(of: object, pageBytes: pages.pageBytes, by: order)
+        guard !rewrite.isCrowded else { return false }
+        try pages.write(rewrite, replacing: patchNumbers(group, key), note: note, group, key)
+        replaced(group, key)
+        if let kept = try? CausalObject(decoding: object.encoded()) {
+            remember(KnownObject(kept, PagedRecords(rewrite.head, rewrite.pages)), group, key)
+        }
+        return true
     }
 
     /// Writes a patch, and only then updates the cache. Returns false if the whole object should be written instead.
@@ -131,8 +212,7 @@ final class ObjectStore {
         _ stored: KnownObject, to object: CausalObject, by event: CausalEvent?, _ note: ByteBuffer, _ group: Group,
         _ key: ByteBuffer
     ) throws(StorageFailure) -> Bool {
-        let told = event.flatMap { object.patch(since: stored.object, by: $0) }
-        guard let patches = PatchKey.group(of: group), let change = told ?? object.patch(since: stored.object)?.detached
+        guard let patches = PatchKey.group(of: group), let (change, isTold) = stored.change(to: object, by: event)
         else { return false }
         var (content, encoded) = (change, change.encoded())
         guard stored.patchBytes + encoded.readableBytes < stored.baseBytes else { return false }
@@ -155,8 +235,7 @@ final class ObjectStore {
             try engine.apply(Batch([put] + removals))
         }
         readings.changed(key, group)
-        // A merged object shares the buffer of the message that brought it, so the cache takes the detached patch instead.
-        if told == nil { stored.object.apply(change) } else { stored.object = object }
+        if isTold { stored.object = object } else { stored.object.apply(change) }
         stored.digest = digest
         stored.patches.removeLast(joined)
         stored.patches.append(KnownObject.Patch(number: number, bytes: encoded.readableBytes, content: content))
@@ -208,7 +287,7 @@ final class ObjectStore {
                 numbers.append(number)
             }
             if keys.count < limit { return numbers }
-            limit = 64
+            limit = max(64, 2 * limit)
         }
     }
 }
@@ -242,6 +321,7 @@ extension ObjectStore: StorageEngine {
 
     private func replaced(_ group: Group, _ key: ByteBuffer) {
         if !known.isEmpty { forget(group, key) }
+        if !crowded.isEmpty { crowded.remove(KnownObjects.Place(group: group, key: key)) }
         readings.changed(key, group)
     }
 

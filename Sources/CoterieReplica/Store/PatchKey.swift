@@ -1,4 +1,4 @@
-// The patches of large objects have a group of their own, so that a walk over a group's keys meets only objects.
+// The patches and pages of large objects have a group of their own, so that a walk over a group's keys meets only objects.
 //
 //     group := the object's, with the highest bit of n set (no key has so many replicas)
 //     key   := object key, number (4 bytes, big-endian): patches are applied in this order

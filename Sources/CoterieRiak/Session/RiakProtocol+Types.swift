@@ -56,7 +56,7 @@ extension RiakProtocol {
             if let refusal = removal.refusal(by: object) { throw RiakError(refusal.code, refusal.message) }
             return update(object.context)
         }
-        let read = BlindRemoval.read(of: key, before: options)
+        let read = removal.read(of: key, before: options)
         return .ask(read) { (reply) throws(RiakError) in
             guard let again = removal.confirmation(of: read, answeredBy: reply) else { return try decide(reply) }
             return .ask(again, then: decide)

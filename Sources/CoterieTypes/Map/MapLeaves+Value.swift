@@ -8,6 +8,19 @@ extension MapLeaves {
     /// O(live dots + fields × log fields).
     func value() throws(TypeFault) -> MapValue { try value(of: Array(indices), behind: 0) }
 
+    /// How many entries `value` has. A field whose value cannot be told, such as a counter that has overflowed, counts too.
+    func fieldCount() throws(TypeFault) -> Int {
+        var fields = NameTable()
+        for number in indices where try type(number).isThere(part(number)) {
+            paths.withName(number) { path in
+                var end = 0
+                _ = path.field(at: &end)
+                _ = fields.insert(UnsafeRawBufferPointer(rebasing: path[..<end]))
+            }
+        }
+        return fields.count
+    }
+
     /// Of leaves whose paths agree in so many bytes.
     private func value(of numbers: [Int], behind shared: Int) throws(TypeFault) -> MapValue {
         var entries = Entries(expecting: numbers.count)

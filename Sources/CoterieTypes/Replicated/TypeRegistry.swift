@@ -17,6 +17,7 @@ public final class AnyReplicatedType: Sendable {
     public let ending: ByteBuffer?
     package let labelling: any Labelling.Type
     package let projecting: (any Projecting.Type)?
+    package let hashOrdered: (any HashOrdered.Type)?
     package let outageFolding: (any OutageFolding.Type)?
     package let removalRecording: (any RemovalRecording.Type)?
     package let leavingPages: (any LeavingPages.Type)?
@@ -64,6 +65,7 @@ public final class AnyReplicatedType: Sendable {
         folds = type.folds
         labelling = type
         projecting = type as? any Projecting.Type
+        hashOrdered = type as? any HashOrdered.Type
         outageFolding = type as? any OutageFolding.Type
         removalRecording = type as? any RemovalRecording.Type
         leavingPages = type as? any LeavingPages.Type
