@@ -48,6 +48,7 @@
 # make rebalance    five nodes grow to eight and shrink to four under load (KEYS=n, KILL=, REBALANCE_FLAGS=--hold)
 # make catch-up     time and bytes until a returning node has what it missed (PRESENT=n, CHANGED=n)
 # make collections  the cost of adding to large sets, and the sizes of counters, sets and maps
+# make collection-costs   requests about a million elements, against ten (COSTS_FLAGS="--elements 100000")
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -356,3 +357,7 @@ catch-up: dev
 
 collections: dev
 	@$(ON_CLUSTER) --nodes 3 -- $(DEV) collections
+
+collection-costs: release
+	@$(NEED) python3
+	@PYTHONPATH=Tests/Clients python3 Tests/Operations/collection_costs.py $(COTERIE) $(COSTS_FLAGS)

@@ -21,7 +21,7 @@ import Testing
         var object = CausalObject()
         for counter in 1 ... 50 + UInt64(patches) {
             object.write(dot: Dot(replica, counter), payload: ByteBuffer(integer: counter), observed: VersionVector())
-            if counter >= 50 { try store.put(object, nil, note: ByteBuffer(), group, key) }
+            if counter >= 50 { try store.put(object, nil, note: ByteBuffer(), group, key) { nil } }
         }
         try #require(store.patchNumbers(group, key).count == patches)
         return (store, object)
@@ -74,7 +74,7 @@ import Testing
     @Test(arguments: [0, 2]) func aSmallObjectTakesThePlaceOfAll(patches: Int) throws {
         var (store, object) = try stored(patches: patches)
         object.retain { $0.dot.counter == 1 }
-        try store.put(object, nil, note: ByteBuffer(), group, key)
+        try store.put(object, nil, note: ByteBuffer(), group, key) { nil }
         #expect(store.object(group, key) == nil && store.patchNumbers(group, key).isEmpty)
         #expect(store.get(group, key) == .found(object.encoded()))
     }

@@ -85,7 +85,8 @@ extension World {
             aside.operation = .update(operation, context: nil, id: nil)
         } else if requests.kinds[key] == .redis {
             aside.options.projection = Projection(onto: request.operation.isWrite ? [] : [ByteBuffer(string: "a")])
-        } else if requests.kinds[key] == .set || requests.kinds[key] == .map {
+        } else if plan.seed.isMultiple(of: 4), requests.kinds[key] == .set || requests.kinds[key] == .map {
+            // Only in some runs, because the repairs that follow hide what a lagging owner does.
             let page = HashRanges(page: 1 + statistics.operations % 3, of: 3).map(CollectionPart.entries)
             aside.options.projection = (request.operation.isWrite ? .count : page).flatMap(Projection.init(of:))
         } else {
