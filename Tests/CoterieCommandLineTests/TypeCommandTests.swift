@@ -40,6 +40,10 @@ struct TypeCommandTests {
                     Line(words: words("set add users online bob alice"), prints: "sets/users/online: added 2 elements"),
                     Line(words: words("set members users online"), prints: "alice\nbob"),
                     Line(words: words("set contains users online bob"), prints: "yes"),
+                    Line(words: words("set count users online"), prints: "2"),
+                    Line(words: words("set members users online --page 2/2"), prints: "alice\nbob"),
+                    Line(words: words("set members users online --page 1/2"), prints: ""),
+                    Line(words: words("map count users nobody"), prints: "0"),
                     Line(words: words("set remove users online bob"), prints: "sets/users/online: removed 1 element"),
                     Line(words: words("set contains users online bob"), fails: "not found", status: 3),
                     Line(

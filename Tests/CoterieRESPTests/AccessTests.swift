@@ -29,7 +29,7 @@ import Testing
     }
 
     private func refusal(of command: Command, for persona: Persona) -> String? {
-        let listsKeys = ["SCAN", "KEYS", "RANDOMKEY", "DBSIZE"].contains(command.name)
+        let listsKeys = ["SCAN", "KEYS", "RANDOMKEY", "DBSIZE", "FLUSHDB", "FLUSHALL"].contains(command.name)
         let usesChannel = command.publishes || ["SUBSCRIBE", "SSUBSCRIBE"].contains(command.name)
         switch persona {
         case .stranger: return ["QUIT", "RESET"].contains(command.name) ? nil : "-NOAUTH"

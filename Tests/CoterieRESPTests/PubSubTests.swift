@@ -2,6 +2,7 @@
 
 import CoterieAccess
 import CoterieFakeNode
+import CoteriePrimitives
 import CoterieTransport
 import NIOCore
 import NIOEmbedded

@@ -198,6 +198,6 @@ extension TestCluster {
         #expect(
             ["0/4", "5/4", "1", "1/", "1/0", "1/2/3", "1/1000001", "-1/-1"].allSatisfy { HashRanges(page: $0) == nil })
         #expect([[1], [2, 2], [1, 3, 2, 4], [0, 1 << 30 + 1]].allSatisfy { HashRanges(bounds: $0) == nil })
-        #expect(HashRanges(names: [ByteBuffer(string: "a")]).bounds == [0, 1])
+        #expect(HashRanges(names: [ByteBuffer(string: "a")]).bounds == [450_143_979, 450_143_980])
     }
 }
