@@ -143,7 +143,9 @@ final class ObjectStore {
         }
         if let before, let order, before.paged != nil {
             if try rewritePages(of: before, to: object, by: event, note, group, key, order) { return }
-        } else if let before, order == nil || before.isCrowded {
+        } else if let before {
+            if let order, !before.isCrowded, try putInPages(object, note, group, key, order) { return }
+            before.isCrowded = true
             if try patch(before, to: object, by: event, note, group, key) { return }
         }
         if let order, try putInPages(object, note, group, key, order) { return }
