@@ -29,6 +29,11 @@ import Testing
         #expect(needed.filter { probes[$0] == 0 } == [])
     }
 
+    /// These have transactions of 60 KB, which the smallest disks rightly refuse.
+    @Test(arguments: [30, 103] as [UInt64]) func aSmallDiskHasRoomForATransaction(seed: UInt64) throws {
+        expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
+    }
+
     @Test func aProcedureThatIsNotUndoneIsNoticed() throws {
         #expect(try PlantedBug.all.first { $0.name == "undoingProcedures" }?.firstSeed() != nil)
     }

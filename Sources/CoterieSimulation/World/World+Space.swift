@@ -34,7 +34,8 @@ extension RunPlan {
     /// beyond such a disk.
     mutating func drawSmallDisks(_ draws: inout SeededGenerator) {
         let size = draws.weighted([256 << 10: 2, 1 << 20: 1])
-        disk.size = size
+        // The check assumes writes of a small share of the disk, and one transaction writes up to some dozen pages.
+        disk.size = workload.transactions == nil ? size : 2 << 20
         let production = LogEngine.Settings()
         storage.segmentBytes = production.segmentBytes
         storage.compactionSpareBytes = production.compactionSpareBytes
