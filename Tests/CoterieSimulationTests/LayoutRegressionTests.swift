@@ -58,7 +58,7 @@ import Testing
             1_470_923_188_474, handover + [.updateElsewhere],
             "a bounded counter's update went to an older layout's owners"),
         Regression(
-            42_764_018_357, [.corruptRecord, .hintDelivered],
+            42_764_018_595, [.corruptRecord, .hintDelivered],
             "a restored replica's clock claimed a write that it had lost"),
         Regression(
             675_484_119_069, [.corruptRecord], "an owner answered from memory, and never found its record rotten"),
@@ -90,7 +90,7 @@ import Testing
             with: "nodes=4 replicas=3 partitions=1 operations=150 kinds=powerLoss,partition,rot",
             "what rot brought back of a former slot stayed for ever"),
         Regression(
-            968_000_588, [.corruptRecord, .folded],
+            968_000_609, [.corruptRecord, .folded],
             with: "nodes=3 replicas=2 partitions=1 operations=150 keys=2 kinds=kill,fullDisk,failingReads,rot",
             "a fold waited for an event that its object held"),
     ])
@@ -105,7 +105,7 @@ import Testing
             2_251_572_990_389, [.hintKept, .memberDestroyed], "the last member kept its hints for lost members for ever"
         ),
         Regression(
-            2_140_268_840_745, [.majorityLost, .diskFull],
+            2_140_268_841_264, [.majorityLost, .diskFull],
             "a forced layout that a full disk had refused blocked every later recovery"),
         Regression(770_000_687, [.majorityLost], "a voter whose clock was set back was never counted"),
         Regression(
