@@ -104,14 +104,15 @@ struct TransferTests {
             _ = try await askRedis(door, ["HSET h stale 1", "SET z other"], lines: 2)
 
             try await scratch.run("import --from redis://127.0.0.1:\(port)/2", status: 77)
-            let ran = try await scratch.run("import --from redis://:sesame@127.0.0.1:\(port)/2", status: 65)
-            #expect(ran.output.contains("4 written, 2 failed"))
-            #expect(
-                ran.errors.contains(#"key "queue": it is a list"#) && ran.errors.contains(#"key "seen": it is a Hyper"#)
-            )
-            let questions = ["STRLEN s", "HLEN h", "SCARD big", "ZCOUNT z -inf -inf", "TTL z", "TTL s", "TTL h"]
+            let ran = try await scratch.run(
+                "import --from redis://:sesame@127.0.0.1:\(port)/2 --to-database 0", status: 65)
+            #expect(ran.output.contains("5 written, 1 failed"))
+            #expect(ran.errors.contains(#"key "seen" of database 2: it is a Hyper"#))
+            let questions = [
+                "STRLEN s", "HLEN h", "SCARD big", "ZCOUNT z -inf -inf", "LLEN queue", "TTL z", "TTL s", "TTL h",
+            ]
             let answers = try await askRedis(door, questions, lines: questions.count)
-            #expect(answers.prefix(5) == [":4", ":2", ":2500", ":1", ":-1"])
+            #expect(answers.prefix(6) == [":4", ":2", ":2500", ":1", ":1", ":-1"])
             #expect(answers.suffix(2).map { Int($0.dropFirst()).map { ($0 + 999) / 1_000 } } == [5, 7])
         }
     }
