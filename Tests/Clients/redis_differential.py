@@ -14,7 +14,7 @@ Replies must be equal byte for byte, but for what Redis leaves open:
 5. A HyperLogLog's bytes, its estimate within 5 %, and so whether PFADD has changed it (`agree`, `content`).
 6. Ranges by name where scores differ. These are not sent (`is_defined`).
 7. On database 0, CROSSSLOT for a transaction or an atomic command whose keys have several slots (`is_across_slots`).
-8. BITFIELD with SAT and -2^63, where Redis' own arithmetic overflows. It is not sent (`overflows`).
+8. -2^63 in BITFIELD with SAT and as LPOS' RANK, where Redis 7.0 overflows. It is not sent (`overflows`).
 
 And for the differences that docs/clients/redis.md states:
 
@@ -95,7 +95,8 @@ def is_by_name(words: list[str]) -> bool:
 
 
 def overflows(words: list[str]) -> bool:
-    return words[0] == "BITFIELD" and "SAT" in words and str(-(2**63)) in words
+    negates = words[0] == "BITFIELD" and "SAT" in words or words[0] == "LPOS" and "RANK" in words
+    return negates and str(-(2**63)) in words
 
 
 def is_exact(text: bytes) -> bool:
