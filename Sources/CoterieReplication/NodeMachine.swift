@@ -195,7 +195,8 @@ public final class NodeMachine {
             .introduce, .introduceReply, .joinRequest,
             .roundReport, .handoverDone, .transitionReport:
             tell(control: .message(message, from: member), now, &effects)
-        case .hello, .refused, .heartbeat, .broadcastRequest, .broadcastReply: break  // They are the transport's matter.
+        // They are the transport's matter.
+        case .hello, .refused, .heartbeat, .broadcastRequest, .broadcastReply: break
         }
     }
 
