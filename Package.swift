@@ -134,7 +134,7 @@ let package = Package(
         module(
             "Wire", uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring"], [nioCore],
             exclude: ["control.proto", "coterie.proto"]),
-        module("Storage", uses: ["Primitives", "C_CZlib"], [nioCore]),
+        module("Storage", uses: ["Primitives", "C_CZlib"], [nioCore, deque]),
         // A node: five machines on a common vocabulary, and the router between them.
         module(
             "NodeBase", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"],

@@ -18,6 +18,8 @@ struct ReadingsOfParts {
         var hashes: HashRanges?
         /// The base, then the patches; nil for a record that is still being read.
         var parts: [ReadResult?]
+        /// How many parts are still being read. A paged object can have thousands.
+        var awaited = 0
         /// The object has not been written since the reading began.
         var isCurrent = true
 
@@ -54,6 +56,7 @@ struct ReadingsOfParts {
             guard case .pending(let own) = result else { continue }
             places[own] = (ticket, part)
             reading.parts[part] = nil
+            reading.awaited += 1
         }
         readings[ticket] = reading
     }
@@ -71,7 +74,8 @@ struct ReadingsOfParts {
     mutating func take(_ result: ReadResult, _ own: LoadTicket) -> (LoadTicket, Reading)? {
         guard let (ticket, part) = places.removeValue(forKey: own) else { return nil }
         readings[ticket]?.parts[part] = result
-        guard let reading = readings[ticket], !reading.parts.contains(nil) else { return nil }
+        readings[ticket]?.awaited -= 1
+        guard let reading = readings[ticket], reading.awaited == 0 else { return nil }
         readings[ticket] = nil
         return (ticket, reading)
     }

@@ -6,6 +6,7 @@
 // an answer only while the index points there.
 
 import CoteriePrimitives
+import DequeModule
 import NIOCore
 
 /// A key's record, where the index has said it to be.
@@ -29,7 +30,7 @@ struct LoadState {
     struct WorkID: OwnNumber { let rawValue: UInt64 }
 
     /// Not handed out yet, the oldest last.
-    var waiting: [Load] = []
+    var waiting: Deque<Load> = []
     var inFlight: [WorkID: Load] = [:]
     /// Records that were read ahead, not verified yet; for one tick.
     var ahead: [Location: ByteBuffer] = [:]
@@ -57,7 +58,7 @@ extension LogEngine {
         if let result = readNow(wanted) { return result }
         let ticket = LoadTicket(rawValue: loads.nextTicket)
         loads.nextTicket += 1
-        loads.waiting.insert(LoadState.Load(ticket: ticket, wanted: wanted), at: 0)
+        loads.waiting.prepend(LoadState.Load(ticket: ticket, wanted: wanted))
         mayHaveWork = true
         return .pending(ticket)
     }
