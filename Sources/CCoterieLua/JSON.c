@@ -6,25 +6,27 @@
 // After Lua's headers, which it needs and does not include.
 #include <lua5.1/lua-cjson.h>
 
-enum { deepest_json = 1000, large_buffer = 64 * 1024, bytes_per_number = 32, bytes_per_entry = 96 };
+enum { deepest_json = 1000, large_buffer = 64 * 1024, bytes_per_number = 32, bytes_per_entry = 96, few_entries = 32 };
 
 static void require_room(lua_State *L, double bytes) {
     ScriptState *state = state_of(L);
     if (state->held + bytes > state->ceiling) script_stop(L, ScriptOutcomeOutOfMemory);
 }
 
-/// Calls the library's function with no ceiling on memory.
-static int call_unrefused(lua_State *L) {
+/// Calls the library's function on the value on top of the stack, with no ceiling on memory. Leaves its result, or its error.
+static bool try_unrefused(lua_State *L) {
     ScriptState *state = state_of(L);
     lua_pushvalue(L, lua_upvalueindex(2));
-    lua_insert(L, 1);
+    lua_insert(L, -2);
     size_t ceiling = state->ceiling;
     state->ceiling = SIZE_MAX;
     int status = lua_pcall(L, 1, 1, 0);
     state->ceiling = ceiling;
     require_room(L, 0);
-    return status == 0 ? 1 : luaL_error(L, "%s", lua_tostring(L, -1));
+    return status == 0;
 }
+
+static int call_unrefused(lua_State *L) { return try_unrefused(L) ? 1 : luaL_error(L, "%s", lua_tostring(L, -1)); }
 
 /// Adds the encoded length of the value on top of the stack, or more. A shared table counts each time, as it is encoded each time.
 static void measure(lua_State *L, int depth, double *bytes) {
@@ -59,6 +61,29 @@ static int encode(lua_State *L) {
     return call_unrefused(L);
 }
 
+/// Pushes a table with all strings of a JSON text. Strings whose hashes collide take quadratic time to look up, and the library cannot
+/// be stopped. So the same lookups are made here first, under the clock.
+static void push_strings(lua_State *L, const char *text, size_t length) {
+    lua_newtable(L);
+    int count = 0;
+    for (size_t at = 0; at < length; at++) {
+        if (text[at] != '"') continue;
+        size_t start = at++;
+        bool has_escapes = false;
+        for (; at < length && text[at] != '"'; at++) {
+            if (text[at] == '\\') has_escapes = true, at++;
+        }
+        if (at >= length) return;
+        script_charge(L, steps_per_value);
+        if (has_escapes) lua_pushlstring(L, text + start, at + 1 - start);
+        else lua_pushlstring(L, text + start + 1, at - 1 - start);
+        // The library will stop at a malformed string too.
+        bool is_valid = !has_escapes || try_unrefused(L);
+        lua_rawseti(L, -2, ++count);
+        if (!is_valid) return;
+    }
+}
+
 static int decode(lua_State *L) {
     luaL_argcheck(L, lua_gettop(L) == 1, 1, "expected 1 argument");
     size_t length, entries = 0;
@@ -66,6 +91,8 @@ static int decode(lua_State *L) {
     script_charge(L, length);
     for (size_t at = 0; at < length; at++) entries += text[at] == '{' || text[at] == '[' || text[at] == ',';
     require_room(L, length + (double)entries * bytes_per_entry);
+    if (entries > few_entries) push_strings(L, text, length);
+    lua_pushvalue(L, 1);
     return call_unrefused(L);
 }
 

@@ -37,6 +37,30 @@ import Testing
         #expect(try engine.eval("return 1") == .integer(1))
     }
 
+    /// The text is made outside of the script, so that the time ends within cjson however fast the machine is.
+    @Test(arguments: ["x", #"\u0078"#]) func collidingStringsInJSONAreStoppedSoon(_ letter: String) throws {
+        let strings = (0 ..< 60_000).map { number in
+            "\"\(100 + number / 900)x\(100 + number % 900)\(letter)\(String(repeating: "x", count: 92))\""
+        }
+        let text = ByteBuffer(string: "[\(strings.joined(separator: ","))]")
+        let began = Self.cpuSeconds()
+        let error = try #require(throws: RESPError.self) {
+            try engine.eval("return #cjson.decode(redis.call('x'))") { _ in .bulk(text) }
+        }
+        #expect(error.isFatal && error.description.contains("scripts.maxTime"))
+        #expect(Self.cpuSeconds() - began < 1)
+    }
+
+    @Test func aLongTextKeepsItsEscapesAndErrors() throws {
+        let start = #"local text = '[' .. ('"a","\\u0062\\"",'):rep(50) "#
+        #expect(try engine.eval(start + #"return cjson.decode(text .. '1]')[100]"#) == .bulk(ByteBuffer(string: "b\"")))
+        for end in [#""\\q"]"#, #""open"#, #""\\"#] {
+            #expect(
+                try engine.eval(start + "return cjson.decode(text .. '\(end)')").errorText.contains("Expected")
+            )
+        }
+    }
+
     @Test func waitingIsNoCPUTime() throws {
         let answer = try engine.eval("redis.call('x') for i = 1, 1000 do end return 1") { _ in
             Thread.sleep(forTimeInterval: 0.15)
