@@ -13,6 +13,15 @@ import Testing
         expectOKUnlessRefillIsAwaited(try SimulationRun(seed: seed, options: options).run())
     }
 
+    /// Five replicas of large values, written with `w=1`, and the slowest budget.
+    @Test func aThrottledRepairOfLargeValuesEnds() throws {
+        var options = SimulationRun.Options()
+        options.hasSmallDisks = true
+        let report = try SimulationRun(seed: 2_410_108_600_123, options: options).run()
+        expectOK(report)
+        #expect(report.probes[.backgroundWaited] > 0)
+    }
+
     @Test func aStoreThatIgnoresFreeSpaceIsFound() throws {
         #expect(try PlantedBug.ignoredFreeSpace.firstSeed() != nil)
     }

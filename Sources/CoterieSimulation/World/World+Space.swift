@@ -5,6 +5,7 @@
 
 import CoterieHistory
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 import CoterieStorage
 import CoterieWire
@@ -46,6 +47,10 @@ extension RunPlan {
         limits.warnSiblings = min(limits.warnSiblings, limits.maxSiblings)
         workload.valueBytes = size / 256 ... size / 64
         workload.keysPerType = draws.weighted([2: 1, 8: 1, 32: 1])
+        // A long run leaves megabytes of such values to repair, which the slowest budget does not bring within the run's bounds.
+        if workload.commands == nil, workload.transactions == nil {
+            replication.background.bytesPerSecond = max(replication.background.bytesPerSecond, size / 4)
+        }
         // It refuses writes by design.
         faults.kinds.removeAll { $0 == .fullDisk }
     }
