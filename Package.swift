@@ -203,7 +203,7 @@ let package = Package(
             "HTTP",
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "Latency", "Transport", "Access", "Gateway",
-                "RiakConventions", "Protobuf",
+                "RiakConventions", "Protobuf", "RedisTypes", "RedisCommands",
             ],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),

@@ -99,6 +99,13 @@ public struct RedisValue: Hashable, Sendable {
         self.init(content, until: state.family == nil ? nil : state.until)
     }
 
+    /// Nil where only the key's holder can tell: the elements lie in pages, or an agreed clock must judge a TTL.
+    package init?(lasting object: CausalObject) throws(TypeFault) {
+        let state = try RedisState(object)
+        guard state.tree == nil, RedisUnion.end(of: object) == nil else { return nil }
+        self.init(state)
+    }
+
     /// What is there at a time.
     public func content(at now: WallTime) -> Content {
         if let until, until <= now { return .nothing }

@@ -11,6 +11,13 @@ extension IndexRange {
     /// The index in which all keys are.
     public static let bucket = ByteBuffer(string: "$bucket")
 
+    /// The keys that begin with a prefix, and the first name behind them. Nil if no name is behind them: the prefix has only bytes 0xff.
+    init?(keysAround prefix: ByteBuffer) {
+        let bytes = Array(prefix.readableBytesView)
+        guard let last = bytes.lastIndex(where: { $0 < .max }) else { return nil }
+        self.init(index: Self.keys, least: prefix, greatest: ByteBuffer(bytes: bytes[..<last] + [bytes[last] + 1]))
+    }
+
     /// Whether terms are told where they are asked for: those of the indexes that are there by themselves say nothing new.
     public var tellsTerms: Bool { index != Self.keys && index != Self.bucket }
 

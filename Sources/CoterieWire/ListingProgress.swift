@@ -7,6 +7,8 @@ import NIOCore
 /// The way through all groups of a bucket type.
 public struct ListingProgress: Sendable {
     public let question: ListingQuestion
+    /// What the listed names begin with.
+    private let prefix: ByteBuffer
     private let n: UInt8
     private let partitions: Int
     /// The partition that is being listed, or would be next.
@@ -19,9 +21,19 @@ public struct ListingProgress: Sendable {
     /// Items of a page: enough that a question costs little beside them.
     static let itemsPerPage: UInt32 = 1_000
 
-    /// `partition`: where to begin; those before it are left out.
-    public init(_ question: ListingQuestion, of type: BucketType, in layout: Layout, from partition: Int = 0) {
-        self.question = question
+    /// - Parameters:
+    ///   - prefix: only names that begin so are listed. Of keys, the owners read no others.
+    ///   - partition: where to begin; those before it are left out.
+    public init(
+        _ question: ListingQuestion, prefix: ByteBuffer = ByteBuffer(), of type: BucketType, in layout: Layout,
+        from partition: Int = 0
+    ) {
+        if case .keys(let bucket) = question, let range = IndexRange(keysAround: prefix) {
+            self.question = .terms(bucket: bucket, range)
+        } else {
+            self.question = question
+        }
+        self.prefix = prefix
         self.partition = partition
         n = UInt8(type.n)
         partitions = layout.partitionCount
@@ -47,7 +59,8 @@ public struct ListingProgress: Sendable {
             throw Failure(code, "this listing needs a login with the role read for some of its keys")
         case .refused(let code):
             throw Failure(code, "no owner of partition \(partition) can list it now; the listing is not complete")
-        case .items(let items, let next):
+        case .items(var items, let next):
+            if prefix.readableBytes > 0 { items.removeAll { !$0.name.starts(with: prefix) } }
             hasBegun = true
             if let next {
                 start = next

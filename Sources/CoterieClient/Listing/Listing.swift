@@ -21,6 +21,8 @@ public struct Listing<Element: Sendable>: AsyncSequence, Sendable {
     let client: CoterieClient
     let type: String
     let question: ListingQuestion
+    /// What the listed names begin with.
+    var namePrefix = ByteBuffer()
     let patience: TimeSpan
     let element: @Sendable (ListedPage.Item) -> Element
 
@@ -66,7 +68,7 @@ public struct Listing<Element: Sendable>: AsyncSequence, Sendable {
                 "there is no bucket type '\(type)'; there are: \(layout.bucketTypes.map(\.name).joined(separator: ", "))"
             )
         }
-        return ListingProgress(question, of: known, in: layout)
+        return ListingProgress(question, prefix: namePrefix, of: known, in: layout)
     }
 }
 
@@ -81,6 +83,13 @@ extension Bucket {
     /// - Parameter pageTimeout: how long each of its questions may take; nil: `ClientSettings.defaultTimeout`.
     public func keys(pageTimeout: Duration? = nil) -> Listing<ByteBuffer> {
         listing(.keys(bucket: prefix), pageTimeout) { $0.name }
+    }
+
+    /// The keys that begin with `prefix`. The others are not read, so a large bucket costs no more than a small one.
+    public func keys(prefix: some ByteConvertible, pageTimeout: Duration? = nil) -> Listing<ByteBuffer> {
+        var listing = keys(pageTimeout: pageTimeout)
+        listing.namePrefix = prefix.storedBytes
+        return listing
     }
 
     /// Keys by a secondary index, whose name ends in `_bin`: those with a term from `least` up to `greatest`.

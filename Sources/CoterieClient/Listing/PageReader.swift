@@ -146,7 +146,7 @@ extension PageReader: NativeConnectionOwner {
 
 extension CoterieClient {
     /// The layout, learnt first where that has not happened.
-    func knownLayout() async throws(CoterieError) -> Layout {
+    package func knownLayout() async throws(CoterieError) -> Layout {
         if let layout { return layout }
         let any = ObjectKey(type: "default", bucket: "default", key: "default")
         var options = RequestOptions()

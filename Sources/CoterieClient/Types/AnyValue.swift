@@ -32,22 +32,30 @@ extension Bucket {
         _ key: some ByteConvertible, atLeast floor: KeyContext? = nil, options: RequestOptions = RequestOptions()
     ) async throws(CoterieError) -> AnyValue {
         let objectKey = try objectKey(key)
-        var options = options
-        if let floor { options.floor = try floor.vector(for: objectKey) }
-        let (object, receipt) = try await fetchObject(objectKey, options)
+        let (object, context, receipt) = try await readObject(key, atLeast: floor, options: options)
         guard let kind = typeOfKeys else { return .contents(try Fetched(object, of: objectKey, receipt: receipt)) }
         do {
             return .typed(
                 AnyValue.Typed(
                     type: kind, value: try client.configuration.types[kind].value(of: object),
-                    isThere: !object.siblings.isEmpty, context: KeyContext(key: objectKey, vector: object.context),
-                    receipt: receipt))
+                    isThere: !object.siblings.isEmpty, context: context, receipt: receipt))
         } catch TypeFault.unknownType(let name, let known) {
             let text = "\(TypeFault.unknownType(name, known: known)); add it to Configuration.types"
             throw CoterieError(.wrongType, text, receipt: receipt)
         } catch {
             throw CoterieError(.unreadableContent, "\(objectKey): \(error)", receipt: receipt)
         }
+    }
+
+    /// Reads a key's object as it is, for a caller that knows its type.
+    package func readObject(
+        _ key: some ByteConvertible, atLeast floor: KeyContext?, options: RequestOptions
+    ) async throws(CoterieError) -> (object: CausalObject, context: KeyContext, receipt: Receipt) {
+        let objectKey = try objectKey(key)
+        var options = options
+        if let floor { options.floor = try floor.vector(for: objectKey) }
+        let (object, receipt) = try await fetchObject(objectKey, options)
+        return (object, KeyContext(key: objectKey, vector: object.context), receipt)
     }
 
     /// What the keys are; nil where no layout is known yet, or none that has the bucket type.

@@ -33,6 +33,13 @@ package struct DataSession {
         _ options: ClusterOptions, _ flags: RequestFlags, isWrite: Bool,
         _ body: (DataSession) async throws -> Void
     ) async throws {
+        try await run(options, json: flags.json, showsReceipt: flags.receipt, isWrite: isWrite, body)
+    }
+
+    static func run(
+        _ options: ClusterOptions, json: Bool, showsReceipt: Bool = false, isWrite: Bool = false,
+        _ body: (DataSession) async throws -> Void
+    ) async throws {
         let session = try DataSession(options.find())
         do {
             try await body(session)
@@ -41,8 +48,8 @@ package struct DataSession {
             let names = MemberNames(session.client.layout)
             await session.client.close(grace: .zero)
             let failure = session.failure(error)
-            guard flags.json else {
-                if flags.receipt, let receipt = error.receipt {
+            guard json else {
+                if showsReceipt, let receipt = error.receipt {
                     for line in DataText.receipt(receipt, isWrite: isWrite, names: names, on: .error) {
                         Output.error.line(line)
                     }

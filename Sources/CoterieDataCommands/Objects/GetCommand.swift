@@ -4,7 +4,12 @@ import ArgumentParser
 import CoterieClient
 import CoterieCommandSupport
 import CoterieHTTP
+import CoteriePrimitives
+import CoterieRedisTransfer
+import CoterieRedisTypes
+import CoterieRing
 import CoterieServer
+import CoterieTypes
 import CoterieWire
 import NIOCore
 
@@ -13,7 +18,7 @@ struct GetCommand: AsyncParsableCommand {
         commandName: "get", abstract: "Read a key.",
         discussion: """
             A single value goes to a file or a pipe byte for byte; on a terminal its control characters are escaped. \
-            The value of a replicated type is printed as JSON. Concurrent values are listed as siblings, with the \
+            The value of a replicated type or of a Redis collection is printed as JSON. Concurrent values are listed as siblings, with the \
             command that resolves them. Exits with 3 if the key does not exist.
 
             Examples:
@@ -21,6 +26,7 @@ struct GetCommand: AsyncParsableCommand {
               coterie get carts alice --r 1 --receipt
               coterie get carts alice --json
               coterie get photos cat > cat.jpg
+              coterie get redis user:1 --type redis
               context=$(coterie get carts alice --print-context)
               coterie put carts alice eggs --context $context
             """)
@@ -50,10 +56,16 @@ struct GetCommand: AsyncParsableCommand {
     private func perform(_ session: DataSession) async throws {
         let handle = session.client.bucket(bucket, type: flags.type)
         let floor = try context.map { try handle.context($0, for: key) }
+        if let type = flags.givenType, try await session.client.knownLayout().bucketType(named: type)?.kind == .redis {
+            return try await showRedisKey(in: handle, atLeast: floor, session.client)
+        }
         var fetched: Fetched
         switch try await handle.read(key, atLeast: floor, options: flags.options) {
         case .contents(let found): fetched = found
-        case .typed(let found): return try show(found, MemberNames(session.client.layout))
+        case .typed(let found):
+            return try show(
+                found.isThere ? try TypeJSON.value(found.value, of: found.type) : nil, of: found.type, found.context,
+                found.receipt, MemberNames(session.client.layout))
         }
         let names = MemberNames(session.client.layout)
         if let vtag { fetched = try only(vtag, of: fetched) }
@@ -78,27 +90,42 @@ struct GetCommand: AsyncParsableCommand {
         throw CommandFailure(.notFound, flags.json ? "" : "not found: \(name.text)\(deleted)\(hint)")
     }
 
+    /// A string is printed as it is, and any other value as JSON.
+    private func showRedisKey(in handle: Bucket, atLeast floor: KeyContext?, _ client: CoterieClient) async throws {
+        let (object, context, receipt) = try await handle.readObject(key, atLeast: floor, options: flags.options)
+        let remote = RemoteKey(
+            ObjectKey(type: flags.type, bucket: bucket, key: key), through: client, timeout: flags.options.timeout)
+        let value = if let value = try RedisValue(lasting: object) { value } else { try await remote.read() }
+        var text: ByteBuffer?
+        if case .string(let bytes) = value.content { text = bytes }
+        try show(
+            value.family == nil ? nil : RedisJSON.shown(value)["value"], verbatim: text, of: RedisUnion.name, context,
+            receipt,
+            MemberNames(client.layout))
+    }
+
     /// A key of a type with operations: its value as JSON.
-    private func show(_ found: AnyValue.Typed, _ names: MemberNames) throws {
+    private func show(
+        _ value: JSONValue?, verbatim: ByteBuffer? = nil, of type: String, _ context: KeyContext, _ receipt: Receipt,
+        _ names: MemberNames
+    ) throws {
         if vtag != nil {
-            throw CommandFailure(
-                .usage, "--vtag: the bucket type \(flags.type) has the type \(found.type), without siblings")
+            throw CommandFailure(.usage, "--vtag: the bucket type \(flags.type) has the type \(type), without siblings")
         }
-        let value = found.isThere ? try TypeJSON.value(found.value, of: found.type) : nil
         if flags.json {
             let report = TypedReport(
-                name, datatype: found.type, found: found.isThere, value: value, context: found.context.text,
-                receipt: ReceiptReport(found.receipt, isWrite: false, names: names))
+                name, datatype: type, found: value != nil, value: value, context: context.text,
+                receipt: ReceiptReport(receipt, isWrite: false, names: names))
             Output.standard.line(try JSONText.of(report))
         } else if printContext {
-            Output.standard.line(found.context.text)
+            Output.standard.line(context.text)
+        } else if let verbatim {
+            Output.standard.write(value: Array(verbatim.readableBytesView))
         } else if let value {
             Output.standard.line(value.line)
         }
         if flags.receipt, !flags.json {
-            for line in DataText.receipt(found.receipt, isWrite: false, names: names, on: .error) {
-                Output.error.line(line)
-            }
+            for line in DataText.receipt(receipt, isWrite: false, names: names, on: .error) { Output.error.line(line) }
         }
         if value == nil, !printContext { throw CommandFailure(.notFound, flags.json ? "" : "not found: \(name.text)") }
     }

@@ -1,6 +1,7 @@
 // Values of replicated types as JSON: a counter is a number, a set a list, a map an object whose members name their types.
 
 import CoterieCausality
+import CoterieRedisTypes
 import CoterieRiakConventions
 import CoterieTypes
 import NIOCore
@@ -23,6 +24,7 @@ extension TypeJSON {
         case ReplicatedRegister.name:
             return try ByteBuffer?(decoding: bytes, as: what).map { JSONValue(bytes: $0) } ?? .null
         case ReplicatedMap.name: return try map(MapValue(decoding: bytes, as: what))
+        case RedisUnion.name: return RedisJSON.shown(try RedisValue(decoding: bytes, as: what))["value"] ?? .null
         case BoundedCounter.name:
             let value = try BoundedCounterValue(decoding: bytes, as: what)
             let rights = value.rights.map { ($0.replica.description, JSONValue.integer(Int($0.amount))) }

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisTypes
 import CoterieRiakConventions
 import CoterieRing
 import CoterieTypes
@@ -51,16 +52,26 @@ extension Routes {
         let includesContext = try RequestParameters.boolean(query, "include_context") ?? true
         let part = try PartQuery(query, of: type)
         return try await readTyped(call, path, key, query, bucketType, part?.part) {
-            object, objectKey throws(Problem) in
-            guard part != nil || !object.siblings.isEmpty else { return Self.nothing(of: type, object, objectKey) }
-            return try Self.shown(object, part, objectKey, of: type, includesContext: includesContext)
+            object, objectKey, timeout async throws(Problem) in
+            var members: [String: JSONValue]?
+            if type.name == RedisUnion.name {
+                let value = try await redisValue(of: object, objectKey, timeout: timeout)
+                if value.family != nil { members = RedisJSON.shown(value) }
+            } else if let count = part?.count(in: object) {
+                members = ["count": .integer(count)]
+            } else if part != nil || !object.siblings.isEmpty {
+                members = ["value": try Self.value(of: object, type, part)]
+            }
+            guard let members else { return Self.nothing(of: type, object, objectKey) }
+            return Self.shown(members, object, objectKey, of: type, includesContext: includesContext)
         }
     }
 
     /// Reads the object, and shows it.
     private func readTyped(
         _ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query, _ bucketType: BucketType,
-        _ part: CollectionPart? = nil, _ show: (CausalObject, ObjectKey) throws(Problem) -> Answer
+        _ part: CollectionPart? = nil,
+        _ show: (CausalObject, ObjectKey, _ timeout: TimeSpan?) async throws(Problem) -> Answer
     ) async throws -> Answer {
         let limits = gateway.limits
         let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
@@ -69,27 +80,27 @@ extension Routes {
         options.projection = part.flatMap(Projection.init(of:))
         options.floor = try call.headers.context(.minContext, of: objectKey, limits: limits)
         let reply = await data.perform(ClientRequest(key: objectKey, operation: .get, options: options))
-        let names = ReceiptText(layout: gateway.layout)
-        return try receipted(names.text(reply.receipt, kind: .read), call) { () throws(Problem) in
+        let answer: Result<Answer, Problem>
+        do throws(Problem) {
             switch reply.result {
-            case .object(let object): return try show(object, objectKey)
+            case .object(let object): answer = .success(try await show(object, objectKey, options.timeout))
             case .failed(let failure): throw Problem(failure, receipt: reply.receipt, kind: .read)
             case .stored: throw Self.wrongReply("a read")
             }
+        } catch {
+            answer = .failure(error)
         }
+        return try receipted(ReceiptText(layout: gateway.layout).text(reply.receipt, kind: .read), call, answer.get)
     }
 
     /// `{"type":"set","value":["a"],"context":"…"}`.
     private static func shown(
-        _ object: CausalObject, _ part: PartQuery?, _ key: ObjectKey, of type: AnyReplicatedType, includesContext: Bool
-    ) throws(Problem) -> Answer {
+        _ members: [String: JSONValue], _ object: CausalObject, _ key: ObjectKey, of type: AnyReplicatedType,
+        includesContext: Bool
+    ) -> Answer {
         let context = CausalContext(object.context, of: key).vclock
-        var members: [String: JSONValue] = ["type": .string(type.name)]
-        if let count = part?.count(in: object) {
-            members["count"] = .integer(count)
-        } else {
-            members["value"] = try value(of: object, type, part)
-        }
+        var members = members
+        members["type"] = .string(type.name)
         if includesContext, !typesWithoutContext.contains(type.name), !object.isEmpty {
             members["context"] = .string(context)
         }
@@ -154,7 +165,9 @@ extension Routes {
         var answer = try await self.update(
             call, path, name, query, bucketType, update.operation, context
         ) { object, objectKey throws(Problem) in
-            try Self.shown(object, nil, objectKey, of: type, includesContext: includesContext)
+            Self.shown(
+                ["value": try Self.value(of: object, type)], object, objectKey, of: type,
+                includesContext: includesContext)
         }
         if key == nil {
             answer.status = .created
@@ -243,7 +256,7 @@ extension Routes {
     /// A plain integer.
     func readCounter(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
         let (bucketType, type) = try counterType(path)
-        return try await readTyped(call, path, key, query, bucketType) { object, objectKey throws(Problem) in
+        return try await readTyped(call, path, key, query, bucketType) { object, objectKey, _ throws(Problem) in
             if object.siblings.isEmpty { throw Self.notFound(object, objectKey) }
             return Answer(.ok, text: try Self.value(of: object, type).line)
         }

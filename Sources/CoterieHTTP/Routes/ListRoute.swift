@@ -32,7 +32,8 @@ extension Routes {
         _ question: ListingQuestion, _ name: String, _ type: BucketType, _ query: Query
     ) async throws -> Answer {
         let deadline = try deadline(query)
-        var progress = ListingProgress(question, of: type, in: gateway.layout)
+        let prefix = ByteBuffer(bytes: query.pairs.first { $0.name == "prefix" }?.value ?? [])
+        var progress = ListingProgress(question, prefix: prefix, of: type, in: gateway.layout)
         switch query[name] {
         case "stream":
             return Answer(.ok, contentType: "application/json") { [progress] write in

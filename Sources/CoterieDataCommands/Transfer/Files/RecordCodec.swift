@@ -23,7 +23,7 @@ struct RecordCodec: Sendable {
             switch entry.data {
             case .contents(let contents) where contents.count == 1: ContentRecord.record(of: contents[0])
             case .contents(let contents): ["siblings": .array(contents.map { .object(ContentRecord.record(of: $0)) })]
-            case .redis(let value): RedisRecord.record(of: value)
+            case .redis(let value): RedisJSON.exported(value)
             case .typed(let value): ["value": value]
             }
         record["key"] = JSONValue(bytes: entry.key)

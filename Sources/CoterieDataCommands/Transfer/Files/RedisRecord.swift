@@ -11,22 +11,6 @@ enum RedisRecord {
     /// The fields beside `value`.
     static let details = ["redisType", "expiresAtMs"]
 
-    static func record(of value: RedisValue) -> Record {
-        let (type, json): (String, JSONValue) =
-            switch value.content {
-            case .nothing: ("none", .null)
-            case .string(let text): ("string", JSONValue(bytes: text))
-            case .hash(let pairs): ("hash", table(pairs.map { ($0.name, JSONValue(bytes: $0.value)) }))
-            case .set(let members): ("set", .array(members.map(JSONValue.init(bytes:))))
-            case .list(let elements): ("list", .array(elements.map(JSONValue.init(bytes:))))
-            case .sortedSet(let scores): ("zset", table(scores.map { ($0.member, .number($0.score)) }))
-            case .sketch(let sketch): ("hyperloglog", JSONValue(base64: sketch.canonicalBytes()))
-            }
-        var record: Record = ["redisType": .string(type), "value": json]
-        record["expiresAtMs"] = value.until.map { .integer(Int($0.milliseconds)) }
-        return record
-    }
-
     static func value(of record: Record) throws(RowFault) -> RedisValue {
         let content = try content(try record.required("value"), type: try record.text("redisType") ?? "string")
         guard let end = try record["expiresAtMs"]?.unquoted("expiresAtMs"), end != .null else {
@@ -78,18 +62,7 @@ enum RedisRecord {
         return number
     }
 
-    /// An object; or a list of pairs, where a name is no text or Unicode calls two names equivalent.
-    private static func table(_ pairs: [(name: ByteBuffer, value: JSONValue)]) -> JSONValue {
-        var members = Record()
-        for (name, value) in pairs {
-            guard let text = JSONValue(bytes: name).string, members.updateValue(value, forKey: text) == nil else {
-                return .array(pairs.map { .array([JSONValue(bytes: $0.name), $0.value]) })
-            }
-        }
-        return .object(members)
-    }
-
-    /// The opposite of `table`.
+    /// An object, or a list of pairs.
     private static func pairs(_ value: JSONValue, _ what: String) throws(RowFault) -> [(ByteBuffer, JSONValue)] {
         let table = try value.unquoted(what)
         if let members = table.members, !members.isEmpty { return members.map { (ByteBuffer(string: $0), $1) } }
