@@ -11,6 +11,7 @@
 @_exported import struct CoterieRing.Member
 @_exported import enum CoterieRing.OrderedMode
 @_exported import enum CoterieRing.Quorum
+@_exported import enum CoterieRing.TTL
 @_exported import struct CoterieTransport.ClientSecurity
 @_exported import struct CoterieTransport.ClientTLS
 @_exported import struct CoterieTransport.TLSFailure

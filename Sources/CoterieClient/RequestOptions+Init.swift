@@ -22,10 +22,12 @@ extension RequestOptions {
     ///   - returnBody: a write answers with the values as they are afterwards.
     ///   - head: a read leaves the values' bytes out.
     ///   - ordered: `.all` makes the request an ordered command, and `.off` keeps it from being one.
+    ///   - ttl: how long the value of a put, or the key of an update, lives.
     public init(
         r: Quorum? = nil, w: Quorum? = nil, pr: Quorum? = nil, pw: Quorum? = nil, dw: Quorum? = nil,
         nodeConfirms: Int? = nil, timeout: Duration? = nil, sloppy: Bool? = nil, notfoundOK: Bool? = nil,
-        basicQuorum: Bool? = nil, returnBody: Bool = false, head: Bool = false, ordered: OrderedMode? = nil
+        basicQuorum: Bool? = nil, returnBody: Bool = false, head: Bool = false, ordered: OrderedMode? = nil,
+        ttl: TTL? = nil
     ) {
         self.init()
         self.r = r
@@ -41,6 +43,7 @@ extension RequestOptions {
         self.returnBody = returnBody
         self.head = head
         self.ordered = ordered
+        self.ttl = ttl
     }
 }
 

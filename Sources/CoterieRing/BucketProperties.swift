@@ -29,12 +29,17 @@ public struct BucketProperties: Hashable, Sendable {
     public var timeout: TimeSpan?
     /// Which requests are ordered commands.
     public var ordered: OrderedMode?
+    /// The TTL of writes that give none.
+    public var ttl: TTL?
+    /// Of a bucket only: how long its change feed is kept. If nil, the first watcher switches the feed on.
+    public var feed: FeedRetention?
 
     /// Properties that say nothing, or only what is given.
     public init(
         r: Quorum? = nil, w: Quorum? = nil, pr: Quorum? = nil, pw: Quorum? = nil, dw: Quorum? = nil,
         nodeConfirms: Quorum? = nil, basicQuorum: Bool? = nil, notfoundOK: Bool? = nil, sloppy: Bool? = nil,
-        returnBody: Bool? = nil, timeout: TimeSpan? = nil, ordered: OrderedMode? = nil
+        returnBody: Bool? = nil, timeout: TimeSpan? = nil, ordered: OrderedMode? = nil, ttl: TTL? = nil,
+        feed: FeedRetention? = nil
     ) {
         self.r = r
         self.w = w
@@ -48,6 +53,8 @@ public struct BucketProperties: Hashable, Sendable {
         self.returnBody = returnBody
         self.timeout = timeout
         self.ordered = ordered
+        self.ttl = ttl
+        self.feed = feed
     }
 
     /// What holds where nobody says otherwise: majorities, owners not demanded, not-found counts. `dw` follows the
@@ -63,7 +70,8 @@ public struct BucketProperties: Hashable, Sendable {
             dw: overrides.dw ?? dw, nodeConfirms: overrides.nodeConfirms ?? nodeConfirms,
             basicQuorum: overrides.basicQuorum ?? basicQuorum, notfoundOK: overrides.notfoundOK ?? notfoundOK,
             sloppy: overrides.sloppy ?? sloppy, returnBody: overrides.returnBody ?? returnBody,
-            timeout: overrides.timeout ?? timeout, ordered: overrides.ordered ?? ordered)
+            timeout: overrides.timeout ?? timeout, ordered: overrides.ordered ?? ordered, ttl: overrides.ttl ?? ttl,
+            feed: overrides.feed ?? feed)
     }
 
     /// The first property that cannot hold with `n` replicas, its value and what is allowed; nil where all can.
@@ -82,6 +90,7 @@ public struct BucketProperties: Hashable, Sendable {
                 name: "timeout", value: timeout.description,
                 allowed: "\(LayoutLimits.timeout.lowerBound) to \(LayoutLimits.timeout.upperBound)")
         }
+        if let ttl, !ttl.isAllowed { return InvalidProperty(name: "ttl", value: "\(ttl)", allowed: TTL.allowed) }
         return nil
     }
 

@@ -46,33 +46,55 @@ extension BucketProperties: ProtobufConvertible {
             returnBody: proto.hasReturnBody ? proto.returnBody : nil,
             timeout: proto.hasTimeoutNanoseconds
                 ? TimeSpan(nanoseconds: Int64(clamping: proto.timeoutNanoseconds)) : nil,
-            ordered: OrderedMode(number: proto.ordered))
+            ordered: OrderedMode(number: proto.ordered),
+            ttl: proto.hasTtlNanoseconds ? TTL(code: proto.ttlNanoseconds) : nil,
+            feed: proto.hasFeedNanoseconds
+                ? FeedRetention(TimeSpan(nanoseconds: Int64(clamping: proto.feedNanoseconds))) : nil)
+        feed?.rounds = proto.feedRounds
+        feed?.firstRound = proto.feedFirstRound
+        for (bit, quorum) in Self.quorums.enumerated() where proto.localQuorums >> bit & 1 == 1 {
+            self[keyPath: quorum] = .localQuorum
+        }
         guard ordered != nil || proto.ordered == 0 else { throw .valueOutOfRange(field: 12) }
     }
 
+    /// In the order of their fields.
+    private static var quorums: [WritableKeyPath<Self, Quorum?>] { [\.r, \.w, \.pr, \.pw, \.dw, \.nodeConfirms] }
+
     package func fill(_ proto: inout ProtoProperties) {
-        if let r { proto.r = r.code }
-        if let w { proto.w = w.code }
-        if let pr { proto.pr = pr.code }
-        if let pw { proto.pw = pw.code }
-        if let dw { proto.dw = dw.code }
-        if let nodeConfirms { proto.nodeConfirms = nodeConfirms.code }
+        func code(_ quorum: Quorum) -> UInt64 { (quorum == .localQuorum ? .quorum : quorum).code }
+        if let r { proto.r = code(r) }
+        if let w { proto.w = code(w) }
+        if let pr { proto.pr = code(pr) }
+        if let pw { proto.pw = code(pw) }
+        if let dw { proto.dw = code(dw) }
+        if let nodeConfirms { proto.nodeConfirms = code(nodeConfirms) }
+        for (bit, quorum) in Self.quorums.enumerated() where self[keyPath: quorum] == .localQuorum {
+            proto.localQuorums |= 1 << bit
+        }
         if let basicQuorum { proto.basicQuorum = basicQuorum }
         if let notfoundOK { proto.notfoundOk = notfoundOK }
         if let sloppy { proto.sloppy = sloppy }
         if let returnBody { proto.returnBody = returnBody }
         if let timeout { proto.timeoutNanoseconds = UInt64(clamping: timeout.nanoseconds) }
         if let ordered { proto.ordered = ordered.number }
+        if let ttl { proto.ttlNanoseconds = ttl.code }
+        if let feed {
+            proto.feedNanoseconds = UInt64(clamping: feed.span.nanoseconds)
+            (proto.feedRounds, proto.feedFirstRound) = (feed.rounds, feed.firstRound)
+        }
     }
 }
 
 extension Quorum {
-    /// The quorum's number in layouts and messages: a count up to 65,535, or Riak's number for the word.
+    /// The quorum's number in layouts and messages: a count up to 65,535, or Riak's number for the word. Riak has none for
+    /// `local_quorum`, which follows Riak's `default`.
     package var code: UInt64 {
         switch self {
         case .one: 4_294_967_294
         case .quorum: 4_294_967_293
         case .all: 4_294_967_292
+        case .localQuorum: 4_294_967_290
         case .count(let count): UInt64(UInt16(clamping: count))
         }
     }
@@ -82,6 +104,7 @@ extension Quorum {
         case Quorum.one.code: self = .one
         case Quorum.quorum.code: self = .quorum
         case Quorum.all.code: self = .all
+        case Quorum.localQuorum.code: self = .localQuorum
         case ...UInt64(UInt16.max): self = .count(Int(code))
         default: throw .valueOutOfRange(field: field)
         }

@@ -100,14 +100,18 @@ extension Layout {
     /// Whether a client that sends this digest has this layout. O(size of the layout).
     ///
     /// The placement of Redis' keys does not count: to a client it is only advice on whom to ask, and a node with an empty store may
-    /// have told the wrong one. Older clients drop it, and the property `ordered` too.
+    /// have told the wrong one. Older clients drop it, and the properties that they do not know.
     package func matches(clientDigest: UInt64) -> Bool {
         var known = parts.content.proto
         for bySlot in [true, false] {
             known.placesRedisBySlot = bySlot
             if known.digest == clientDigest { return true }
         }
-        for index in known.bucketTypes.indices { known.bucketTypes[index].properties.ordered = 0 }
+        for index in known.bucketTypes.indices {
+            known.bucketTypes[index].properties.ordered = 0
+            known.bucketTypes[index].properties.localQuorums = 0
+            known.bucketTypes[index].properties.clearTtlNanoseconds()
+        }
         return known.digest == clientDigest
     }
 }

@@ -6,6 +6,8 @@ public enum Quorum: Hashable, Sendable, CustomStringConvertible {
     case one
     /// A majority: n / 2 + 1.
     case quorum
+    /// A majority of the replicas in the asker's zone.
+    case localQuorum
     /// Every replica.
     case all
     /// So many; 0 where nothing is waited for.
@@ -16,7 +18,7 @@ public enum Quorum: Hashable, Sendable, CustomStringConvertible {
     @inlinable public func resolved(n: Int) -> Int {
         switch self {
         case .one: 1
-        case .quorum: n / 2 + 1
+        case .quorum, .localQuorum: n / 2 + 1
         case .all: n
         case .count(let count): count
         }
@@ -27,6 +29,7 @@ public enum Quorum: Hashable, Sendable, CustomStringConvertible {
         switch text {
         case "one": self = .one
         case "quorum": self = .quorum
+        case "local_quorum": self = .localQuorum
         case "all": self = .all
         default:
             guard !text.isEmpty, text.utf8.allSatisfy({ (UInt8(ascii: "0") ... UInt8(ascii: "9")).contains($0) }),
@@ -47,6 +50,7 @@ public enum Quorum: Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .one: "one"
         case .quorum: "quorum"
+        case .localQuorum: "local_quorum"
         case .all: "all"
         case .count(let count): String(count)
         }

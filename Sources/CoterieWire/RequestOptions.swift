@@ -52,6 +52,11 @@ public struct RequestOptions: Hashable, Sendable {
         get { counts.first?.operationID }
         set { if newValue != operationID { change { $0.operationID = newValue } } }
     }
+    /// How long a put's value, or an update's key, lives.
+    @inlinable public var ttl: TTL? {
+        get { counts.first?.ttl }
+        set { if newValue != ttl { change { $0.ttl = newValue } } }
+    }
     /// What is to be run in place of the operation. With a get it only reads. Its answer is `ClientReply.answer`.
     package var procedure: Procedure? {
         get { procedures.first }
@@ -92,6 +97,7 @@ public struct RequestOptions: Hashable, Sendable {
         @usableFromInline var n, nodeConfirms: Int?
         @usableFromInline var ordered: OrderedMode?
         @usableFromInline var operationID: OperationID?
+        @usableFromInline var ttl: TTL?
     }
 
     public init() {}

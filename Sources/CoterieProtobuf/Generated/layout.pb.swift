@@ -378,6 +378,26 @@ package nonisolated struct ProtoProperties: Sendable {
   /// 1: all, 2: default, 3: off; 0 says nothing
   package var ordered: UInt64 = 0
 
+  package var localQuorums: UInt64 = 0
+
+  package var ttlNanoseconds: UInt64 {
+    get {_ttlNanoseconds ?? 0}
+    set {_ttlNanoseconds = newValue}
+  }
+  package var hasTtlNanoseconds: Bool {self._ttlNanoseconds != nil}
+  package mutating func clearTtlNanoseconds() {self._ttlNanoseconds = nil}
+
+  package var feedNanoseconds: UInt64 {
+    get {_feedNanoseconds ?? 0}
+    set {_feedNanoseconds = newValue}
+  }
+  package var hasFeedNanoseconds: Bool {self._feedNanoseconds != nil}
+  package mutating func clearFeedNanoseconds() {self._feedNanoseconds = nil}
+
+  package var feedRounds: UInt64 = 0
+
+  package var feedFirstRound: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -393,6 +413,8 @@ package nonisolated struct ProtoProperties: Sendable {
   fileprivate var _sloppy: Bool? = nil
   fileprivate var _returnBody: Bool? = nil
   fileprivate var _timeoutNanoseconds: UInt64? = nil
+  fileprivate var _ttlNanoseconds: UInt64? = nil
+  fileprivate var _feedNanoseconds: UInt64? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -666,7 +688,7 @@ nonisolated extension ProtoBucketType: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Properties"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{3}node_confirms\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{1}sloppy\0\u{3}return_body\0\u{3}timeout_nanoseconds\0\u{1}ordered\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{3}node_confirms\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{1}sloppy\0\u{3}return_body\0\u{3}timeout_nanoseconds\0\u{1}ordered\0\u{3}local_quorums\0\u{3}ttl_nanoseconds\0\u{3}feed_nanoseconds\0\u{3}feed_rounds\0\u{3}feed_first_round\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -686,6 +708,11 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 10: try { try decoder.decodeSingularBoolField(value: &self._returnBody) }()
       case 11: try { try decoder.decodeSingularUInt64Field(value: &self._timeoutNanoseconds) }()
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self.ordered) }()
+      case 13: try { try decoder.decodeSingularUInt64Field(value: &self.localQuorums) }()
+      case 14: try { try decoder.decodeSingularUInt64Field(value: &self._ttlNanoseconds) }()
+      case 15: try { try decoder.decodeSingularUInt64Field(value: &self._feedNanoseconds) }()
+      case 16: try { try decoder.decodeSingularUInt64Field(value: &self.feedRounds) }()
+      case 17: try { try decoder.decodeSingularUInt64Field(value: &self.feedFirstRound) }()
       default: break
       }
     }
@@ -732,6 +759,21 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.ordered != 0 {
       try visitor.visitSingularUInt64Field(value: self.ordered, fieldNumber: 12)
     }
+    if self.localQuorums != 0 {
+      try visitor.visitSingularUInt64Field(value: self.localQuorums, fieldNumber: 13)
+    }
+    try { if let v = self._ttlNanoseconds {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 14)
+    } }()
+    try { if let v = self._feedNanoseconds {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 15)
+    } }()
+    if self.feedRounds != 0 {
+      try visitor.visitSingularUInt64Field(value: self.feedRounds, fieldNumber: 16)
+    }
+    if self.feedFirstRound != 0 {
+      try visitor.visitSingularUInt64Field(value: self.feedFirstRound, fieldNumber: 17)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -748,6 +790,11 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs._returnBody != rhs._returnBody {return false}
     if lhs._timeoutNanoseconds != rhs._timeoutNanoseconds {return false}
     if lhs.ordered != rhs.ordered {return false}
+    if lhs.localQuorums != rhs.localQuorums {return false}
+    if lhs._ttlNanoseconds != rhs._ttlNanoseconds {return false}
+    if lhs._feedNanoseconds != rhs._feedNanoseconds {return false}
+    if lhs.feedRounds != rhs.feedRounds {return false}
+    if lhs.feedFirstRound != rhs.feedFirstRound {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -32,6 +32,7 @@ package enum SymbolicQuorum {
         switch quorum {
         case .one: one
         case .quorum: Self.quorum
+        case .localQuorum: Self.quorum
         case .all: all
         case .count(let count): UInt32(count)
         }
