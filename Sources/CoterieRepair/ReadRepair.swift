@@ -67,7 +67,7 @@ final class ReadRepair: RepairPart {
         guard !view.isTooOld(read.round),
             let failure = replaceLost(by: read, isVouchedFor: read.hasIntactOwner, &effects)
         else { return }
-        effects.append(.note(.writesRefused(failure)))
+        replica.disk.putOff(after: failure, &effects)
     }
 
     private func replaceLost(by read: FinishedRead, isVouchedFor: Bool, _ effects: inout Effects) -> StorageFailure? {

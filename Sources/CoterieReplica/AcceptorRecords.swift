@@ -86,6 +86,9 @@ package final class AcceptorRecords: NodePart {
     /// The groups that need a takeover or the word of a holder, ascending.
     package var unsettled: [Group] { unapplied.isEmpty && lost.isEmpty ? [] : unapplied.union(lost).sorted() }
 
+    /// What the unapplied batches take in the records.
+    var unappliedBytes: Int { unapplied.reduce(0) { $0 + (entries[$1]?.record.unapplied?.payloadBytes ?? 0) } }
+
     var oldestUnappliedRound: UInt64? {
         omits(.holdingRounds) ? nil : unapplied.compactMap { self[$0]?.unapplied?.round }.min()
     }

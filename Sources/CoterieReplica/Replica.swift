@@ -37,12 +37,12 @@ package final class Replica: NodePart {
         store = LocalStore(view, events, engine: engine, clocks: clocks)
         barriers = Barriers(view, store, linger: fsyncLinger)
         state = ServiceState(view, events, store, barriers, isDoubtful: isDoubtful)
-        disk = DiskHealth(view, store, barriers)
+        acceptors = AcceptorRecords(view, store)
+        disk = DiskHealth(view, store, barriers, acceptors)
         acknowledger = Acknowledger(view, events, store, barriers, state, disk)
         hints = HintStore(view, events, store, barriers, state, disk, acknowledger)
         merger = Merger(view, events, store, barriers, state, acknowledger)
         writer = Minting(view, events, store, disk, hints, merger)
-        acceptors = AcceptorRecords(view, store)
         reader = Reader(view, store, state, disk, acceptors)
     }
 

@@ -44,6 +44,8 @@ package final class ToyEngine: StorageEngine {
     package var announcements: [StorageEvent] = []
     /// What `apply` throws.
     package var refusal: StorageFailure?
+    /// The same for batches with a put alone.
+    package var refusalOfPuts: StorageFailure?
     /// Bytes that a write which adds data may have; nil: any number. Other writes always fit.
     package var room: Int?
     package var isMakingRoom = false
@@ -91,6 +93,7 @@ package final class ToyEngine: StorageEngine {
 
     package func apply(_ batch: Batch) throws(StorageFailure) {
         if let refusal { throw refusal }
+        if let refusalOfPuts, batch.changes.contains(where: { $0.action != .remove }) { throw refusalOfPuts }
         appliedBatches += 1
         for change in batch.changes {
             let place = Place(group: change.group, key: change.key)

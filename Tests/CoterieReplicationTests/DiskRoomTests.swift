@@ -57,6 +57,39 @@ import Testing
         #expect(cluster.status(1).diskTrouble == nil)
     }
 
+    /// The second owner has accepted a batch, and does not hear that it is chosen.
+    @Test(arguments: [true, false]) func aWriteWaitsForTheRoomThatAnUnappliedBatchHolds(roomComes: Bool) throws {
+        let play = try OrderingSchedule(without: [])
+        let (cluster, (a, b, _)) = (play.cluster, play.three)
+        try play.makeHolder(a)
+        play.allowAll(never: [.chosen])
+        try play.write(create("k", large), at: a)
+        fill([b], of: cluster)
+        let other = try #require(cluster.neighbours(of: "k", "n").first)
+        let write = cluster.ask(a, put(other, large) { ($0.w, $0.sloppy) = (.all, false) })
+        cluster.settle()
+        #expect(cluster.reply(write) == nil && cluster.status(b).diskTrouble == nil)
+        if roomComes { cluster[b].engine.room = nil }
+        play.release(.chosen)
+        cluster.pass(.milliseconds(100))
+        #expect(cluster.reply(write)?.isStored == roomComes)
+        #expect(cluster.status(b).diskTrouble == (roomComes ? nil : .full))
+    }
+
+    @Test(arguments: [true, false]) func aLostRecordComesBackWhenThereIsRoom(isMakingRoom: Bool) throws {
+        let (cluster, failure) = (try TestCluster(), StorageFailure.diskFull("what is left is needed for compaction"))
+        #expect(cluster.call(1, put("k", large) { $0.w = .all }).isStored)
+        let engine = cluster[2].engine
+        (engine.corrupt, engine.isMakingRoom) = ([key("k").bytes], isMakingRoom)
+        engine.refusalOfPuts = failure
+        _ = cluster.call(2, get("k"))
+        cluster.pass(.seconds(3))
+        #expect(cluster[2].notes.contains(.writesRefused(failure)) == !isMakingRoom)
+        engine.refusalOfPuts = nil
+        cluster.pass(.seconds(20))
+        #expect(cluster.held(2, "k")?.values == [large])
+    }
+
     @Test func aFullOwnerPassesAWriteOn() throws {
         let cluster = try TestCluster()
         fill([1], of: cluster)

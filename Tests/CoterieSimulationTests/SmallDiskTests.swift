@@ -22,6 +22,16 @@ import Testing
         #expect(report.probes[.backgroundWaited] > 0)
     }
 
+    /// In the first run a lost record comes back while compaction makes room. In the second, unapplied batches are half of the live data.
+    @Test(arguments: [(2_629_213_810_465, .corruptRecord), (1_303_771_990_336, .orderedCommand)] as [(UInt64, Probe)])
+    func roomThatIsComingIsWaitedFor(seed: UInt64, probe: Probe) throws {
+        var options = SimulationRun.Options()
+        options.hasSmallDisks = true
+        let report = try SimulationRun(seed: seed, options: options).run()
+        expectOK(report)
+        #expect(report.probes[probe] > 0 && report.probes[.compaction] > 0)
+    }
+
     @Test func aStoreThatIgnoresFreeSpaceIsFound() throws {
         #expect(try PlantedBug.ignoredFreeSpace.firstSeed() != nil)
     }

@@ -121,6 +121,35 @@ import Testing
         #expect(again.text("cold") == "1" && again.text("k9") == "499" + value && again.text("new") == value)
     }
 
+    private func metadata(bytes: Int) -> MetadataChange {
+        MetadataChange(name: "m", value: ByteBuffer(repeating: 1, count: bytes))
+    }
+
+    @Test(arguments: [false, true]) func onlySummariesReserveRoomToBeLoggedAgain(isSummary: Bool) throws {
+        let (engine, change) = (try LogEngine.open(disk: disk), metadata(bytes: Self.size / 8))
+        if isSummary {
+            engine.beforeCheckpoint = { (record) throws(StorageFailure) in try record(change) }
+        } else {
+            try engine.apply(Batch(metadata: [change]))
+        }
+        engine.requestCheckpoint()
+        engine.settle(on: disk)
+        #expect(engine.hasRoom(for: Self.size / 3, .growing) == !isSummary)
+    }
+
+    /// Metadata that shrinks frees its size in the reserve at once, in the log by compaction, and in the checkpoint by the next one.
+    @Test func aCheckpointThatIsLargerThanItsStoreIsRoomThatComes() throws {
+        let (engine, bytes) = (try LogEngine.open(disk: disk), Self.size / 10)
+        try engine.apply(Batch(metadata: [metadata(bytes: bytes)]))
+        engine.requestCheckpoint()
+        engine.settle(on: disk)
+        _ = try fill(engine)
+        try engine.apply(Batch(metadata: [metadata(bytes: 1)]))
+        #expect(engine.willHaveRoom(for: bytes * 5 / 2, .growing))
+        engine.settle(on: disk)
+        #expect(engine.hasRoom(for: bytes * 5 / 2, .growing))
+    }
+
     @Test func aCheckpointWithoutRoomIsNoFault() throws {
         disk.size = nil
         let engine = try LogEngine.open(disk: disk)

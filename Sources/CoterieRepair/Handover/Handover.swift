@@ -345,7 +345,7 @@ final class Handover: RepairPart {
             if case .absent = store.get(group, key.bytes) { try store.markLost(key, group) }
             takeovers[group.partition]?.lost.insert(key)
         } catch {
-            effects.append(.note(.writesRefused(error)))
+            replica.disk.putOff(after: error, &effects)
         }
     }
 

@@ -232,7 +232,7 @@ final class Rebuilder: RepairPart {
             try change()
         } catch {
             failed(group)
-            effects.append(.note(.writesRefused(error)))
+            replica.disk.putOff(after: error, &effects)
         }
     }
 

@@ -101,7 +101,7 @@ final class Purge: RepairPart {
             replica.barriers.request()
         } catch {
             pass?.isWhole = false
-            effects.append(.note(.writesRefused(error)))
+            replica.disk.putOff(after: error, &effects)
         }
     }
 

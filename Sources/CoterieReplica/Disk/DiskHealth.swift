@@ -3,7 +3,7 @@
 //
 // What must hold:
 //   - What waits for the disk in memory is bounded. What is refused comes later, by hints and anti-entropy.
-//   - A write is refused only if compaction cannot make room for it. Otherwise it waits, and so its client slows down.
+//   - A write is refused only if neither compaction nor the end of an ordered batch can make room for it. Otherwise it waits, and so its client slows down.
 //   - Deletes and expiry go on when nothing else fits.
 //   - A write waits, or goes to another owner, before it has a dot (INV 5). Writes of one key keep their order.
 //   - What a full replica has refused is not sent to it again until it fits. Tombstones still come.
@@ -44,6 +44,7 @@ package final class DiskHealth: NodePart {
     package let view: ClusterView
     private let store: LocalStore
     private let barriers: Barriers
+    private let acceptors: AcceptorRecords
     private var reads = Silence()
     private var writes = Silence()
     private var readOnlySince: Instant?
@@ -62,10 +63,11 @@ package final class DiskHealth: NodePart {
     /// What a client is told.
     package static let noRoom = Failure(.diskFull, "nothing was written: \(lackOfRoom)")
 
-    init(_ view: ClusterView, _ store: LocalStore, _ barriers: Barriers) {
+    init(_ view: ClusterView, _ store: LocalStore, _ barriers: Barriers, _ acceptors: AcceptorRecords) {
         self.view = view
         self.store = store
         self.barriers = barriers
+        self.acceptors = acceptors
     }
 
     // MARK: Health
@@ -110,6 +112,22 @@ package final class DiskHealth: NodePart {
 
     /// Whether compaction will make the room.
     package func willFit(_ demand: RoomDemand) -> Bool { store.engine.willHaveRoom(for: demand.bytes, demand.need) }
+
+    /// The same for a plain write, which may also wait until the accepted batches are applied. A batch must not: it may be the one that
+    /// replaces them.
+    private func isWorthWaiting(_ demand: RoomDemand) -> Bool {
+        if willFit(demand) { return true }
+        let held = RoomNeed.copiesOfMetadata * acceptors.unappliedBytes
+        guard held > 0, !isReadOnly else { return false }
+        return store.engine.hasRoom(for: demand.bytes - held, demand.need)
+            || store.engine.willHaveRoom(for: demand.bytes - held, demand.need)
+    }
+
+    /// A background write has failed, and is repeated later. That is no refusal if it has only to wait for compaction.
+    package func putOff(after failure: StorageFailure, _ effects: inout Effects) {
+        if case .diskFull = failure, store.engine.willHaveRoom(for: 0, .freeing) { return }
+        effects.append(.note(.writesRefused(failure)))
+    }
 
     private func demand(of object: CausalObject, over own: CausalObject, _ key: ObjectKey) -> RoomDemand {
         RoomDemand(object, over: own, view.rule(of: key), isPatched: store.isLarge(object) && store.isLarge(own))
@@ -160,7 +178,7 @@ package final class DiskHealth: NodePart {
 
     /// Queues a write of the coordinator until `ReplicaEvent.roomChanged`. False if the room will never come.
     package func awaitRoom(_ demand: RoomDemand, forWrite id: UInt64, of key: ObjectKey) -> Bool {
-        guard queue.isBehindOthers(key) || willFit(demand) else {
+        guard queue.isBehindOthers(key) || isWorthWaiting(demand) else {
             refusedBytes = demand.bytes
             return false
         }
@@ -185,7 +203,7 @@ package final class DiskHealth: NodePart {
         guard !hasAmpleRoom else { return .fits }
         let demand = demand(of: object, over: own, incoming.key)
         if fits(demand) { return .fits }
-        let isComing = willFit(demand)
+        let isComing = isWorthWaiting(demand)
         // Nobody waits for a repair, and it comes again.
         if isComing, incoming.exchange != 0, queue.storeBytes < settings.maxDiskBacklogBytes {
             queue.add(.store(incoming, from: member), demand)
@@ -202,7 +220,7 @@ package final class DiskHealth: NodePart {
             (declinedBytes, declined) = (nil, [:])
         }
         if let bytes = refusedBytes, store.engine.hasRoom(for: bytes, .growing) { refusedBytes = nil }
-        guard let demand = queue.firstDemand(), fits(demand) || !willFit(demand) else { return nil }
+        guard let demand = queue.firstDemand(), fits(demand) || !isWorthWaiting(demand) else { return nil }
         return queue.beginTry()
     }
 

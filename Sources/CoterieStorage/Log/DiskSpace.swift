@@ -20,6 +20,10 @@ public enum RoomNeed: Sendable {
     case adjusting
     /// Deletes, or replaces a value by one that is no larger: leaves free only what compaction needs.
     case freeing
+
+    /// How often a byte of metadata counts against `growing`: in the log, in the last checkpoint, and for the next one in the reserve and
+    /// its file.
+    public static let copiesOfMetadata = 4
 }
 
 /// The sizes that follow from the segments and the free space, as of one moment.
@@ -34,6 +38,8 @@ struct SpaceSurvey {
     var copyBytes = 0
     /// What compaction, checkpoints and the removal of spare files can free.
     var reclaimableBytes = 0
+    /// The part of that which the last checkpoint takes beyond what a new one would.
+    var staleCheckpointBytes = 0
 
     var workingRoom: Int { checkpointBytes + copyBytes }
     var reserve: Int { workingRoom + 2 * margin }
@@ -44,11 +50,13 @@ struct SpaceSurvey {
     /// - Parameters:
     ///   - logBytes: of all segments.
     ///   - usableBytes: those, and what is free.
-    init(logBytes: Int, usableBytes: Int, indexBytes: Int, metadataBytes: Int, _ settings: LogEngine.Settings) {
+    ///   - contentBytes: of the index and all metadata, which a checkpoint holds.
+    ///   - summaryBytes: of the metadata that is logged anew for a checkpoint.
+    init(logBytes: Int, usableBytes: Int, contentBytes: Int, summaryBytes: Int, _ settings: LogEngine.Settings) {
         segmentBytes = min(settings.segmentBytes, max(4 << 10, usableBytes / 64))
         margin = max(4 << 10, min(usableBytes / 128, max(256 << 10, logBytes / 128), 16 << 20))
-        // Metadata is logged and then written into the checkpoint, and may have grown.
-        checkpointBytes = indexBytes + 3 * metadataBytes + margin
+        // Summaries are logged and then written into the checkpoint, and may have grown.
+        checkpointBytes = contentBytes + 2 * summaryBytes + margin
     }
 }
 

@@ -129,7 +129,8 @@ extension LogEngine {
                 counters.acceptedBytes += key.count + value.count
                 let old: MetadataRecord?
                 if kind == .metadataPut {
-                    let record = MetadataRecord(value: ByteBuffer(copying: value), location: location)
+                    let record = MetadataRecord(
+                        value: ByteBuffer(copying: value), location: location, mayBeSummary: false)
                     old = metadataRecords.updateValue(record, forKey: change.name)
                     segments.becameLive(location)
                 } else {

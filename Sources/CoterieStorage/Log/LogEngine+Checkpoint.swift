@@ -28,6 +28,7 @@ struct CheckpointState {
         var unsynced = 0
         /// Drained segments that this checkpoint covers.
         let covered: [UInt32]
+        let contentBytes: Int
     }
     var phase = Phase.idle
     var workID: UInt64?
@@ -36,6 +37,8 @@ struct CheckpointState {
     /// Bytes that were logged since the last snapshot, and those of segments that were drained since.
     var bytesSince: Int
     var drainedSince = 0
+    /// `checkpointContentBytes` as of the checkpoint that is on the disk.
+    var contentBytes: Int
     var isRequested = false
     /// Segments that a durable checkpoint covers: their files may go.
     var removals: [UInt32] = []
@@ -43,7 +46,7 @@ struct CheckpointState {
     var discarded: [String] = []
 
     init(lastBytes: Int, bytesSince: Int) {
-        cost = lastBytes
+        (cost, contentBytes) = (lastBytes, lastBytes)
         self.bytesSince = bytesSince
     }
 }
@@ -171,7 +174,10 @@ extension LogEngine {
         checkpoint.isRequested = false
         checkpoint.drainedSince = 0
         do throws(StorageFailure) {
-            try beforeCheckpoint? { change throws(StorageFailure) in try apply(Batch(metadata: [change])) }
+            try beforeCheckpoint? { change throws(StorageFailure) in
+                try apply(Batch(metadata: [change]))
+                metadataRecords[change.name]?.mayBeSummary = true
+            }
         } catch {
             // Without the owner's summary a checkpoint would let notes go that nothing else tells of: rather none.
             checkpoint.bytesSince = 0
@@ -187,7 +193,8 @@ extension LogEngine {
             position: queue.end, segments: segments.all, metadata: metadataRecords, groups: index.snapshot,
             digest: index.digest)
         checkpoint.phase = .writing(
-            CheckpointState.Snapshot(writer: writer, end: queue.appliedEnd, covered: covered))
+            CheckpointState.Snapshot(
+                writer: writer, end: queue.appliedEnd, covered: covered, contentBytes: checkpointContentBytes))
     }
 
     private func nextRemoval() -> DiskWork? {
@@ -231,7 +238,8 @@ extension LogEngine {
             break
         case (.sealing(let snapshot), .done):
             checkpoint.phase = .idle
-            checkpoint.cost = snapshot.bytes
+            (checkpoint.cost, checkpoint.contentBytes) = (snapshot.bytes, snapshot.contentBytes)
+            space.survey.staleCheckpointBytes = 0
             checkpoint.removals += snapshot.covered
             counters.writtenBytes += snapshot.bytes
             counters.checkpoints += 1

@@ -357,10 +357,10 @@ extension LogEngine {
             if index.find(head.group, key) == old { setLive(head.group, key, location) }
         case .metadataPut:
             let name = String(decoding: key, as: UTF8.self)
-            guard let record = metadataRecords[name], record.location == old else { return }
+            guard metadataRecords[name]?.location == old else { return }
             segments.becameDead(old)
             segments.becameLive(location)
-            metadataRecords[name] = MetadataRecord(value: record.value, location: location)
+            metadataRecords[name]?.location = location
         case .remove, .metadataRemove: segments.update(location.segment) { $0.removalBytes += Int(location.length) }
         case .mark: break
         }

@@ -68,9 +68,9 @@ extension LogEngine {
         isTightOnSpace && room(for: .growing) < 16 * space.survey.segmentBytes + 2 * space.survey.checkpointBytes
     }
 
-    /// Whether a checkpoint is due so that drained segments can go.
+    /// Whether a checkpoint is due so that drained segments can go, or a larger checkpoint.
     var needsCheckpointForSpace: Bool {
-        let drained = checkpoint.drainedSince
+        let drained = checkpoint.drainedSince + space.survey.staleCheckpointBytes
         guard drained > 0, isTightOnSpace else { return false }
         if drained >= checkpoint.cost, 4 * drained >= room(for: .growing) { return true }
         return isShortOfSpace && compaction.run == nil && !compaction.mayHaveCandidate
@@ -88,15 +88,22 @@ extension LogEngine {
         surveySpace()
     }
 
+    /// About how large a checkpoint would be now. O(groups + metadata records).
+    var checkpointContentBytes: Int { metadataRecords.values.reduce(index.bytes) { $0 + Int($1.location.length) } }
+
     /// O(segments + groups + metadata records).
     func surveySpace() {
         guard space.isKnown else { return }
         let all = segments.all
         let spareBytes = spares.ready.count * settings.segmentBytes
         let logBytes = all.reduce(0) { $0 + $1.length }
+        let contentBytes = checkpointContentBytes
         var survey = SpaceSurvey(
-            logBytes: logBytes, usableBytes: logBytes + spareBytes + max(0, availableBytes), indexBytes: index.bytes,
-            metadataBytes: metadataRecords.values.reduce(0) { $0 + Int($1.location.length) }, settings)
+            logBytes: logBytes, usableBytes: logBytes + spareBytes + max(0, availableBytes), contentBytes: contentBytes,
+            summaryBytes: metadataRecords.values.reduce(0) { $0 + ($1.mayBeSummary ? Int($1.location.length) : 0) },
+            settings)
+        let shrinkage = checkpoint.contentBytes - contentBytes
+        if shrinkage > survey.margin { survey.staleCheckpointBytes = shrinkage }
         for segment in all where segment.state != .drained {
             // One record that fills a segment is never copied. Segments from when the disk had more room wait until they are mostly dead.
             if segment.liveRecords <= 1, segment.length > survey.segmentBytes { continue }
@@ -104,7 +111,7 @@ extension LogEngine {
             survey.copyBytes = max(survey.copyBytes, min(neededBytes(of: segment), most))
         }
         space.survey = survey
-        let freed = all.reduce(spareBytes) { $0 + ($1.state == .drained ? $1.length : 0) }
+        let freed = all.reduce(spareBytes + survey.staleCheckpointBytes) { $0 + ($1.state == .drained ? $1.length : 0) }
         space.survey.reclaimableBytes = all.reduce(freed) { $0 + gain(ofCompacting: $1, after: freed) }
         guard isTightOnSpace else { return }
         compaction.mayHaveCandidate = true

@@ -201,7 +201,9 @@ public final class LogEngine: StorageEngine {
 /// A metadata record in memory.
 struct MetadataRecord: Sendable {
     let value: ByteBuffer
-    let location: Location
+    var location: Location
+    /// False if it was last written in this incarnation, and not by `beforeCheckpoint`.
+    var mayBeSummary = true
 }
 
 /// What opening a store found.
