@@ -49,6 +49,7 @@
 # make catch-up     time and bytes until a returning node has what it missed (PRESENT=n, CHANGED=n)
 # make collections  the cost of adding to large sets, and the sizes of counters, sets and maps
 # make collection-costs   requests about a million elements, against ten (COSTS_FLAGS="--elements 100000")
+# make index-costs  index queries and paging among a million records (COSTS_FLAGS="--records 100000")
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -361,3 +362,7 @@ collections: dev
 collection-costs: release
 	@$(NEED) python3
 	@PYTHONPATH=Tests/Clients python3 Tests/Operations/collection_costs.py $(COTERIE) $(COSTS_FLAGS)
+
+index-costs: release
+	@$(NEED) python3
+	@python3 Tests/Operations/index_costs.py $(COTERIE) $(COSTS_FLAGS)

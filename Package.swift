@@ -254,8 +254,7 @@ let package = Package(
             "DataCommands",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP",
-                "Server",
-                "Client", "CommandSupport",
+                "RiakConventions", "Server", "Client", "CommandSupport",
             ],
             [nioCore, nioPosix, argumentParser, .product(name: "SwiftCSV", package: "SwiftCSV")]),
         module(

@@ -102,6 +102,11 @@ public struct Counters: Equatable, Sendable {
     public var scrubbedKeys = 0
     public var comparedRanges = 0
     public var differingKeys = 0
+    /// Records read for listings and index queries.
+    public var listedRecords = 0
+    /// Keys of an earlier release that were indexed in the background, and records of index entries that the scrub has mended.
+    public var indexedKeys = 0
+    public var mendedIndexEntries = 0
     /// Rounds reached, tombstones reclaimed, and live events dropped with an adopted clock.
     public var rounds = 0
     public var reclaimed = 0
@@ -158,6 +163,8 @@ public struct Counters: Equatable, Sendable {
             ("adverts", adverts), ("pulls", pulls), ("offers_made", offersMade), ("offers_taken", offersTaken),
             ("forgotten_early", forgottenEarly),
             ("scrubbed_keys", scrubbedKeys), ("compared_ranges", comparedRanges), ("differing_keys", differingKeys),
+            ("listed_records", listedRecords), ("indexed_keys", indexedKeys),
+            ("mended_index_entries", mendedIndexEntries),
             ("rounds", rounds), ("markers_reclaimed", reclaimed),
             ("dropped_on_adoption", dropped), ("too_old", tooOld),
             ("objects_taken_over", takenOver), ("bytes_taken_over", bytesTakenOver),

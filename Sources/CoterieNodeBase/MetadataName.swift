@@ -7,7 +7,12 @@ import NIOCore
 /// Names of the metadata records.
 package enum MetadataName {
     package static let layout = "layout"
-    package static let nonce = "nonce"
+    /// The nonce of the last start.
+    package static let nonce = "start"
+    /// The same, as releases that kept no index entries named it. It stays until all objects have their entries.
+    package static let nonceBeforeIndexes = "nonce"
+    /// How far those entries are built: the partition (2 bytes) and n (1 byte) of a group, then its next key.
+    package static let indexing = "indexing"
     /// A `ServiceMark`.
     package static let service = "service"
     /// Present once the store was opened with lost records: its layout may have gone back then.

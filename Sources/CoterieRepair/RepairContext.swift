@@ -25,6 +25,9 @@ enum RepairLoad {
     case walk
     case purge
     case listing(ListingWalk)
+    case indexing(IndexBuilder.Step)
+    /// The scrub reads these records of index entries, the first one now.
+    case entries(ArraySlice<ByteBuffer>)
 }
 
 /// An object of a scan, on its way into the store.

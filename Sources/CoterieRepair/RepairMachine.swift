@@ -26,6 +26,7 @@ package final class RepairMachine: NodePart {
     private let offers: OfferSource
     private let reclaimer: Reclaimer
     private let scrubber: Scrubber
+    private let indexBuilder: IndexBuilder
     private let readRepair: ReadRepair
     private let listings: Listings
     /// `ReplicaClocks.rebuilds` when the parts last followed the replica.
@@ -44,6 +45,7 @@ package final class RepairMachine: NodePart {
         offers = OfferSource(context, questions)
         reclaimer = Reclaimer(context)
         scrubber = Scrubber(context, questions, antiEntropy, reclaimer)
+        indexBuilder = IndexBuilder(context)
         readRepair = ReadRepair(context, reclaimer, handover)
         listings = Listings(context)
     }
@@ -70,6 +72,7 @@ package final class RepairMachine: NodePart {
         switch input {
         case .start:
             reclaimer.start(now)
+            indexBuilder.start(now, &effects)
             handover.resume(forgetting: reclaimer.forget, now, &effects)
             // Some hints may be for slots that are this node's own by now, and no other member may ever connect.
             hints.wake(now, &effects)
@@ -124,7 +127,7 @@ package final class RepairMachine: NodePart {
 
     private func fired(_ timer: TimerName, _ now: Now, _ effects: inout Effects) {
         switch timer {
-        case .scrub: scrubber.timerFired(now, &effects)
+        case .scrub: if !indexBuilder.takeTurn(now, &effects) { scrubber.timerFired(now, &effects) }
         case .reclaim: reclaimer.step(now, &effects)
         case .hints: hints.timerFired(now, &effects)
         case .handover: handover.timerFired(now, &effects)
@@ -266,6 +269,8 @@ package final class RepairMachine: NodePart {
             antiEntropy.take(offered, of: group, over: replica.store.interpret(result, key, &effects), now, &effects)
         case .sweep(let sweep): rebuilder.sweepLoaded(result, sweep, now, &effects)
         case .range(let range): scrubber.loaded(result, key, range, now, &effects)
+        case .entries(let records): scrubber.entries.loaded(result, records, in: group)
+        case .indexing(let step): indexBuilder.loaded(result, key, step, &effects)
         case .handedBack:
             reclaimer.folder.loaded(
                 replica.store.interpret(result, key, &effects), of: KeptKey(group: group, key: key), &effects)
@@ -316,7 +321,7 @@ package final class RepairMachine: NodePart {
 
     package func waiting(at now: Instant) -> [Waiting] {
         reclaimer.restorer.waiting(at: now) + rebuilder.waiting(at: now) + antiEntropy.waiting(at: now)
-            + reclaimer.purge.waiting(at: now) + reclaimer.waiting(at: now)
+            + reclaimer.purge.waiting(at: now) + reclaimer.waiting(at: now) + indexBuilder.waiting(at: now)
             + scrubber.waiting(at: now) + questions.waiting(at: now) + TransitionStatus.waiting(of: handover, at: now)
     }
 

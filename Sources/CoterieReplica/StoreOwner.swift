@@ -44,7 +44,7 @@ package struct StoreOwner {
         let layout = view.layout
         if let first = minter(underNonceIn: MetadataName.store) { return [first] }
         let unmet = layout.members.map(\.number).filter { store.engine.metadata(MetadataName.known($0)) == nil }
-        if let last = minter(underNonceIn: MetadataName.nonce), unmet.contains(last) { return [last] }
+        if let last = minter(underNonceIn: MetadataName.nonceBeforeIndexes), unmet.contains(last) { return [last] }
         // Under later layouts a store may hold what its member has handed over, and a damaged store may have lost its layout.
         guard layout.isFirst, !isDoubtful, store.engine.metadata(MetadataName.doubted) == nil else { return unmet }
         let held = layout.groups.filter { store.count(in: $0) > 0 }

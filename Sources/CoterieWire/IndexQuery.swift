@@ -1,44 +1,145 @@
-// The result of a question to an index: in order, each entry once, page by page.
+// One page of an index, merged from all groups: in order, each entry once.
 //
-// Every partition is asked, and what they have is put in order here. Where only a page is wanted, no run is longer than that.
+// Each group is first asked for its likely share of the page, which may be no item at all. Its answer also tells where its next entry
+// lies, and that costs its owner no read. The group whose next entry is the lowest is then asked again, until the page's entries all
+// lie before that one. So a page reads about as many records as it has entries, however large the bucket and however many the groups.
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRing
 import NIOCore
 
-/// What was found of an index so far.
+/// The way of one index query through the groups of a bucket type.
 public struct IndexQuery: Sendable {
+    /// A group that has more.
+    private struct Rest {
+        let partition: Int
+        let start: ByteBuffer
+        /// None of its remaining entries lies before this one.
+        let least: Entry
+        /// Its next items come in no order of terms, so a few of them settle nothing.
+        var isUnordered = false
+        /// How many items it has given.
+        var given = 0
+    }
+
+    private struct Entry: Comparable {
+        let sortKey: ByteBuffer
+        let key: ByteBuffer
+        var term: ByteBuffer?
+
+        static func == (a: Self, b: Self) -> Bool { a.sortKey == b.sortKey && a.key == b.key }
+
+        static func < (a: Self, b: Self) -> Bool {
+            a.sortKey == b.sortKey ? a.key.isOrderedBefore(b.key) : a.sortKey.isOrderedBefore(b.sortKey)
+        }
+    }
+
     public let range: IndexRange
+    private let bucket: ByteBuffer
     /// So many entries make a page; nil: all.
-    public let maxResults: Int?
+    private let maxResults: Int?
+    private let n: UInt8
+    private let partitions: Int
     /// The entry behind which the page begins.
-    private let after: Entry?
+    private var after: Entry?
+    /// How many groups have been asked once.
+    private var asked = 0
+    /// Descending by `least`.
+    private var rests: [Rest] = []
     /// Each in order, and less than half as long as the one before: so no long sort is left for the end, on an event loop.
     private var runs: [[Entry]] = []
 
-    /// - Parameter continuation: what the page before said; nil where the text is none.
-    public init?(_ range: IndexRange, maxResults: Int? = nil, continuation: String? = nil) {
-        self.range = range
-        self.maxResults = maxResults
-        guard let continuation else {
-            after = nil
-            return
-        }
+    /// Nil if `continuation` is not what an earlier page has said.
+    /// - Parameter bucket: an `ObjectKey.bucketPrefix`.
+    public init?(
+        _ range: IndexRange, in bucket: ByteBuffer, of type: BucketType, in layout: Layout, maxResults: Int? = nil,
+        continuation: String? = nil
+    ) {
+        (self.range, self.bucket, self.maxResults) = (range, bucket, maxResults)
+        (n, partitions) = (UInt8(type.n), layout.partitionCount)
+        guard let continuation else { return }
         guard var bytes = try? Base64URL.decode(continuation),
             let term = bytes.readLengthPrefixedSlice(as: UInt32.self), bytes.readableBytes > 0
         else { return nil }
-        after = Entry(term: range.term(term), key: bytes)
+        after = entry(term, bytes)
     }
 
-    /// What owners are asked for: the range, without the terms of earlier pages.
-    public var rest: IndexRange {
-        guard let after, range.term(range.least) < after.term else { return range }
-        return IndexRange(index: range.index, least: after.term.bytes, greatest: range.greatest)
+    // MARK: Asking
+
+    /// What to ask an owner for; nil: the result is complete.
+    public var next: ListPage? {
+        if asked < partitions {
+            // Half as much again as the mean spares most groups a second question.
+            let share = maxResults.map { min($0, 3 * min($0, .max / 3) / (2 * partitions)) }
+            return page(of: asked, from: firstStart, items: share)
+        }
+        guard let rest = rests.last else { return nil }
+        guard let maxResults else { return page(of: rest.partition, from: rest.start, items: nil) }
+        let missing = maxResults - runs.reduce(0) { sum, run in sum + Self.countLeading(run) { $0 < rest.least } }
+        guard missing > 0 else { return nil }
+        // A group that has given much is likely to have the next entries too.
+        let share = min(missing, max(1, missing / rests.count, rest.given / 2))
+        return page(of: rest.partition, from: rest.start, items: rest.isUnordered ? nil : share)
     }
 
-    /// Amortised O(log of all) for each item, also where a copy of the query is kept.
-    public mutating func add(_ items: [ListedPage.Item]) {
-        var run = items.map { Entry(term: range.term($0.term ?? ByteBuffer()), key: $0.name) }
+    private func page(of partition: Int, from start: ByteBuffer, items: Int?) -> ListPage {
+        var page = ListPage(
+            exchange: 0, epoch: Epoch(0), group: Group(partition: PartitionIndex(UInt16(partition)), n: n),
+            question: .terms(bucket: bucket, range), start: start,
+            maxItems: min(UInt32(clamping: items ?? .max), ListingProgress.itemsPerPage))
+        page.isContinued = asked > 0
+        return page
+    }
+
+    private var firstStart: ByteBuffer {
+        guard let after else { return ByteBuffer() }
+        guard range.isStored else { return ObjectKey(in: bucket, key: after.key.next).bytes }
+        let term = range.order.stored(after.term ?? ByteBuffer())
+        return IndexPosition(term: term, key: Self.isCut(term) ? ByteBuffer() : after.key.next).encoded(in: bucket)
+    }
+
+    /// Entries whose terms are stored in part are ordered by their keys, so any of them may come next.
+    private static func isCut(_ stored: ByteBuffer) -> Bool { stored.readableBytes >= TermOrder.storedBytes }
+
+    // MARK: Taking answers
+
+    /// Takes the answer to `next`. Amortised O(log of all) for each item.
+    public mutating func take(_ status: ListedPage.Status) throws(Failure) {
+        let before = asked < partitions ? nil : rests.popLast()
+        let partition = before?.partition ?? asked
+        let (items, start) = try status.items(of: partition)
+        if before == nil { asked += 1 }
+        add(items)
+        guard let start else { return }
+        guard var rest = rest(of: partition, from: start.detached) else {
+            throw Failure(.internalError, "the owner of partition \(partition) has named no position in the index")
+        }
+        rest.given = (before?.given ?? 0) + items.count
+        rests.insert(rest, at: Self.countLeading(rests) { rest.least < $0.least })
+    }
+
+    private func rest(of partition: Int, from start: ByteBuffer) -> Rest? {
+        guard range.isStored else {
+            guard let key = ObjectKey(encoded: start)?.key else { return nil }
+            return Rest(
+                partition: partition, start: start,
+                least: entry(range.index == IndexRange.keys ? key : range.least, key))
+        }
+        guard let position = IndexPosition(decoding: start, in: bucket) else { return nil }
+        let isCut = Self.isCut(position.term)
+        return Rest(
+            partition: partition, start: start,
+            least: Entry(sortKey: position.term, key: isCut ? ByteBuffer() : position.key),
+            isUnordered: isCut || position.scanned != nil)
+    }
+
+    private func entry(_ term: ByteBuffer, _ key: ByteBuffer) -> Entry {
+        Entry(sortKey: range.order.sortKey(of: term), key: key, term: term)
+    }
+
+    private mutating func add(_ items: [ListedPage.Item]) {
+        var run = items.map { entry($0.term ?? ByteBuffer(), $0.name) }
         if let after { run.removeAll { $0 <= after } }
         guard !run.isEmpty else { return }
         run.sort()
@@ -49,12 +150,12 @@ public struct IndexQuery: Sendable {
     /// The page, and what leads to the next one. O(entries).
     public func result() -> (items: [ListedPage.Item], continuation: String?) {
         let found = runs.reversed().reduce([], merged)
-        let items = found.map { ListedPage.Item(name: $0.key, term: $0.term.bytes) }
+        let items = found.map { ListedPage.Item(name: $0.key, term: $0.term) }
         // A page that is just full is told to have a next one, as in Riak: it may be empty.
-        guard found.count == maxResults, let last = found.last else { return (items, nil) }
+        guard found.count == maxResults, let last = found.last, let term = last.term else { return (items, nil) }
         var continuation = ByteBuffer()
-        continuation.writeInteger(UInt32(last.term.bytes.readableBytes))
-        continuation.writeImmutableBuffer(last.term.bytes)
+        continuation.writeInteger(UInt32(term.readableBytes))
+        continuation.writeImmutableBuffer(term)
         continuation.writeImmutableBuffer(last.key)
         return (items, Base64URL.encode(continuation))
     }
@@ -67,10 +168,13 @@ public struct IndexQuery: Sendable {
         return all
     }
 
-    private struct Entry: Comparable {
-        let term: IndexRange.Term
-        let key: ByteBuffer
-
-        static func < (a: Self, b: Self) -> Bool { a.term == b.term ? a.key.isOrderedBefore(b.key) : a.term < b.term }
+    /// How many elements come first that satisfy the condition, by binary search.
+    private static func countLeading<Element>(_ sorted: [Element], where holds: (Element) -> Bool) -> Int {
+        var (low, high) = (0, sorted.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if holds(sorted[middle]) { low = middle + 1 } else { high = middle }
+        }
+        return low
     }
 }

@@ -54,25 +54,29 @@ public struct ListingProgress: Sendable {
 
     /// Takes the answer to `next`; what of it is new.
     public mutating func take(_ status: ListedPage.Status) throws(Failure) -> [ListedPage.Item] {
-        switch status {
+        let (listed, next) = try status.items(of: partition)
+        var items = listed
+        if prefix.readableBytes > 0 { items.removeAll { !$0.name.starts(with: prefix) } }
+        hasBegun = true
+        if next == nil { partition += 1 }
+        start = next ?? ByteBuffer()
+        guard case .buckets = question else { return items }
+        return items.compactMap { item in
+            buckets.contains(item.name)
+                ? nil : ListedPage.Item(name: buckets.insert(item.name.detached).memberAfterInsert)
+        }
+    }
+}
+
+extension ListedPage.Status {
+    /// Throws if the page is refused.
+    func items(of partition: Int) throws(Failure) -> (items: [ListedPage.Item], next: ByteBuffer?) {
+        switch self {
         case .refused(let code) where code == .forbidden || code == .unauthenticated:
             throw Failure(code, "this listing needs a login with the role read for some of its keys")
         case .refused(let code):
             throw Failure(code, "no owner of partition \(partition) can list it now; the listing is not complete")
-        case .items(var items, let next):
-            if prefix.readableBytes > 0 { items.removeAll { !$0.name.starts(with: prefix) } }
-            hasBegun = true
-            if let next {
-                start = next
-            } else {
-                partition += 1
-                start = ByteBuffer()
-            }
-            guard case .buckets = question else { return items }
-            return items.compactMap { item in
-                buckets.contains(item.name)
-                    ? nil : ListedPage.Item(name: buckets.insert(item.name.detached).memberAfterInsert)
-            }
+        case .items(let items, let next): return (items, next)
         }
     }
 }

@@ -33,9 +33,9 @@ public struct ListPage: Hashable, Sendable {
     public var epoch: Epoch
     public var group: Group
     public var question: ListingQuestion
-    /// The encoded key to begin with; empty: the group's first.
+    /// The encoded key to begin with, or an `IndexPosition` in a stored index; empty: the group's beginning.
     public var start: ByteBuffer
-    /// About how many items may come back.
+    /// About how many items may come back. With 0 the answer only tells where the first may lie.
     public var maxItems: UInt32
     /// An owner that may have missed writes refuses (`notInSync`): others can be asked.
     public var unlessInArrears: Bool

@@ -18,6 +18,7 @@ import Testing
             try await profiles(client)
             try await session(client)
             try await lists(client)
+            try await indexes(client)
             #expect(try await carts.get("alice").values.count == 2)
         }
         try await toys.stop()
@@ -77,6 +78,23 @@ import Testing
 
         let adults = client.bucket("profiles").keys(index: "age_int", 18 ... 130)
         for try await entry in adults { print(String(buffer: entry.term), String(buffer: entry.key)) }
+    }
+
+    private func indexes(_ client: CoterieClient) async throws {
+        let people = client.bucket("people")
+        let ada = Content(ByteBuffer(string: "Ada")).indexed("city_bin", "London").indexed("born_int", 1815)
+        try await people.put("ada", ada)
+
+        let londoners = try await people.query("city_bin", equalTo: "London")
+        print(londoners.entries.map { String(buffer: $0.key) })
+
+        var continuation: String?
+        repeat {
+            let page = try await people.query("born_int", 1800 ... 1899, limit: 100, after: continuation)
+            for entry in page.entries { print(String(buffer: entry.term), String(buffer: entry.key)) }
+            continuation = page.continuation
+        } while continuation != nil
+        #expect(londoners.entries.count == 1)
     }
 
     private func floors(_ carts: Bucket) async throws {

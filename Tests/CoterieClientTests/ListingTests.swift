@@ -35,6 +35,24 @@ import Testing
         }
     }
 
+    @Test func aQueryIsSortedAndPaged() async throws {
+        try await withToys { client, _ in
+            let people = client.bucket("people")
+            for age in [130, 9, 40, 18, 17] as [Int64] {
+                try await people.put(
+                    "p\(age)", Content(ByteBuffer()).indexed("age_int", age).indexed("odd_bin", "\(age % 2)"))
+            }
+            let first = try await people.query("age_int", 9 ... 100, limit: 3)
+            #expect(first.entries.map { String(buffer: $0.term) } == ["9", "17", "18"])
+            let second = try await people.query("age_int", 9 ... 100, limit: 3, after: first.continuation)
+            #expect(second.entries.map { String(buffer: $0.key) } == ["p40"] && second.continuation == nil)
+            #expect(
+                try await people.query("odd_bin", equalTo: "1").entries.map { String(buffer: $0.key) } == ["p17", "p9"])
+            await #expect(throws: CoterieError.self) { try await people.query("odd_bin", equalTo: "1", after: "?") }
+            await #expect(throws: CoterieError.self) { try await people.query("odd_bin", equalTo: "1", limit: 0) }
+        }
+    }
+
     /// 500 keys are some 250 pages here; whoever wants one key gets one page of each partition on the way at most.
     @Test func nothingIsReadAheadOfASlowReader() async throws {
         try await withToys { client, toys in

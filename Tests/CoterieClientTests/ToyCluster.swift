@@ -142,8 +142,21 @@ final class ToyCluster: @unchecked Sendable {
     func pages() async throws -> Int? { try await eventLoop.submit { self.pagesAsked }.get() }
     func answersNoPages() async throws { try await eventLoop.submit { self.pagesAsked = nil }.get() }
 
-    /// Two entries a page.
+    /// Two entries a page. An index is scanned, as by an owner that has no entries yet.
     fileprivate func list(_ page: ListPage) -> ListedPage.Status {
+        guard case .terms(let bucket, let range) = page.question, range.isStored,
+            var position = IndexPosition(decoding: page.start, in: bucket)
+        else { return listKeys(page) }
+        var scan = page
+        scan.start = ObjectKey(in: bucket, key: position.scanned ?? ByteBuffer()).bytes
+        guard case .items(let items, let next) = listKeys(scan) else { preconditionFailure("no page is refused") }
+        position.scanned = next.flatMap(ObjectKey.init(encoded:)).flatMap {
+            $0.prefixes.bucket == bucket ? $0.key : nil
+        }
+        return .items(items, next: position.scanned.map { _ in position.encoded(in: bucket) })
+    }
+
+    private func listKeys(_ page: ListPage) -> ListedPage.Status {
         let keys = objects.filter {
             !$0.value.siblings.isEmpty && layout.partition(for: $0.key) == page.group.partition
         }

@@ -47,6 +47,36 @@ struct KeysCommandTests {
         }
     }
 
+    @Test func keysAreFoundByAnIndex() async throws {
+        try await Scratch.withCluster { scratch in
+            for (key, born) in [("ada", 1815), ("bob", -44), ("cay", 1906), ("dan", 0)] {
+                _ = try await scratch.output(
+                    "put b \(key) v --w all --index born_int=\(born) --index sum_bin=a=\(born % 2)")
+            }
+            let range = "keys b --index born_int --from -100 --through 1900"
+            #expect(try await scratch.output(range) == "bob\ndan\nada\n")
+            #expect(try await scratch.output("keys b --index sum_bin --term a=1 --terms") == "a=1\tada\n")
+            #expect(try await scratch.output("keys b --index $bucket --limit 3") == "ada\nbob\ncay\n")
+            let page = try await scratch.output(range + " --terms --limit 2 --json").split(separator: "\n")
+            #expect(page.prefix(2) == [#"{"key":"bob","term":"-44"}"#, #"{"key":"dan","term":"0"}"#])
+            let next = try #require(page.last?.wholeMatch(of: /\{"continuation":"(.+)"\}/)).output.1
+            #expect(try await scratch.output(range + " --limit 2 --continuation \(next)") == "ada\n")
+            #expect(
+                try await scratch.get("/buckets/b/index/born_int/-100/1900?continuation=\(next)")
+                    == #"{"keys":["ada"]}"# + "\n")
+            #expect(try await scratch.lines("keys b").count == 4)
+            #expect(try await scratch.get("/stats").contains(#""keys":4,"#))
+            let wrong = [
+                "put b k v --index born_int=x", "put b k v --index born=1", "put b k v --index a_bin",
+                "keys b --term x",
+                "keys b --index a_bin --from x", "keys b --index a_int --term x", range + " --limit 0",
+                range + " --continuation ?",
+                range + " --prefix a",
+            ]
+            for line in wrong { _ = try await scratch.output(line, status: 64) }
+        }
+    }
+
     @Test func aRedisKeyReadsAsItsValue() async throws {
         try await Scratch.withCluster { scratch in
             let members = (100 ..< 500).map(String.init)

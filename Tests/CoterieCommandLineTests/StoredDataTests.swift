@@ -30,6 +30,7 @@ import Testing
             let node = try #require(try scratch.cluster().members.first)
             try await start(in: scratch)
             await expect(checks.reads, through: node)
+            for member in try scratch.cluster().members { await expectStoredIndexes(at: member) }
             // Whatever this build has rewritten must open again, too.
             try #require(try await Binary.run(["local", "down"], in: scratch).status == 0)
             try await start(in: scratch)
@@ -42,6 +43,24 @@ import Testing
                 #expect(log.filter { $0.contains(/level=(error|critical)|was lost|new (identity|incarnation)/) } == [])
             }
         }
+    }
+
+    /// Once the owners have indexed their data, a query that finds nothing reads nothing.
+    private func expectStoredIndexes(at node: Member) async {
+        func text(_ path: String) async -> String {
+            (try? await HTTPCall(endpoint: node.http, path: path).perform().text) ?? ""
+        }
+        func recordsRead() async -> Substring? {
+            await text("/stats").firstMatch(of: /"listed_records": ?([0-9]+)/)?.output.1
+        }
+        let isIndexed = await eventually {
+            guard await !text("/stats").contains("secondary indexes"), let before = await recordsRead() else {
+                return false
+            }
+            let answer = await text("/buckets/users/index/age_int/99")
+            return await recordsRead() == before && answer.contains(#""keys":[]"#)
+        }
+        #expect(isIndexed, "\(node.name)")
     }
 
     /// Two checkouts on one machine would need the same addresses.

@@ -47,7 +47,7 @@ import Testing
     @Test func anEarlierStoreIsKnownByItsPartitions() throws {
         let cluster = try TestCluster(nodes: 5)
         for i in 0 ..< 100 { try #require(cluster.call(1, put("k\(i)", "v") { $0.w = .all }).isStored) }
-        let records = ["member", "store", "nonce"] + everyKnown
+        let records = ["member", "store", "start"] + everyKnown
         #expect(try finding(of: 1, on: 2, in: cluster, without: records) == "n2")
         #expect(try finding(of: 2, on: 2, in: cluster, without: records) == nil)
     }

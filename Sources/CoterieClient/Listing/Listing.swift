@@ -1,6 +1,7 @@
 // Keys, buckets and entries of indexes as they are found, partition by partition.
 
 import CoteriePrimitives
+import CoterieRing
 import CoterieWire
 import DequeModule
 import NIOCore
@@ -13,7 +14,7 @@ import NIOCore
 /// ```
 ///
 /// Each element comes once, in no order that means anything. What is written meanwhile may be among them or not. A listing
-/// walks over the whole bucket, on one owner of each partition, and sees what a read with `r: .one` sees. It ends with all, or
+/// reads the keys that it finds, on one owner of each partition, and sees what a read with `r: .one` sees. It ends with all, or
 /// throws.
 public struct Listing<Element: Sendable>: AsyncSequence, Sendable {
     public typealias Failure = CoterieError
@@ -61,13 +62,7 @@ public struct Listing<Element: Sendable>: AsyncSequence, Sendable {
     }
 
     private func begin() async throws(CoterieError) -> ListingProgress {
-        let layout = try await client.knownLayout()
-        guard let known = layout.bucketType(named: ByteBuffer(string: type)) else {
-            throw CoterieError(
-                .unknownBucketType,
-                "there is no bucket type '\(type)'; there are: \(layout.bucketTypes.map(\.name).joined(separator: ", "))"
-            )
-        }
+        let (known, layout) = try await client.knownType(named: type)
         return ListingProgress(question, prefix: namePrefix, of: known, in: layout)
     }
 }
@@ -109,7 +104,7 @@ extension Bucket {
         keys(index: index, from: "\(terms.lowerBound)", through: "\(terms.upperBound)", pageTimeout: pageTimeout)
     }
 
-    private var prefix: ByteBuffer {
+    var prefix: ByteBuffer {
         ObjectKey.bucketPrefix(type: ByteBuffer(string: type), bucket: ByteBuffer(string: name))
     }
 
@@ -123,6 +118,17 @@ extension Bucket {
 }
 
 extension CoterieClient {
+    func knownType(named name: String) async throws(CoterieError) -> (BucketType, Layout) {
+        let layout = try await knownLayout()
+        guard let known = layout.bucketType(named: ByteBuffer(string: name)) else {
+            throw CoterieError(
+                .unknownBucketType,
+                "there is no bucket type '\(name)'; there are: \(layout.bucketTypes.map(\.name).joined(separator: ", "))"
+            )
+        }
+        return (known, layout)
+    }
+
     /// The buckets of a type that have a key.
     public func buckets(type: String = "default", pageTimeout: Duration? = nil) -> Listing<String> {
         Listing(

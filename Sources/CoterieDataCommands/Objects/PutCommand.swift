@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieClient
 import CoterieCommandSupport
+import CoterieRiakConventions
 import CoterieServer
 import CoterieTypes
 import CoterieWire
@@ -24,6 +25,7 @@ struct PutCommand: AsyncParsableCommand {
               coterie put carts alice milk
               coterie put carts alice "milk, eggs" --context AQEB…
               coterie put photos cat - --content-type image/jpeg < cat.jpg
+              coterie put people ada Ada --index city_bin=London --index born_int=1815
               coterie put carts alice milk --w all --receipt
               coterie put locks report worker-1 --if-absent --receipt
             """)
@@ -44,6 +46,12 @@ struct PutCommand: AsyncParsableCommand {
             "The media type (default: text/plain; application/octet-stream for bytes).", valueName: "type"))
     var contentType: String?
 
+    @Option(
+        name: .customLong("index"),
+        help: ArgumentHelp(
+            "A term in a secondary index, whose name ends in _bin or _int. May be repeated.", valueName: "name=term"))
+    var indexes: [String] = []
+
     @Flag(name: .long, help: "Show the values as they are afterwards.")
     var returnBody = false
 
@@ -61,10 +69,12 @@ struct PutCommand: AsyncParsableCommand {
         if ifAbsent, ifUnmodified != nil {
             throw ValidationError("--if-absent and --if-unmodified exclude each other.")
         }
+        _ = try terms()
     }
 
     func run() async throws {
-        let content = try content()
+        var content = try content()
+        content.indexes = try terms()
         try await DataSession.run(cluster, flags, isWrite: true) { try await perform($0, content) }
     }
 
@@ -83,6 +93,20 @@ struct PutCommand: AsyncParsableCommand {
             name: KeyName(type: flags.type, bucket: bucket, key: key), flags: flags, cluster: cluster,
             names: MemberNames(session.client.layout)
         ).show(stored, verb: "stored")
+    }
+
+    private func terms() throws -> [NamedValue] {
+        let terms = try indexes.map { text in
+            guard let sign = text.utf8.firstIndex(of: UInt8(ascii: "=")) else {
+                throw ValidationError("--index takes NAME=TERM, as in city_bin=London, not '\(text.printable)'.")
+            }
+            return NamedValue(String(text[..<sign]), String(text[text.utf8.index(after: sign)...]))
+        }
+        do throws(RiakConventions.Refusal) {
+            return try RiakConventions.indexes(terms)
+        } catch {
+            throw ValidationError(error.text)
+        }
     }
 
     private func content() throws -> Content {

@@ -6,12 +6,16 @@ import CoterieWire
 import NIOCore
 
 struct ListingFilter: Sendable {
+    /// As the user has asked for it.
+    private let asked: ListPage
     private var page: ListPage
     private let scope: Scope
     private let rights: Rights
 
     init(_ page: ListPage, of scope: Scope, for rights: Rights) {
-        self.page = page
+        (asked, self.page) = (page, page)
+        // Only an item can show whether the user may know of a position.
+        if !rights.readsAll(of: scope) { self.page.maxItems = max(1, page.maxItems) }
         self.scope = scope
         self.rights = rights
     }
@@ -25,7 +29,7 @@ struct ListingFilter: Sendable {
             // A list of buckets may have the store's own among them.
             let shown = readsAll && !listsBuckets ? items : items.filter { rights.allows(action(toSee: $0)) }
             guard let next, !readsAll else { return done(.items(shown, next: next)) }
-            if let last = shown.last { return done(.items(shown, next: position(behind: last))) }
+            if let last = shown.last { return done(.items(shown, next: asked.start(behind: last, before: next))) }
             guard NIODeadline.now() < deadline else { return done(.refused(.timeout)) }
             var rest = self
             (rest.page.start, rest.page.isContinued) = (next, true)
@@ -41,11 +45,5 @@ struct ListingFilter: Sendable {
 
     private func key(_ name: ByteBuffer) -> ObjectKey {
         ObjectKey(type: scope.type, bucket: scope.bucket ?? ByteBuffer(), key: name)
-    }
-
-    /// The least name behind a name is that name with a zero byte.
-    private func position(behind item: ListedPage.Item) -> ByteBuffer {
-        let name = ByteBuffer(bytes: item.name.readableBytesView + [0])
-        return (listsBuckets ? ObjectKey(type: scope.type, bucket: name, key: ByteBuffer()) : key(name)).bytes
     }
 }

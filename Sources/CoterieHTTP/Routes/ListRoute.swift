@@ -1,5 +1,5 @@
-// Lists of buckets and keys, and questions to secondary indexes. All of them ask every partition: their cost grows with what
-// the cluster holds of the bucket, not with what they answer. A name that is not UTF-8 is listed as `{"base64":"…"}`.
+// Lists of buckets and keys, and questions to secondary indexes. All of them ask every partition. A name that is not UTF-8 is listed
+// as `{"base64":"…"}`.
 
 import CoterieGateway
 import CoteriePrimitives
@@ -79,15 +79,20 @@ extension Routes {
         guard try RequestParameters.boolean(query, "return_body") != true else {
             throw Problem.bad("return_body is not served here: read the keys that were found")
         }
-        guard var answer = IndexQuery(range, maxResults: maxResults, continuation: query["continuation"]) else {
+        let bucket = ObjectKey.bucketPrefix(type: path.path.type, bucket: path.path.bucket)
+        guard
+            var answer = IndexQuery(
+                range, in: bucket, of: type, in: gateway.layout, maxResults: maxResults,
+                continuation: query["continuation"])
+        else {
             throw Problem.bad("continuation is not one that an answer had")
         }
         let deadline = try deadline(query)
-        let bucket = ObjectKey.bucketPrefix(type: path.path.type, bucket: path.path.bucket)
-        var progress = ListingProgress(.terms(bucket: bucket, answer.rest), of: type, in: gateway.layout)
-        while let items = try await next(&progress, deadline) { answer.add(items) }
+        while let page = answer.next {
+            try await ask(for: page, deadline) { (status) throws(Failure) in try answer.take(status) }
+        }
         let withTerms =
-            try RequestParameters.boolean(query, "return_terms") == true && path.greatest != nil && range.tellsTerms
+            try RequestParameters.boolean(query, "return_terms") == true && path.greatest != nil && range.isStored
         let (found, continuation) = answer.result()
         var parts = [Self.entries(found, withTerms: withTerms)]
         if let continuation { parts.append(["continuation": .string(continuation)]) }
@@ -133,6 +138,12 @@ extension Routes {
         _ progress: inout ListingProgress, _ deadline: NIODeadline
     ) async throws -> [ListedPage.Item]? {
         guard let page = progress.next else { return nil }
+        return try await ask(for: page, deadline) { (status) throws(Failure) in try progress.take(status) }
+    }
+
+    private func ask<Taken>(
+        for page: ListPage, _ deadline: NIODeadline, take: (ListedPage.Status) throws(Failure) -> Taken
+    ) async throws -> Taken {
         let status = await data.list(page, until: deadline)
         guard NIODeadline.now() < deadline else {
             throw Problem(
@@ -140,7 +151,7 @@ extension Routes {
                 "request timed out\nthe listing is not complete; give it more time by ?timeout=MILLISECONDS")
         }
         do throws(Failure) {
-            return try progress.take(status)
+            return try take(status)
         } catch {
             throw Problem(error, receipt: nil, kind: .read)
         }

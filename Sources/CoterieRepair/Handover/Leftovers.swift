@@ -79,7 +79,7 @@ final class Leftovers: RepairPart {
                 }
                 for _ in keys { context.budget.spend(.reclaim, bytes: 0) }
                 left -= keys.count
-                counters.leftoversRemoved += keys.count
+                if !IndexEntryKey.isGroup(group) { counters.leftoversRemoved += keys.count }
             }
         }
         return true

@@ -1,5 +1,5 @@
-// The owner's part of a listing: a walk over the group's keys in their order. Each object is read, because a deleted key has a record
-// until its tombstone is reclaimed.
+// The owner's part of a listing: a walk over the group's keys, or over the entries of an index, in their order. Each object is read,
+// because a deleted key has a record until its tombstone is reclaimed, and a hidden or expired value has entries.
 //
 // A write that did not need this owner may still be on its way to it. So before its first page of a listing, the owner *flushes* the
 // other owners with an empty query. Each reply arrives behind all that its sender had minted.
@@ -57,7 +57,9 @@ final class ListingSource: RepairPart {
         } else if page.unlessInArrears, replica.state.lag.contains(page.group.partition, at: now.monotonic) {
             answer(page, .refused(.notInSync), member, &effects)
         } else if isFlushed || flushed[member] == page.listing {
-            var walk = ListingWalk(page, from: member, asked: now)
+            guard var walk = ListingWalk(page, from: member, asked: now, store.entries) else {
+                return answer(page, .refused(.badRequest), member, &effects)
+            }
             walk.isClockAgreed = view.isClockAgreed
             goOn(walk, now, &effects)
         } else {
@@ -115,7 +117,7 @@ final class ListingSource: RepairPart {
         let isLate = now.monotonic - walk.asked.monotonic >= ListingWalk.longest
         while true {
             if walk.keys.isEmpty {
-                walk.keys = store.keys(in: walk.page.group, from: walk.position, limit: walk.keysAtOnce).prefix(
+                walk.keys = store.keys(in: walk.group, from: walk.position, limit: walk.keysAtOnce).prefix(
                     while: walk.reaches)
             }
             guard let bytes = walk.keys.first else {
@@ -124,9 +126,10 @@ final class ListingSource: RepairPart {
             if walk.items.count >= Int(walk.page.maxItems) || walk.read >= most
                 || walk.bytes >= ListingWalk.bytesPerPage || isLate
             {
-                return answer(walk.page, .items(walk.items, next: bytes), walk.from, &effects)
+                return answer(walk.page, .items(walk.items, next: walk.start(at: bytes)), walk.from, &effects)
             }
-            let (key, result) = (ObjectKey(stored: bytes), store.get(walk.page.group, bytes))
+            let key = walk.object(at: bytes)
+            let result = store.get(walk.page.group, key.bytes)
             if case .pending(let ticket) = result {
                 return context.awaitLoad(ticket, walk.page.group, key, then: .listing(walk))
             }
@@ -151,8 +154,9 @@ final class ListingSource: RepairPart {
     private func take(_ result: ReadResult, of key: ObjectKey, _ walk: inout ListingWalk, _ effects: inout Effects)
         -> ErrorCode?
     {
-        walk.keys.removeFirst()
-        if walk.keys.isEmpty { walk.position = key.bytes.next }
+        let place = walk.keys.removeFirst()
+        if walk.keys.isEmpty { walk.position = place.next }
+        counters.listedRecords += 1
         walk.read += 1
         walk.bytes += result.size
         let (local, rule) = (store.interpret(result, key, &effects), view.rule(of: key))
@@ -170,7 +174,9 @@ final class ListingSource: RepairPart {
             let terms = (omits(.hidingTerms) ? object : rule.shown(object)).siblings.flatMap {
                 range.terms(of: $0.payload, key: key.key)
             }
-            for term in range.ordered(terms) { walk.items.append(ListedPage.Item(name: key.key, term: term)) }
+            for term in range.ordered(terms) where walk.lists(term, of: range, at: place) {
+                walk.items.append(ListedPage.Item(name: key.key, term: term))
+            }
         }
         return nil
     }

@@ -208,6 +208,7 @@ final class Rebuilder: RepairPart {
             }
         case .corrupt: break
         }
+        mendEntries(of: key, local, group)
         switch replica.merger.merge(scanned: scanned.store, over: local, also: [], from: scanned.source, now, &effects)
         {
         case .handled: break
@@ -217,6 +218,12 @@ final class Rebuilder: RepairPart {
             attempt(in: group, &effects) { () throws(StorageFailure) in try store.markLost(key, group) }
             events.append(.readAllOwners(group, key, .repair))
         }
+    }
+
+    /// The loss that led to the rebuild may have taken index entries too. Each key that stays is either merged or swept.
+    private func mendEntries(of key: ObjectKey, _ local: LocalObject, _ group: Group) {
+        guard service == .rebuilding else { return }
+        if !store.entries.apply(store.entries.mending(local, of: key, group), .freeing) { failed(group) }
     }
 
     /// The only source of a scan cannot read a record, so its clock would vouch here for what has not come. The scan brings the other
@@ -298,7 +305,10 @@ final class Rebuilder: RepairPart {
 
     private func look(at result: ReadResult, in sweep: inout Sweep, _ effects: inout Effects) {
         let (group, key) = (sweep.group, ObjectKey(stored: sweep.keys.removeFirst()))
-        guard case .object(let object) = store.interpret(result, key, &effects), holds(sweep) else { return }
+        let local = store.interpret(result, key, &effects)
+        guard holds(sweep) else { return }
+        mendEntries(of: key, local, group)
+        guard case .object(let object) = local else { return }
         let deleted = service == .rebuilding && !omits(.dropping) ? sweep.deleted(of: object, key.bytes) : []
         if deleted.isEmpty {
             if !replica.merger.handle(object.namedDots, of: key, group, &effects) { failed(group) }

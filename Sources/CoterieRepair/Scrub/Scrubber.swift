@@ -5,7 +5,8 @@
 //   - Each group's index is checked against its digest once in a pass (rule 11).
 //   - Each range is compared with the next owner on the ring by one digest, and key by key if the digests differ. All owners walk,
 //     so if every owner equals its next one, all are equal.
-//   - The walk changes nothing. A key that differs is read at all owners, and that read repairs what is stale.
+//   - The entries of secondary indexes are checked against the objects (`EntryScrub`).
+//   - The walk changes no object. A key that differs is read at all owners, and that read repairs what is stale.
 //   - A difference is no proof, because a write may be on its way. A large object that has changed since it was compared is left to
 //     the next pass.
 //
@@ -28,6 +29,7 @@ final class Scrubber: RepairPart {
     private let questions: WaitingQuestions
     private let antiEntropy: AntiEntropy
     private let reclaimer: Reclaimer
+    let entries: EntryScrub
     private var state: ScrubState
 
     /// So many keys that differ are read at all owners in one tick.
@@ -46,11 +48,12 @@ final class Scrubber: RepairPart {
         self.questions = questions
         self.antiEntropy = antiEntropy
         self.reclaimer = reclaimer
+        entries = EntryScrub(context)
         state = ScrubState(life: context.view.node.nonce)
     }
 
     func timerFired(_ now: Now, _ effects: inout Effects) {
-        guard !view.hasStopped else { return }
+        guard !view.hasStopped, settings.scrubInterval > .zero else { return }
         let rests = state.takeRest()
         effects.append(
             .setTimer(.scrub, at: now.monotonic + settings.scrubInterval * (rests ? Self.restAfterAPass : 1)))
@@ -95,7 +98,9 @@ final class Scrubber: RepairPart {
         // A group without keys costs no tick of its own.
         var skipped = 0
         while let group = state.group(layout, me), skipped < state.groupCount {
-            if state.start.readableBytes == 0, !replica.state.audit(group, &effects) { return }
+            if state.start.readableBytes == 0, entries.step(in: group) || !replica.state.audit(group, &effects) {
+                return
+            }
             var keys = store.keys(in: group, from: state.start, limit: settings.scrubKeys + 1)
             if keys.isEmpty {
                 state.advance(to: nil, at: now.monotonic)
@@ -148,7 +153,9 @@ final class Scrubber: RepairPart {
         progress.keys.removeFirst()
         counters.scrubbedKeys += 1
         context.budget.spend(.scrub, bytes: result.size)
-        switch store.interpret(result, key, &effects) {
+        let local = store.interpret(result, key, &effects)
+        if case .own = progress.purpose { entries.check(local, of: key, in: progress.group) }
+        switch local {
         case .object(let object):
             progress.bytes += result.size
             reclaimer.found(object, progress.group, key, now)

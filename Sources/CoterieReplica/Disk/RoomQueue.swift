@@ -20,12 +20,14 @@ package struct RoomDemand {
     private static let overheadBytes = 256
 
     /// O(siblings).
-    /// - Parameter isPatched: only the change is written, as a rule.
-    init(_ object: CausalObject, over own: CausalObject, _ rule: TypeRule, isPatched: Bool) {
+    /// - Parameters:
+    ///   - isPatched: only the change is written, as a rule.
+    ///   - entries: the changes of its index entries.
+    init(_ object: CausalObject, over own: CausalObject, _ rule: TypeRule, isPatched: Bool, entries: [Change]) {
         var isDeleted = object.siblings.isEmpty
         if case .typed(let type) = rule { isDeleted = !object.isExcerpt && !type.isThere(object) }
-        let payloadBytes = object.payloadBytes
-        let growth = payloadBytes - own.payloadBytes
+        let (payloadBytes, entryBytes) = (object.payloadBytes, entries.entryBytes)
+        let growth = payloadBytes - own.payloadBytes + entryBytes.growth
         if own.entryCount == 0 {
             need = isDeleted ? .adjusting : .growing
         } else if isDeleted || growth <= 0 {
@@ -33,7 +35,8 @@ package struct RoomDemand {
         } else {
             need = growth <= Self.adjustmentBytes ? .adjusting : .growing
         }
-        bytes = Self.overheadBytes + (isPatched && need != .growing ? max(0, growth) : payloadBytes)
+        bytes =
+            Self.overheadBytes + entryBytes.written + (isPatched && need != .growing ? max(0, growth) : payloadBytes)
     }
 }
 

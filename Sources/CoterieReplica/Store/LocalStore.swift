@@ -33,6 +33,7 @@ package final class LocalStore: NodePart {
     package let view: ClusterView
     package let clocks: ReplicaClocks
     let engine: ObjectStore
+    package let entries: IndexEntries
     private let events: EventQueue<ReplicaEvent>
     package internal(set) var minter: Minter
     package private(set) var lost = LostRecords()
@@ -53,6 +54,7 @@ package final class LocalStore: NodePart {
         self.clocks = clocks
         self.engine = ObjectStore(
             engine, largeBytes: node.settings.largeObjectBytes, knownBytes: node.settings.knownObjectBytes)
+        entries = IndexEntries(view, engine: engine)
         clocks.restore(from: engine, view.layout)
         minter = Minter(member: node.me, nonce: node.nonce)
         if omits(.incarnation) {
@@ -269,7 +271,9 @@ package final class LocalStore: NodePart {
             return
         }
         let note = fresh.isEmpty ? ByteBuffer() : clocks.note(.handled(fresh), in: group)
-        try engine.put(object, encoded, by: event, note: note, group, key.bytes) { view.rule(of: key).hashOrdered }
+        try engine.put(
+            object, encoded, by: event, note: note, with: entries.changes(storing: object, key, group), group, key.bytes
+        ) { view.rule(of: key).hashOrdered }
         clocks.handle(fresh, of: key.bytes, in: group)
         recordReturn(of: fresh, in: group)
         changed(key, to: .object(object))
@@ -323,7 +327,7 @@ package final class LocalStore: NodePart {
             Change(
                 group: group, key: key.bytes, action: .remove, note: clocks.note(.gone(VersionVector(part)), in: group))
         }
-        try engine.apply(Batch(changes))
+        try engine.apply(Batch(changes + entries.changes(storing: CausalObject(), key, group)))
         clocks.update(group) { $0.forget(key.bytes, coveredBy: context) }
         changed(key, to: .absent)
     }

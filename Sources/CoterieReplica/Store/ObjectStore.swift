@@ -126,15 +126,17 @@ final class ObjectStore {
     ///   - encoded: the object's bytes, if the caller has them.
     ///   - event: the event that turned the stored state into this object, if known. It must be `detached`.
     ///   - note: the record's annotation (`ClockAnnotation`).
+    ///   - entries: the changes of its index entries, for the same batch. A type that has pages has none.
     ///   - order: of the key's type, if that has pages.
     func put(
         _ object: CausalObject, _ encoded: ByteBuffer?, by event: CausalEvent? = nil,
-        note: ByteBuffer, _ group: Group, _ key: ByteBuffer, order: () -> (any HashOrdered.Type)?
+        note: ByteBuffer, with entries: [Change] = [], _ group: Group, _ key: ByteBuffer,
+        order: () -> (any HashOrdered.Type)?
     ) throws(StorageFailure) {
         guard isLarge(object) else {
             switch encoded {
-            case let encoded?: return try put(encoded, note: note, group, key)
-            case nil: return try put(object.encoded(), note: note, group, key)
+            case let encoded?: return try put(encoded, note: note, with: entries, group, key)
+            case nil: return try put(object.encoded(), note: note, with: entries, group, key)
             }
         }
         let (order, before) = (order(), known[group, key])
@@ -146,11 +148,11 @@ final class ObjectStore {
         } else if let before {
             if let order, !before.isCrowded, try putInPages(object, note, group, key, order) { return }
             before.isCrowded = true
-            if try patch(before, to: object, by: event, note, group, key) { return }
+            if try patch(before, to: object, by: event, note, entries, group, key) { return }
         }
         if let order, try putInPages(object, note, group, key, order) { return }
         let whole = encoded ?? object.encoded()
-        try put(whole, note: note, group, key)
+        try put(whole, note: note, with: entries, group, key)
         guard let kept = try? CausalObject(decoding: whole.detached) else { return }
         let stored = KnownObject(object: kept, digest: kept.digest, baseBytes: whole.readableBytes)
         stored.isCrowded = order != nil
@@ -211,7 +213,8 @@ final class ObjectStore {
 
     /// Writes a patch, and only then updates the cache. Returns false if the whole object should be written instead.
     private func patch(
-        _ stored: KnownObject, to object: CausalObject, by event: CausalEvent?, _ note: ByteBuffer, _ group: Group,
+        _ stored: KnownObject, to object: CausalObject, by event: CausalEvent?, _ note: ByteBuffer, _ entries: [Change],
+        _ group: Group,
         _ key: ByteBuffer
     ) throws(StorageFailure) -> Bool {
         guard let patches = PatchKey.group(of: group), let (change, isTold) = stored.change(to: object, by: event)
@@ -227,14 +230,14 @@ final class ObjectStore {
         }
         encoded = StoredPatch.encoded(encoded, making: digest)
         let number = replaced.first?.number ?? (stored.patches.last?.number ?? 0) + 1
-        if replaced.isEmpty {
+        if replaced.isEmpty, entries.isEmpty {
             try engine.put(encoded, note: note, patches, PatchKey.key(key, number))
         } else {
             let put = Change(group: patches, key: PatchKey.key(key, number), action: .put(encoded), note: note)
             let removals = replaced.dropFirst().map {
                 Change(group: patches, key: PatchKey.key(key, $0.number), action: .remove)
             }
-            try engine.apply(Batch([put] + removals))
+            try engine.apply(Batch([put] + removals + entries))
         }
         readings.changed(key, group)
         if isTold { stored.object = object } else { stored.object.apply(change) }
@@ -265,8 +268,10 @@ final class ObjectStore {
     /// Drops the cached object, which is no longer the stored one.
     func forget(_ group: Group, _ key: ByteBuffer) { known.remove(group, key) }
 
-    /// The groups that hold a group's records: that of its objects, then that of its patches, which can outlive their base.
-    func places(of group: Group) -> [Group] { [group] + (PatchKey.group(of: group).map { [$0] } ?? []) }
+    /// The groups that hold a group's records: that of its objects, then those of its patches and index entries, which can outlive them.
+    func places(of group: Group) -> [Group] {
+        [group] + (PatchKey.group(of: group).map { [$0, IndexEntryKey.group(of: group)] } ?? [])
+    }
 
     /// The numbers of an object's patches, ascending. O(1) in a group that has none.
     func patchNumbers(_ group: Group, _ key: ByteBuffer) -> [UInt32] {
@@ -314,8 +319,14 @@ extension ObjectStore: StorageEngine {
     }
 
     func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
-        guard patchNumbers(group, key).isEmpty else {
-            return try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)]))
+        try put(value, note: note, with: [], group, key)
+    }
+
+    private func put(_ value: ByteBuffer, note: ByteBuffer, with entries: [Change], _ group: Group, _ key: ByteBuffer)
+        throws(StorageFailure)
+    {
+        guard entries.isEmpty, patchNumbers(group, key).isEmpty else {
+            return try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)] + entries))
         }
         try engine.put(value, note: note, group, key)
         replaced(group, key)
@@ -354,13 +365,10 @@ extension ObjectStore: StorageEngine {
 
     func count(in group: Group) -> Int { engine.count(in: group) }
 
-    /// Audits objects and patches. The patches are audited even if the objects fail.
-    func audit(_ group: Group) -> Bool {
-        let objects = engine.audit(group)
-        return PatchKey.group(of: group).map { engine.audit($0) } ?? true && objects
-    }
+    /// Audits all places, even if the first fails.
+    func audit(_ group: Group) -> Bool { !places(of: group).map(engine.audit).contains(false) }
 
-    var groups: [Group] { engine.groups.filter { !PatchKey.isGroup($0) } }
+    var groups: [Group] { engine.groups.filter { !PatchKey.isGroup($0) && !IndexEntryKey.isGroup($0) } }
 
     func metadata(_ name: String) -> ByteBuffer? { engine.metadata(name) }
 
@@ -383,7 +391,12 @@ extension ObjectStore: StorageEngine {
     func tidyUp() { engine.tidyUp() }
     func putOffTidying() { engine.putOffTidying() }
 
-    var statistics: StorageStatistics { engine.statistics }
+    /// Index entries take memory and disk, and are no keys.
+    var statistics: StorageStatistics {
+        var figures = engine.statistics
+        for group in engine.groups where IndexEntryKey.isGroup(group) { figures.keys -= engine.count(in: group) }
+        return figures
+    }
 
     func checkInvariants() { engine.checkInvariants() }
 }

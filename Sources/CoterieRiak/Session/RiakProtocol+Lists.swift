@@ -8,25 +8,23 @@ import CoterieWire
 import NIOCore
 
 /// The way of one request through all groups. Confined to the event loop.
-private final class Walk: @unchecked Sendable {
-    private var progress: ListingProgress
+private final class Walk<Progress>: @unchecked Sendable {
+    private(set) var progress: Progress
     let deadline: NIODeadline
     /// What was listed so far, where all of it makes one frame.
     var gathered: [ListedPage.Item] = []
 
-    init(_ progress: ListingProgress, until deadline: NIODeadline) {
+    init(_ progress: Progress, until deadline: NIODeadline) {
         self.progress = progress
         self.deadline = deadline
     }
 
-    var next: ListPage? { progress.next }
-
-    func take(_ status: ListedPage.Status) throws(RiakError) -> [ListedPage.Item] {
+    func advance<Taken>(by take: (inout Progress) throws(Failure) -> Taken) throws(RiakError) -> Taken {
         guard NIODeadline.now() < deadline else {
             throw RiakError(.timeout, "request timed out: the listing is not complete")
         }
         do throws(Failure) {
-            return try progress.take(status)
+            return try take(&progress)
         } catch {
             throw RiakError(error.code, error.message)
         }
@@ -52,15 +50,15 @@ extension RiakProtocol {
         .now() + .nanoseconds(min(request.timeout ?? node.limits.defaultTimeout, node.limits.maxTimeout).nanoseconds)
     }
 
-    private static func listing(_ walk: Walk, _ code: RequestCode, isStream: Bool) -> Step {
-        guard let page = walk.next else {
+    private static func listing(_ walk: Walk<ListingProgress>, _ code: RequestCode, isStream: Bool) -> Step {
+        guard let page = walk.progress.next else {
             return .answer(code) { out in
                 for item in walk.gathered { out.writeField(1, bytes: item.name) }
                 if isStream { out.writePresent(2, bool: true) }
             }
         }
         return .list(page, until: walk.deadline) { (status) throws(RiakError) in
-            let items = try walk.take(status)
+            let items = try walk.advance { (progress) throws(Failure) in try progress.take(status) }
             if !isStream { walk.gathered += items }
             let goOn: @Sendable () -> Step = { listing(walk, code, isStream: isStream) }
             guard isStream, !items.isEmpty else { return goOn() }
@@ -78,11 +76,14 @@ extension RiakProtocol {
         guard !request.hasPattern else { throw .bad("term_regex is not served here: ask for a range") }
         guard !request.wantsBodies else { throw .bad("return_body is not served here: read the keys that were found") }
         let range = try range(request)
-        guard let query = IndexQuery(range, maxResults: request.maxResults, continuation: request.continuation) else {
+        guard
+            let query = IndexQuery(
+                range, in: bucket, of: type, in: node.layout, maxResults: request.maxResults,
+                continuation: request.continuation)
+        else {
             throw .bad("the continuation is not one that an answer had")
         }
-        let progress = ListingProgress(.terms(bucket: bucket, query.rest), of: type, in: node.layout)
-        return Self.asking(query, Walk(progress, until: deadline(request)), request)
+        return Self.asking(Walk(query, until: deadline(request)), request)
     }
 
     private func range(_ request: ListRequest) throws(RiakError) -> IndexRange {
@@ -96,15 +97,15 @@ extension RiakProtocol {
         }
     }
 
-    private static func asking(_ query: IndexQuery, _ walk: Walk, _ request: ListRequest) -> Step {
-        guard let page = walk.next else {
-            let (items, continuation) = query.result()
-            return .answer(frames(items, continuation, request, withTerms: request.isRange && query.range.tellsTerms))
+    private static func asking(_ walk: Walk<IndexQuery>, _ request: ListRequest) -> Step {
+        guard let page = walk.progress.next else {
+            let (items, continuation) = walk.progress.result()
+            return .answer(
+                frames(items, continuation, request, withTerms: request.isRange && walk.progress.range.isStored))
         }
         return .list(page, until: walk.deadline) { (status) throws(RiakError) in
-            var query = query
-            query.add(try walk.take(status))
-            return asking(query, walk, request)
+            try walk.advance { (query) throws(Failure) in try query.take(status) }
+            return asking(walk, request)
         }
     }
 

@@ -198,8 +198,9 @@ extension NodeSettings {
 
     /// The store's limits follow from those of requests: a key is all three names, a value is an object with its siblings.
     fileprivate mutating func deriveStorageLimits() {
-        storage.limits.maxKeyBytes = min(
-            limits.maxTypeBytes + limits.maxBucketBytes + limits.maxKeyBytes + Self.keyOverhead, Self.longestStoredKey)
+        let keyBytes = limits.maxTypeBytes + limits.maxBucketBytes + limits.maxKeyBytes + Self.keyOverhead
+        // The records of index entries may be as long as the store's default allows, however short keys are.
+        storage.limits.maxKeyBytes = min(max(keyBytes, StorageLimits().maxKeyBytes), Self.longestStoredKey)
         storage.limits.maxValueBytes = Limits.maxMergedObjectBytes
         storage.limits.maxBatchBytes = Limits.maxMessageBytes
     }

@@ -58,13 +58,15 @@ extension World {
         guard let node = listingDraws.pick(members), node.state == .up, let key = listingDraws.pick(keys),
             let layout = node.machine?.layout, let type = layout.bucketType(of: key)
         else { return }
-        let question: ListingQuestion =
-            listingDraws.chance(1, in: 4)
-            ? .buckets(type: key.type) : .keys(bucket: ObjectKey.bucketPrefix(type: key.type, bucket: key.bucket))
-        let page = ListPage(
-            exchange: 0, epoch: Epoch(0), group: layout.group(for: key, n: type.n), question: question,
+        let bucket = key.prefixes.bucket
+        var page = ListPage(
+            exchange: 0, epoch: Epoch(0), group: layout.group(for: key, n: type.n),
+            question: listingDraws.chance(1, in: 4) ? .buckets(type: key.type) : .keys(bucket: bucket),
             start: listingDraws.chance(1, in: 2) ? key.bytes : ByteBuffer(),
             maxItems: UInt32(1 + listingDraws.below(4)))
+        if type.kind.holdsContents, page.maxItems.isMultiple(of: 2), page.start.readableBytes == 0 {
+            page.question = .terms(bucket: bucket, Self.allTerms)
+        }
         ask(page, at: node, isOfAll: false)
     }
 
@@ -74,6 +76,9 @@ extension World {
         feed(node, .list(token, page))
         settle(node)
     }
+
+    private static let allTerms = IndexRange(
+        index: ByteBuffer(string: RequestSource.index), least: ByteBuffer(), greatest: ByteBuffer(string: "~"))
 
     /// A part has come, or nobody can list it now.
     func listed(_ token: ReplyToken, _ status: ListedPage.Status) {
@@ -102,7 +107,7 @@ extension World {
         // A page does not end among the terms of one key.
         let count = page.question.isOfTerms ? items.count { $0.name != items.last?.name } : items.count
         if count > Int(page.maxItems) { return "\(items.count) items came, and \(page.maxItems) were asked for" }
-        var last = page.start
+        var last = page.question.isOfTerms ? ByteBuffer() : page.start
         for item in items {
             let place: ByteBuffer
             switch page.question {
@@ -116,6 +121,8 @@ extension World {
                 let key = ObjectKey(in: bucket, key: item.name)
                 guard keys.contains(key), newest.group(for: key, n: Int(page.group.n)) == page.group
                 else { return "\(String(buffer: item.name)) is no key of \(page.group)" }
+                if let term = item.term, let fault = fault(inEntry: term, key, next, of: page) { return fault }
+                if item.term != nil { continue }
                 place = key.bytes
                 if place.isOrderedBefore(last) { return "\(key) comes out of its turn" }
             }
@@ -123,6 +130,18 @@ extension World {
         }
         if let next, next.isOrderedBefore(last) { return "it would go on before its last item" }
         return nil
+    }
+
+    /// An entry lies between the position at which its page began and that of the next page.
+    private func fault(inEntry term: ByteBuffer, _ key: ObjectKey, _ next: ByteBuffer?, of page: ListPage) -> String? {
+        let bucket = key.prefixes.bucket
+        func isToCome(from start: ByteBuffer) -> Bool? {
+            IndexPosition(decoding: start, in: bucket).map {
+                $0.admits(term: term, key: key.key) && $0.scanned.map(key.key.isOrderedBefore) != true
+            }
+        }
+        let isInTurn = isToCome(from: page.start) == true && next.map { isToCome(from: $0) == false } ?? true
+        return isInTurn ? nil : "the term \(String(buffer: term)) of \(key) comes out of its turn"
     }
 }
 
@@ -133,7 +152,13 @@ extension World {
     func isListed() -> Bool {
         // A key that is lost for good makes a listing of its partition impossible, as it must.
         guard convergence?.lost.isEmpty == true else { return true }
-        if listings.left == nil { listings.left = wholeBuckets }
+        if listings.left == nil {
+            if let fault = indexFault {
+                end(with: Violation(.listings, key: nil, records: [], fault))
+                return false
+            }
+            listings.left = wholeBuckets
+        }
         guard let bucket = listings.left?.last else { return true }
         if !listings.asked.values.contains(where: \.isOfAll), var page = bucket.progress.next,
             let node = listingDraws.pick(members), node.state == .up
@@ -167,9 +192,7 @@ extension World {
     }
 
     private func whole(_ type: BucketType, _ prefix: ByteBuffer, isOfTerms: Bool) -> Listings.Whole {
-        let allTerms = IndexRange(
-            index: ByteBuffer(string: RequestSource.index), least: ByteBuffer(), greatest: ByteBuffer(string: "~"))
-        let question: ListingQuestion = isOfTerms ? .terms(bucket: prefix, allTerms) : .keys(bucket: prefix)
+        let question: ListingQuestion = isOfTerms ? .terms(bucket: prefix, Self.allTerms) : .keys(bucket: prefix)
         return Listings.Whole(
             type: type, prefix: prefix, read: convergence?.found ?? [:], isOfTerms: isOfTerms,
             progress: ListingProgress(question, of: type, in: newest))
