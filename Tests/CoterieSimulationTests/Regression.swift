@@ -1,5 +1,6 @@
 // A seed that once found a bug, with the rare paths that led there.
 
+import CoterieReplication
 import CoterieRing
 import Testing
 
@@ -28,6 +29,8 @@ struct Regression: Sendable, CustomTestStringConvertible {
         var plan = RunPlan(seed: seed, options: options)
         // These bugs were in plain requests, unless `changes` or the options say otherwise.
         plan.workload.ordered = .off
+        // Index entries would move the log's records, and with them the faults that these bugs need.
+        plan.replication.omitted.insert(.indexEntries)
         if !changes.isEmpty { plan = plan.changed(by: try PlanChanges(parsing: changes)) }
         let report = try SimulationRun(plan: plan, options: options).run()
         expectOK(report)

@@ -1,6 +1,7 @@
 // Clusters on disks that their workload writes over several times.
 
 import CoterieHistory
+import CoterieReplication
 import Testing
 
 @testable import CoterieSimulation
@@ -27,7 +28,10 @@ import Testing
     func roomThatIsComingIsWaitedFor(seed: UInt64, probe: Probe) throws {
         var options = SimulationRun.Options()
         options.hasSmallDisks = true
-        let report = try SimulationRun(seed: seed, options: options).run()
+        var plan = RunPlan(seed: seed, options: options)
+        // Index entries would take other room at other moments.
+        plan.replication.omitted.insert(.indexEntries)
+        let report = try SimulationRun(plan: plan, options: options).run()
         expectOK(report)
         #expect(report.probes[probe] > 0 && report.probes[.compaction] > 0)
     }

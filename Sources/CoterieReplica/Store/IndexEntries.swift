@@ -50,7 +50,7 @@ package final class IndexEntries: NodePart {
 
     /// Whether the key's values can have terms.
     @inline(__always)
-    package func mayHaveTerms(_ key: ObjectKey) -> Bool { !view.rule(of: key).isTyped }
+    package func mayHaveTerms(_ key: ObjectKey) -> Bool { !view.rule(of: key).isTyped && !omits(.indexEntries) }
 
     /// What must be applied together with the object. O(siblings), and no look-up, if neither the object nor its group has terms.
     func changes(storing object: CausalObject, _ key: ObjectKey, _ group: Group) -> [Change] {
@@ -110,7 +110,7 @@ package final class IndexEntries: NodePart {
 
     /// Whether a query of the bucket can go by the group's entries.
     package func cover(_ bucket: ByteBuffer, in group: Group) -> Bool {
-        guard isBuilt(group) else { return false }
+        guard isBuilt(group), !omits(.indexEntries) else { return false }
         let unknown = IndexEntryKey.prefix(ofUnknownTermsIn: bucket)
         return firstRecord(from: unknown, group)?.starts(with: unknown) != true
     }

@@ -13,6 +13,11 @@ import CoterieTypes
 import NIOCore
 
 extension World {
+    /// Values have terms in the runs that list buckets.
+    var storesIndexEntries: Bool {
+        plan.workload.listingInterval > .zero && !plan.replication.omitted.contains(.indexEntries)
+    }
+
     /// The first difference at any owner.
     var indexFault: String? {
         for node in members {
@@ -33,7 +38,7 @@ extension World {
     }
 
     private func indexFault(of key: Int, _ place: HeldObjects.Place, at node: SimulatedNode) -> String? {
-        guard plan.workload.listingInterval > .zero, place.kind.holdsContents, let engine = node.engine,
+        guard storesIndexEntries, place.kind.holdsContents, let engine = node.engine,
             stored(key, at: node) != nil
         else { return nil }
         let terms = object(key, at: node).siblings.flatMap { (try? Content(decoding: $0.payload))?.indexes ?? [] }

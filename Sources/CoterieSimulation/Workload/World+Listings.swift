@@ -64,7 +64,7 @@ extension World {
             question: listingDraws.chance(1, in: 4) ? .buckets(type: key.type) : .keys(bucket: bucket),
             start: listingDraws.chance(1, in: 2) ? key.bytes : ByteBuffer(),
             maxItems: UInt32(1 + listingDraws.below(4)))
-        if type.kind.holdsContents, page.maxItems.isMultiple(of: 2), page.start.readableBytes == 0 {
+        if storesIndexEntries, type.kind.holdsContents, page.maxItems.isMultiple(of: 2), page.start.readableBytes == 0 {
             page.question = .terms(bucket: bucket, Self.allTerms)
         }
         ask(page, at: node, isOfAll: false)
