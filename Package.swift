@@ -337,7 +337,7 @@ let package = Package(
         tests(
             "Replica",
             uses: [
-                "Primitives", "Causality", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica",
+                "Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica",
                 "NodeTestSupport",
             ], [nioCore]),
         tests(
