@@ -80,6 +80,7 @@ extension ClientMachine {
         for index in nodes.indices where !kept.contains(index) && !nodes[index].isRetired {
             retire(index, at: now, into: &effects)
         }
+        findZone(in: layout)
         for member in layout.members {
             if let index = places[member.number] { connectLanes(of: index, at: now, into: &effects) }
         }

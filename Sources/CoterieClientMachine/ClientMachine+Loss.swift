@@ -112,11 +112,11 @@ extension ClientMachine {
 
     /// Calls that have waited for a node long enough, while there is none to wait for.
     mutating func failUnreachable(at now: Instant, into effects: inout [ClientEffect]) {
-        guard cannotReach else { return }
+        guard !waiting.isEmpty else { return }
         let patience = settings.reachPatience
-        let text = unreachableText
         for sequence in calls.sequences(where: { $0.phase == .waiting && now >= $0.started + patience }) {
-            end(sequence, unreachableReason, text, into: &effects)
+            guard let (reason, text) = calls[sequence].flatMap({ obstacle(to: $0) }) else { continue }
+            end(sequence, reason, text, into: &effects)
         }
     }
 }

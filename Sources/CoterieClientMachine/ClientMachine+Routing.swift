@@ -1,7 +1,7 @@
 // To whom a call goes. Writes go to the first owner in the order of the preference list that can take them: one key's
 // writes then come from one owner, which keeps its contexts short. So do ordered reads, since that owner orders them.
 // Other reads go to the owner with the least to do. A node that is no owner passes requests on, so without a layout,
-// or without an owner, any node will do.
+// or without an owner, any node will do. A client that has a zone makes that choice among the zone's nodes first.
 
 import CoteriePrimitives
 import CoterieRing
@@ -35,8 +35,8 @@ extension ClientMachine {
         case .nowhere:
             guard let call = calls[sequence] else { return }
             shortenPauses(at: now, into: &effects)
-            if now >= call.started + settings.reachPatience, cannotReach {
-                return end(sequence, unreachableReason, unreachableText, into: &effects)
+            if now >= call.started + settings.reachPatience, let (reason, text) = obstacle(to: call) {
+                return end(sequence, reason, text, into: &effects)
             }
             move(sequence, to: .waiting)
             look(by: min(call.deadline, max(call.started + settings.reachPatience, now)), into: &effects)
@@ -95,15 +95,25 @@ extension ClientMachine {
     }
 
     mutating func destination(of call: borrowing Call) -> Destination {
-        var best = Candidate()
         turn &+= 1
+        let staysInZone = staysInZone(call)
+        let prefersZone = staysInZone || settings.zone != nil && settings.routing == .owners
+        var best = candidate(for: call, onlyNear: prefersZone)
+        if prefersZone, !staysInZone, best.tier >= .lastResort { best = candidate(for: call, onlyNear: false) }
+        guard best.tier != .never else { return .nowhere }
+        if let lane = nodes[best.node].freestLane(limit: laneLimit) { return .link(node: best.node, lane: lane) }
+        return .queue(node: best.node)
+    }
+
+    private mutating func candidate(for call: borrowing Call, onlyNear: Bool) -> Candidate {
+        var best = Candidate()
         if settings.routing == .owners, let owners = routes?.owners(of: call.request.key) {
             let takesFirst = call.prefersFirstOwner
             // Among equals the reads take turns. Older processors take much longer to divide 64 bits.
             let shift = takesFirst ? 0 : Int(UInt32(truncatingIfNeeded: turn) % UInt32(owners.count))
             for i in 0 ..< owners.count {
                 let place = i + shift < owners.count ? i + shift : i + shift - owners.count
-                guard let node = routes?[owners.lowerBound + place] else { continue }
+                guard let node = routes?[owners.lowerBound + place], !onlyNear || nodes[node].isNear else { continue }
                 best.improve(nodes[node], node, isOwner: true, byLoad: !takesFirst, call.avoided, limit: laneLimit)
                 if takesFirst, best.tier == .owner { break }
             }
@@ -111,12 +121,11 @@ extension ClientMachine {
         if best.tier >= .other {
             for i in nodes.indices {
                 let node = (i &+ turn) % nodes.count
+                if onlyNear, !nodes[node].isNear { continue }
                 best.improve(nodes[node], node, isOwner: false, byLoad: true, call.avoided, limit: laneLimit)
             }
         }
-        guard best.tier != .never else { return .nowhere }
-        if let lane = nodes[best.node].freestLane(limit: laneLimit) { return .link(node: best.node, lane: lane) }
-        return .queue(node: best.node)
+        return best
     }
 
     private var laneLimit: Int { settings.maxInFlightPerConnection }

@@ -39,6 +39,8 @@ public struct ClientMachine: Sendable {
     var nodeOfMember: [MemberNumber: Int] = [:]
     /// The same as tables, for the path of every request.
     var routes: Routes?
+    /// `settings.zone`, or else the first seed's zone, as of the first layout that has a seed.
+    var zone: String?
     /// Calls that no node can take, in order; numbers of calls that have gone elsewhere stay until met.
     var waiting = Deque<UInt64>()
     var serials: UInt64 = 0
@@ -66,6 +68,7 @@ public struct ClientMachine: Sendable {
         precondition(!seeds.isEmpty, "a client needs at least one seed")
         if let problem = settings.problem { preconditionFailure(problem) }
         self.settings = settings
+        zone = settings.zone
         self.seeds = seeds
         self.clusterName = clusterName
         self.origin = origin

@@ -15,6 +15,9 @@ public struct ClientSettings: Hashable, Sendable {
     /// What the nodes are told of who this is, for their logs.
     public var name = "swift"
     public var routing = Routing.owners
+    /// The zone in which the client runs. With `routing` at `owners`, requests go to its nodes while one of them answers, and
+    /// requests that say `local_quorum` go nowhere else. Nil: only those keep to a zone, which is that of the first seed.
+    public var zone: String?
     /// Connections to each node, 1 to 64.
     public var connectionsPerNode = 1
     /// Requests that wait for an answer at once, sent or not; more are answered `overloaded`.

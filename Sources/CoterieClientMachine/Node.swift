@@ -44,6 +44,8 @@ struct Node: Sendable {
     var isStopping = false
     /// No longer of the cluster: nothing new is sent; its place is free once it is disconnected.
     var isRetired = false
+    /// The layout has it in the client's zone.
+    var isNear = false
 
     init(address: Endpoint, member: MemberNumber?, lanes: Int) {
         addresses = [address]

@@ -10,15 +10,16 @@ import CoterieWire
 package struct QuorumFlag: ExpressibleByArgument, Hashable, Sendable {
     package let quorum: Quorum
 
-    init(quorum: Quorum) { self.quorum = quorum }
+    package init(quorum: Quorum) { self.quorum = quorum }
 
     package init?(argument: String) {
         guard let quorum = Quorum(parsing: argument) else { return nil }
         self.quorum = quorum
     }
 
-    package static var allValueStrings: [String] { ["one", "quorum", "all", "0 … n"] }
-    package static var defaultCompletionKind: CompletionKind { .list(["one", "quorum", "all"]) }
+    package var defaultValueDescription: String { quorum.description }
+    package static var allValueStrings: [String] { ["one", "quorum", "local_quorum", "all", "0 … n"] }
+    package static var defaultCompletionKind: CompletionKind { .list(["one", "quorum", "local_quorum", "all"]) }
 }
 
 /// A length of time on the command line.

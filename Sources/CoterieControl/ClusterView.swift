@@ -13,13 +13,14 @@ import CoterieTypes
     @usableFromInline package internal(set) var layout: Layout {
         didSet {
             rules = Self.rules(of: layout, node.types)
-            spansZones = layout.spansZones
+            (spansZones, zones) = (layout.spansZones, ZoneTable(layout))
         }
     }
 
     /// The rules of the layout's bucket types, in their order.
     package private(set) var rules: [TypeRule]
     package private(set) var spansZones: Bool
+    package private(set) var zones: ZoneTable
     /// The newest epoch that was to be recorded, whether or not the disk took it.
     package internal(set) var newestToldEpoch = Epoch(0)
     /// This member has handed everything over and may be dismissed at any moment, so it keeps no more hints.
@@ -41,6 +42,7 @@ import CoterieTypes
         self.layout = layout
         rules = Self.rules(of: layout, node.types)
         spansZones = layout.spansZones
+        zones = ZoneTable(layout)
         isDeparting = layout.departed.contains(node.me)
         clocks = WallClocks(most: node.settings.maxClockSkew)
         for member in layout.members where member.number != node.me { peers[member.number] = Peer() }

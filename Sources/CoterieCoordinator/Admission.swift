@@ -33,7 +33,7 @@ final class Admission: NodePart {
         let rule: TypeRule
         do {
             if let timeLeft { try checkTime(timeLeft, now) }
-            (plan, rule) = try self.plan(&request)
+            (plan, rule) = try self.plan(&request, forwardedBy: omits(.askersZone) ? nil : target.member)
         } catch {
             let reply = requests.refuse(target, error, &effects)
             if let writeID { requests.deduplication.remember(writeID, reply) }
@@ -101,7 +101,9 @@ final class Admission: NodePart {
     }
 
     /// Where the request goes. Throws what is wrong with it. Afterwards `options.operationID` is left only for the ledger.
-    func plan(_ request: inout ClientRequest) throws(Failure) -> (RequestPlan, TypeRule) {
+    func plan(_ request: inout ClientRequest, forwardedBy member: MemberNumber? = nil) throws(Failure) -> (
+        RequestPlan, TypeRule
+    ) {
         if view.isStopping { throw Failure(.shuttingDown, "this node is stopping") }
         if requests.underWay >= limits.maxRequestsInFlight {
             throw Failure(
@@ -124,7 +126,7 @@ final class Admission: NodePart {
         if let procedure = request.options.procedure { try check(procedure, of: request, rule) }
         let options = try ResolvedOptions.resolve(
             request, traits: traits, type: type, properties: view.properties.effective(for: request.key, of: type),
-            durability: settings.durability, limits: limits)
+            asker: member ?? me, durability: settings.durability, limits: limits)
         if let id = request.options.operationID,
             !options.isOrdered || !request.operation.isWrite || traits?.keepsID == true
         {

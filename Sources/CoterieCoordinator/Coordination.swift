@@ -25,6 +25,9 @@ enum ReplyTarget: Equatable {
         }
     }
 
+    /// The node that has passed the request on; nil if it began here.
+    var member: MemberNumber? { if case .member(let member, _) = self { member } else { nil } }
+
     var requestID: RequestID? {
         switch self {
         case .connection(_, let id), .member(_, let id): id

@@ -29,6 +29,9 @@ public struct MessageTimes: Equatable, Sendable {
     /// Sampling is pseudo-random. Peers answer in turn, so a fixed stride could miss a peer.
     private var draw: UInt64 = 0
 
+    /// The part of `members` that is in other zones.
+    public internal(set) var distant: [MemberNumber] = []
+
     public init() {}
 
     public static func == (a: Self, b: Self) -> Bool { a.histograms == b.histograms && a.rows.keys == b.rows.keys }

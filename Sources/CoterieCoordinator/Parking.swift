@@ -46,10 +46,12 @@ final class Parking: NodePart {
 
     private func waitForQuorum(_ coordination: Coordination, _ now: Now) -> Instant? {
         // A forwarded write needs one owner from here.
-        let needed =
-            coordination.isForOneOwner && !peers.servesAsOwner(coordination) ? 1 : coordination.plan.options.asked.most
-        guard coordination.owners(where: { canAnswer($0) }) < needed, !fallbacksCanHelp(coordination),
-            coordination.owners(where: { canAnswer($0) || view.mayComeBack($0) }) >= needed
+        let needsOne = coordination.isForOneOwner && !peers.servesAsOwner(coordination)
+        func suffice(_ fits: (MemberNumber) -> Bool) -> Bool {
+            needsOne ? coordination.owners(where: fits) > 0 : coordination.ownersSuffice(where: fits)
+        }
+        guard !suffice({ canAnswer($0) }), !fallbacksCanHelp(coordination),
+            suffice({ canAnswer($0) || view.mayComeBack($0) })
         else { return nil }
         let until = coordination.parkedUntil ?? min(coordination.deadline, now.monotonic + settings.reconnectGrace)
         return now.monotonic < until ? until : nil

@@ -29,7 +29,7 @@ final class Peers: NodePart {
     private var paces = MemberTable<WritePace>()
     /// Until when reads ask other owners first.
     private var lateUntil = MemberTable<Instant>()
-    private(set) var messageTimes = MessageTimes()
+    private var times = MessageTimes()
 
     init(_ view: ClusterView, _ replica: Replica, _ requests: RequestTable) {
         self.view = view
@@ -47,10 +47,16 @@ final class Peers: NodePart {
         if outbox.hasReads { outbox.sendReads(&effects) }
     }
 
+    var messageTimes: MessageTimes {
+        var told = times
+        told.distant = times.members.filter { !view.zones.areNear(me, $0) }
+        return told
+    }
+
     /// An owner has answered the request's last question.
     @inline(__always)
     func noteTime(_ kind: MessageTimes.Kind, of coordination: Coordination, by member: MemberNumber, _ now: Now) {
-        if let asked = coordination.asked { messageTimes.note(kind, by: member, after: now.monotonic - asked) }
+        if let asked = coordination.asked { times.note(kind, by: member, after: now.monotonic - asked) }
     }
 
     // MARK: Reads
@@ -81,7 +87,7 @@ final class Peers: NodePart {
         -> PreferredReplicas
     {
         PreferredReplicas(
-            plan.owners, plan.options.asked, handedOver: handedOver, at: me,
+            plan.owners, w: plan.options.asked.quorum, most: plan.options.asked.most, handedOver: handedOver, at: me,
             sparesNone: view.spansZones || !areAllQuick || !isQuick(me, now))
     }
 
@@ -126,28 +132,33 @@ final class Peers: NodePart {
     /// Why a write cannot be acknowledged by the nodes that can be reached now; nil if it may be.
     func outOfReach(_ coordination: Coordination) -> Failure? {
         let asked = coordination.plan.options.asked
-        var owners = coordination.owners { $0 == me || view.isReachable($0) }
+        // A slot in handover needs its successor too.
+        var halted: MemberNumber?
         if let underWay = coordination.plan.underWay, underWay.successor != me, !view.isReachable(underWay.successor) {
-            let owner = coordination.plan.owners[underWay.place]
-            if owner == me || view.isReachable(owner) { owners -= 1 }
+            halted = coordination.plan.owners[underWay.place]
         }
-        if owners >= asked.most { return nil }
+        func canStore(_ owner: MemberNumber) -> Bool { owner != halted && (owner == me || view.isReachable(owner)) }
+        if coordination.ownersSuffice(where: canStore) { return nil }
+        let (owners, counted) = (coordination.owners(where: canStore), coordination.plan.countedOwners(where: canStore))
         // A fallback that is about to leave keeps no hints.
         let departed = layout.departed
         let inReach = coordination.plan.fallbacks.count {
             !departed.contains($0) && ($0 == me ? replica.service == .serving : view.isWell($0))
         }
-        let fallbacks = min(inReach, coordination.owners { $0 != me && !view.isReachable($0) })
+        let fallbacks = min(inReach, coordination.plan.countedOwners { $0 != me && !view.isReachable($0) })
         let (stores, ownersOnly) = (owners + fallbacks, coordination.plan.options.durableOwnersOnly)
-        if stores >= max(asked.quorum, asked.nodeConfirms), owners >= asked.primary,
+        if counted + fallbacks >= asked.quorum, stores >= asked.nodeConfirms, owners >= asked.primary,
             (ownersOnly ? owners : stores) >= asked.durable
         {
             return nil
         }
         let shortfall = WriteQuorum(asked: asked, durableOwnersOnly: ownersOnly).shortfall
         let others = fallbacks > 0 ? " and \(fallbacks) fallbacks for others" : ""
-        return Failure(
-            .insufficientReplicas, "\(shortfall) (\(owners) of \(asked.n) owners\(others) reachable, nothing written)")
+        let outside = coordination.plan.options.uncounted.nonzeroBitCount
+        let reached =
+            outside > 0 && counted + fallbacks < asked.quorum
+            ? "\(counted) of \(asked.n - outside) owners in the asker's zone" : "\(owners) of \(asked.n) owners"
+        return Failure(.insufficientReplicas, "\(shortfall) (\(reached)\(others) reachable, nothing written)")
     }
 
     /// Whether a request for such a key may depend on a clock that no majority has confirmed yet.

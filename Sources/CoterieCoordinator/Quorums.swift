@@ -12,6 +12,35 @@ enum Verdict: Equatable {
     case failed
 }
 
+/// The owners whose answers do not count towards r or w, because they are outside the zone of a local quorum.
+struct Uncounted: Equatable {
+    /// One bit for each, by its index among the owners.
+    let places: UInt32
+    /// How many of them have not answered.
+    private(set) var left: Int
+    /// How many have the key, or have stored the write.
+    var positive = 0
+    var notFound = 0
+
+    init(_ places: UInt32) { (self.places, left) = (places, places.nonzeroBitCount) }
+
+    func contains(_ place: Int) -> Bool { places & 1 << place != 0 }
+
+    /// Takes any owner's answer.
+    mutating func add(_ answer: Responder.Answer, at place: Int) {
+        guard contains(place) else { return }
+        left -= 1
+        switch answer {
+        case .value, .stored, .durable: positive += 1
+        case .notFound: notFound += 1
+        case .failed: break
+        }
+    }
+
+    /// Ends the text of a shortfall.
+    var remark: String { places == 0 ? "" : " (only the asker's zone counts)" }
+}
+
 /// Counts the answers to a read.
 struct ReadQuorum: Equatable {
     let asked: AskedQuorum
@@ -26,8 +55,10 @@ struct ReadQuorum: Equatable {
     private(set) var primary = 0
     private var primariesLeft: Int
     private var fallbacksLeft = 0
+    private(set) var uncounted: Uncounted
 
-    init(asked: AskedQuorum, notfoundOK: Bool, basicQuorum: Bool) {
+    init(asked: AskedQuorum, notfoundOK: Bool, basicQuorum: Bool, uncounted: UInt32 = 0) {
+        self.uncounted = Uncounted(uncounted)
         self.asked = asked
         self.notfoundOK = notfoundOK
         self.basicQuorum = basicQuorum
@@ -37,14 +68,18 @@ struct ReadQuorum: Equatable {
     /// Records that one more fallback is asked.
     mutating func expectFallback() { fallbacksLeft += 1 }
 
-    /// Answers that count towards r.
+    /// Answers that count, from any zone.
     var met: Int { found + (notfoundOK ? notFound : 0) }
+    /// The part of `met` that counts towards r.
+    var counted: Int { met - uncounted.positive - (notfoundOK ? uncounted.notFound : 0) }
     private var outstanding: Int { primariesLeft + fallbacksLeft }
 
     /// A fallback without a hint counts as neither "not found" nor a failure.
-    mutating func add(_ answer: Responder.Answer, role: Responder.Role) -> Verdict {
+    /// - Parameter place: an owner's index.
+    mutating func add(_ answer: Responder.Answer, role: Responder.Role, at place: Int = 0) -> Verdict {
         switch role {
         case .primary:
+            uncounted.add(answer, at: place)
             primariesLeft -= 1
             switch answer {
             case .value, .stored, .durable: found += 1
@@ -64,15 +99,16 @@ struct ReadQuorum: Equatable {
     }
 
     var verdict: Verdict {
-        if met >= asked.quorum, primary >= asked.primary, met >= asked.nodeConfirms { return .enough }
+        if counted >= asked.quorum, primary >= asked.primary, met >= asked.nodeConfirms { return .enough }
         if !notfoundOK, found == 0 {
             // "Not found" is believed only when no replica is left that might have the key, or from a majority under basic_quorum.
-            if basicQuorum, notFound > asked.n / 2 { return .enough }
-            if outstanding == 0 { return notFound >= asked.quorum ? .enough : .failed }
+            let hasQuorum = notFound - uncounted.notFound >= asked.quorum
+            if basicQuorum, notFound > asked.n / 2, hasQuorum || uncounted.places == 0 { return .enough }
+            if outstanding == 0 { return hasQuorum ? .enough : .failed }
         }
-        let possible = met + outstanding
         let short =
-            possible < asked.quorum || primary + primariesLeft < asked.primary || possible < asked.nodeConfirms
+            counted + outstanding - uncounted.left < asked.quorum || primary + primariesLeft < asked.primary
+            || met + outstanding < asked.nodeConfirms
         if !short { return .waiting }
         if !notfoundOK, found == 0, outstanding > 0 { return .waiting }
         return .failed
@@ -92,8 +128,13 @@ struct WriteQuorum: Equatable {
     private var durablePrimary = 0
     private var primariesLeft: Int
     private var fallbacksLeft = 0
+    private var uncounted: Uncounted
 
-    init(asked: AskedQuorum, durableOwnersOnly: Bool = false) {
+    /// The part of `stored` that counts towards w.
+    var counted: Int { stored - uncounted.positive }
+
+    init(asked: AskedQuorum, durableOwnersOnly: Bool = false, uncounted: UInt32 = 0) {
+        self.uncounted = Uncounted(uncounted)
         self.asked = asked
         self.durableOwnersOnly = durableOwnersOnly
         primariesLeft = asked.n
@@ -104,13 +145,15 @@ struct WriteQuorum: Equatable {
 
     private var outstanding: Int { primariesLeft + fallbacksLeft }
 
-    mutating func add(_ answer: Responder.Answer, role: Responder.Role) -> Verdict {
+    /// - Parameter place: an owner's index.
+    mutating func add(_ answer: Responder.Answer, role: Responder.Role, at place: Int = 0) -> Verdict {
         let isStored = answer == .stored || answer == .durable
         if isStored { stored += 1 }
         if answer == .durable { durable += 1 }
         switch role {
         case .primary:
             primariesLeft -= 1
+            uncounted.add(answer, at: place)
             if isStored { primary += 1 }
             if answer == .durable { durablePrimary += 1 }
         case .fallback:
@@ -121,8 +164,9 @@ struct WriteQuorum: Equatable {
     }
 
     /// Turns an owner's earlier acknowledgement into a failure.
-    mutating func withdraw(_ answer: Responder.Answer) {
+    mutating func withdraw(_ answer: Responder.Answer, at place: Int) {
         guard answer == .stored || answer == .durable else { return }
+        if uncounted.contains(place) { uncounted.positive -= 1 }
         stored -= 1
         primary -= 1
         guard answer == .durable else { return }
@@ -134,13 +178,13 @@ struct WriteQuorum: Equatable {
     private var durableCounted: Int { durableOwnersOnly ? durablePrimary : durable }
 
     var verdict: Verdict {
-        if stored >= asked.quorum, primary >= asked.primary, durableCounted >= asked.durable,
+        if counted >= asked.quorum, primary >= asked.primary, durableCounted >= asked.durable,
             stored >= asked.nodeConfirms
         {
             return .enough
         }
-        let possible = stored + outstanding
-        if possible < asked.quorum || possible < asked.nodeConfirms || primary + primariesLeft < asked.primary
+        if counted + outstanding - uncounted.left < asked.quorum || stored + outstanding < asked.nodeConfirms
+            || primary + primariesLeft < asked.primary
             || durableCounted + (durableOwnersOnly ? primariesLeft : outstanding) < asked.durable
         {
             return .failed
@@ -150,7 +194,7 @@ struct WriteQuorum: Equatable {
 
     /// The first quorum that was not met, in Riak's wording.
     var shortfall: String {
-        if stored < asked.quorum { return "W-value unsatisfied: \(stored)/\(asked.quorum)" }
+        if counted < asked.quorum { return "W-value unsatisfied: \(counted)/\(asked.quorum)\(uncounted.remark)" }
         if primary < asked.primary { return "PW-value unsatisfied: \(primary)/\(asked.primary)" }
         if durableCounted < asked.durable { return "DW-value unsatisfied: \(durableCounted)/\(asked.durable)" }
         return "node_confirms unsatisfied: \(stored)/\(asked.nodeConfirms)"
@@ -160,7 +204,7 @@ struct WriteQuorum: Equatable {
 extension ReadQuorum {
     /// The first quorum that was not met, in Riak's wording.
     var shortfall: String {
-        if met < asked.quorum { return "R-value unsatisfied: \(met)/\(asked.quorum)" }
+        if counted < asked.quorum { return "R-value unsatisfied: \(counted)/\(asked.quorum)\(uncounted.remark)" }
         if primary < asked.primary { return "PR-value unsatisfied: \(primary)/\(asked.primary)" }
         return "node_confirms unsatisfied: \(met)/\(asked.nodeConfirms)"
     }

@@ -220,7 +220,8 @@ final class RequestTable: NodePart {
     /// Answers with a failure that rests on no owner's answer, and ends the request.
     func reject(_ coordination: Coordination, _ failure: Failure, _ now: Now, _ effects: inout Effects) {
         answer(
-            coordination, .failed(failure), receipt(of: coordination, coordination.plan.options.asked, now), &effects)
+            coordination, .failed(failure), receipt(of: coordination, coordination.plan.options.asked, counted: 0, now),
+            &effects)
         end(coordination)
     }
 
@@ -231,16 +232,19 @@ final class RequestTable: NodePart {
             coordination, failure ?? Failure(.timeout, "request timed out before anything was written"), now, &effects)
     }
 
+    /// - Parameter counted: the answers that counted towards the request's own r or w; nil if `asked` is another quorum.
     func receipt(
         of coordination: Coordination, _ asked: AskedQuorum, met: Int = 0, metPrimary: Int = 0, metDurable: Int = 0,
-        responders: [Responder] = [], written: Dot? = nil, _ now: Now
+        counted: Int? = nil, responders: [Responder] = [], written: Dot? = nil, _ now: Now
     ) -> Receipt {
-        Receipt(
+        var receipt = Receipt(
             coordinator: me, epoch: coordination.plan.epoch, asked: asked, met: met, metPrimary: metPrimary,
             metDurable: metDurable,
             responders: responders, duration: now.monotonic - coordination.started, written: written,
             round: view.rounds.current,
             isRanked: written != nil && coordination.ranking.isRanked)
+        if let counted { receipt.zone = view.receiptZone(of: coordination.plan, met: counted) }
+        return receipt
     }
 
     @inline(__always)
@@ -316,6 +320,8 @@ extension ClusterView {
     func plan(for group: Group, _ options: ResolvedOptions, isRead: Bool = false) -> RequestPlan {
         let list = layout.preferenceList(for: group)
         var (owners, fallbacks) = (list.primaries, options.sloppy ? list.fallbacks : [])
+        var options = options
+        if let asker = options.localAsker { localize(&options, for: asker, owners: owners, fallbacks: &fallbacks) }
         let underWay = layout.slotInHandover(of: group, owners: owners)
         if let underWay {
             // A successor has a part in the group already.

@@ -20,11 +20,15 @@ struct ResolvedOptions: Equatable {
     var timeout: TimeSpan
     /// Whether the request is an ordered command. Its quorum is then a majority of the owners, whatever was asked.
     var isOrdered = false
+    /// The node in whose zone r or w is counted; nil unless that is `local_quorum`. The request's plan sizes that quorum.
+    var localAsker: MemberNumber?
+    /// One bit for each owner, by its index, whose answer does not count towards r or w because it is in another zone.
+    var uncounted: UInt32 = 0
 
     /// Throws a failure that names the parameter, what was given and what is allowed.
     static func resolve(
         _ request: ClientRequest, traits: OperationTraits? = nil, type: BucketType, properties: BucketProperties,
-        durability: Durability,
+        asker: MemberNumber, durability: Durability,
         limits: Limits
     ) throws(Failure) -> ResolvedOptions {
         let options = request.options
@@ -33,8 +37,8 @@ struct ResolvedOptions: Equatable {
             throw Failure(.nMismatch, "n_val=\(given) was asked, but bucket type '\(type.name)' has n_val=\(n)")
         }
         let isWrite = request.operation.isWrite
-        let quorum = try number(
-            isWrite ? "w" : "r", (isWrite ? options.w ?? properties.w : options.r ?? properties.r) ?? .quorum, 1, n)
+        let word = (isWrite ? options.w ?? properties.w : options.r ?? properties.r) ?? .quorum
+        let quorum = try number(isWrite ? "w" : "r", word, 1, n)
         let primary = try number(
             isWrite ? "pw" : "pr", (isWrite ? options.pw ?? properties.pw : options.pr ?? properties.pr) ?? .count(0),
             0, n)
@@ -67,7 +71,10 @@ struct ResolvedOptions: Equatable {
             durableOwnersOnly: (options.dw ?? properties.dw) != nil,
             returnBody: options.returnBody || properties.returnBody ?? false, head: options.head,
             timeout: min(timeout, options.timeLimit ?? timeout))
-        guard mode == .all || mode == .default && dependsOnKey(request, traits) else { return resolved }
+        guard mode == .all || mode == .default && dependsOnKey(request, traits) else {
+            if word == .localQuorum { resolved.localAsker = asker }
+            return resolved
+        }
         let majority = n / 2 + 1
         resolved.asked = AskedQuorum(n: n, quorum: majority, primary: majority, durable: isWrite ? majority : 0)
         (resolved.isOrdered, resolved.sloppy, resolved.durableOwnersOnly) = (true, false, true)
@@ -92,15 +99,21 @@ struct ResolvedOptions: Equatable {
         read.notfoundOK = true
         read.basicQuorum = false
         read.sloppy = false
+        (read.localAsker, read.uncounted) = (nil, 0)
         return read
     }
 
+    /// - Parameter least: 1 for r and w, and 0 for the other counts.
     private static func number(_ name: String, _ quorum: Quorum, _ least: Int, _ n: Int) throws(Failure) -> Int {
+        if quorum == .localQuorum, least == 0 {
+            throw Failure(.badQuorum, "\(name)=\(quorum) is not allowed: only r and w take \(quorum)")
+        }
         let value = quorum.resolved(n: n)
         guard (least ... n).contains(value) else {
             throw Failure(
                 .badQuorum,
-                "\(name)=\(quorum) is not allowed: \(least) to \(n) (the bucket type's n_val), one, quorum or all")
+                "\(name)=\(quorum) is not allowed: \(least) to \(n) (the bucket type's n_val), one, quorum\(least > 0 ? ", local_quorum" : "") or all"
+            )
         }
         return value
     }

@@ -28,8 +28,8 @@ extension RiakConventions {
     /// Riak's line for the first quorum that was not met: asked behind the slash, met before it.
     private static func unmetQuorum(_ receipt: Receipt, isRead: Bool) -> String? {
         let asked = receipt.asked
-        if receipt.met < asked.quorum {
-            return "\(isRead ? "R" : "W")-value unsatisfied: \(receipt.met)/\(asked.quorum)"
+        if receipt.metTowardsQuorum < asked.quorum {
+            return "\(isRead ? "R" : "W")-value unsatisfied: \(receipt.metTowardsQuorum)/\(asked.quorum)"
         }
         if receipt.metPrimary < asked.primary {
             return "\(isRead ? "PR" : "PW")-value unsatisfied: \(receipt.metPrimary)/\(asked.primary)"

@@ -14,7 +14,7 @@ public enum Quorum: Hashable, Sendable, CustomStringConvertible {
     case count(Int)
 
     /// The number of replicas out of `n`. A count is given back as it is, also where it exceeds `n`: the caller refuses
-    /// it with the name of the parameter.
+    /// it with the name of the parameter. For `localQuorum`, `n` is the number of replicas that count towards it.
     @inlinable public func resolved(n: Int) -> Int {
         switch self {
         case .one: 1
@@ -24,7 +24,7 @@ public enum Quorum: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// `one`, `quorum`, `all` or a number from 0; nil for anything else. `parse` says what is allowed.
+    /// `one`, `quorum`, `local_quorum`, `all` or a number from 0; nil for anything else. `parse` says what is allowed.
     public init?(parsing text: String) {
         switch text {
         case "one": self = .one
@@ -62,6 +62,6 @@ public struct QuorumError: Error, Hashable, Sendable, CustomStringConvertible {
     public let text: String
 
     public var description: String {
-        "\"\(text)\" is not a quorum: one, quorum, all or a number from 0 to \(LayoutLimits.replicas.upperBound)"
+        "\"\(text)\" is not a quorum: one, quorum, local_quorum, all or a number from 0 to \(LayoutLimits.replicas.upperBound)"
     }
 }

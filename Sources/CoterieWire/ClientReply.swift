@@ -188,7 +188,7 @@ public struct Receipt: Hashable, Sendable {
     public var coordinator: MemberNumber
     public var epoch: Epoch
     public var asked: AskedQuorum
-    /// How many answers counted towards r or w.
+    /// How many answers counted. Under `local_quorum`, `zone` says how many of them counted towards r or w.
     public var met: Int
     /// How many of them came from primaries.
     public var metPrimary: Int
@@ -208,6 +208,23 @@ public struct Receipt: Hashable, Sendable {
     /// An ordered command's place among those of its key; nil for any other request. Each ordered write of a key has a greater
     /// position than all before it, so the position serves as a fencing token.
     public var position: UInt64?
+    /// Of a request with `local_quorum`; nil for any other.
+    public var zone: Zone?
+
+    /// The zone in which a `local_quorum` was counted.
+    public struct Zone: Hashable, Sendable {
+        public var name: String
+        /// How many of the key's owners are in it. With 0, the quorum was a majority of all owners.
+        public var owners: Int
+        /// How many of the answers that counted came from it.
+        public var met: Int
+
+        public init(name: String, owners: Int, met: Int) {
+            self.name = name
+            self.owners = owners
+            self.met = met
+        }
+    }
 
     /// Whether the request was an ordered command.
     public var isOrdered: Bool { position != nil }
@@ -233,6 +250,9 @@ public struct Receipt: Hashable, Sendable {
 }
 
 extension Receipt {
+    /// How many answers stand against r or w: under `local_quorum` only those of the zone, if it has owners.
+    package var metTowardsQuorum: Int { zone.flatMap { $0.owners > 0 ? $0.met : nil } ?? met }
+
     /// What a later read must meet to see this write: `context`, which came with it, and the write itself.
     public func floor(_ context: VersionVector) -> VersionVector {
         var floor = context

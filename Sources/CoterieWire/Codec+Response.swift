@@ -117,7 +117,9 @@ extension Failure {
 }
 
 extension Receipt {
-    fileprivate var mostBytes: Int { 16 * 20 + ByteWriter.mostDotSize + 20 * responders.count }
+    fileprivate var mostBytes: Int {
+        16 * 20 + ByteWriter.mostDotSize + 20 * responders.count + (zone.map { 60 + $0.name.utf8.count } ?? 0)
+    }
 
     fileprivate func encode(into out: inout ByteWriter) {
         out.field(1, varint: UInt64(coordinator.rawValue))
@@ -136,6 +138,7 @@ extension Receipt {
         out.field(14, varint: round)
         out.field(15, varint: isRanked ? 1 : 0)
         if let position { out.present(16, varint: position) }
+        if let zone { out.present(17) { zone.encode(into: &$0) } }
     }
 
     /// Adds the field to those that it has: a message that stands twice is merged, as protobuf has it.
@@ -163,7 +166,28 @@ extension Receipt {
         case 14: round = try reader.varint()
         case 15: isRanked = try reader.varint() != 0
         case 16: position = try reader.varint()
+        case 17: zone = try reader.message(Zone.init(decoding:))
         default: try reader.skip()
+        }
+    }
+}
+
+extension Receipt.Zone {
+    fileprivate func encode(into out: inout ByteWriter) {
+        if !name.isEmpty { out.present(1, bytes: ByteBuffer(string: name)) }
+        out.field(2, count: owners)
+        out.field(3, count: met)
+    }
+
+    fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
+        self.init(name: "", owners: 0, met: 0)
+        while try reader.next() {
+            switch reader.field {
+            case 1: name = try reader.string()
+            case 2: owners = try reader.count()
+            case 3: met = try reader.count()
+            default: try reader.skip()
+            }
         }
     }
 }

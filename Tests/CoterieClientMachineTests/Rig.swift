@@ -31,10 +31,11 @@ struct Rig {
     /// Node `i` listens at port `i`, is member `i`, and is called n`i`.
     static func endpoint(_ node: Int) -> Endpoint { Endpoint(host: "h", port: node) }
 
-    static func layout(epoch: UInt64 = 1, members: Int = 4, replicas: Int = 3) -> Layout {
+    static func layout(epoch: UInt64 = 1, members: Int = 4, replicas: Int = 3, zones: Int = 1) -> Layout {
         let all = (1 ... members).map { i in
             Member(
-                number: MemberNumber(UInt32(i)), name: "n\(i)", peer: endpoint(i),
+                number: MemberNumber(UInt32(i)), name: "n\(i)", zone: zones > 1 ? "z\(i % zones)" : Member.defaultZone,
+                peer: endpoint(i),
                 http: Endpoint(host: "h", port: 1000 + i))
         }
         do {

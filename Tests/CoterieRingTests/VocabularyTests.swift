@@ -41,7 +41,8 @@ import Testing
             #expect(Quorum(parsing: text) == nil)
             let error = #expect(throws: QuorumError.self) { try Quorum.parse(text) }
             #expect(
-                error?.description == "\"\(text)\" is not a quorum: one, quorum, all or a number from 0 to 32")
+                error?.description
+                    == "\"\(text)\" is not a quorum: one, quorum, local_quorum, all or a number from 0 to 32")
         }
     }
 

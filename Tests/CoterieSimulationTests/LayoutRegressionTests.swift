@@ -120,7 +120,7 @@ import Testing
             "the simulator's operator did not replace a lost member that came back"),
     ])
     func membersChange(_ regression: Regression) throws {
-        try regression.check { ($0.changesLayouts, $0.changesMembers) = (true, true) }
+        try regression.check { ($0.changesLayouts, $0.changesMembers, $0.usesZones) = (true, true, false) }
     }
 
     @Test(arguments: [
@@ -130,7 +130,7 @@ import Testing
     func membersChangeUnderInvariants(_ regression: Regression) throws {
         try regression.check {
             ($0.changesLayouts, $0.changesMembers, $0.createsTypes, $0.limitsMemory) = (true, true, false, false)
-            $0.checkEvery = 64
+            ($0.checkEvery, $0.usesZones) = (64, false)
         }
     }
 
@@ -147,6 +147,8 @@ import Testing
         Regression(4_728, [.majorityLost, .quarantined], "survivors lost their regained votes with a forced layout"),
     ])
     func manyAreLostAtOnce(_ regression: Regression) throws {
-        try regression.check { ($0.changesLayouts, $0.changesMembers, $0.limitsMemory) = (true, true, false) }
+        try regression.check {
+            ($0.changesLayouts, $0.changesMembers, $0.limitsMemory, $0.usesZones) = (true, true, false, false)
+        }
     }
 }

@@ -116,11 +116,12 @@ struct RoundTripTests {
         let (id, vector) = (RequestID(origin: .max, sequence: .max), VersionVector((0 ..< entries).map(dot)))
         let span = TimeSpan(nanoseconds: .min)
         let responder = Responder(member: MemberNumber(.max), role: .fallback, answer: .failed)
-        let receipt = Receipt(
+        var receipt = Receipt(
             coordinator: MemberNumber(.max), epoch: Epoch(.max),
             asked: AskedQuorum(n: .max, quorum: .max, primary: .max, durable: .max, nodeConfirms: .max), met: .max,
             metPrimary: .max, metDurable: .max, responders: Array(repeating: responder, count: entries),
             duration: span, written: dot(0), round: .max)
+        receipt.zone = Receipt.Zone(name: String(repeating: "z", count: entries), owners: .max, met: .max)
         var options = RequestOptions()
         (options.r, options.w, options.pr, options.pw, options.dw) = (.one, .one, .one, .one, .one)
         (options.n, options.nodeConfirms, options.timeout, options.floor) = (.max, .max, span, vector)

@@ -22,6 +22,14 @@ extension AdminClient {
     package func send<Answer: Decodable>(
         _ method: HTTPMethod, _ path: String, _ body: (any Encodable & Sendable)? = nil, as type: Answer.Type
     ) async throws -> Answer {
+        try JSONDecoder().decode(type, from: Data(await send(method, path, body).readableBytesView))
+    }
+
+    /// The same for an answer that may be empty. Returns its body.
+    @discardableResult
+    package func send(_ method: HTTPMethod, _ path: String, _ body: (any Encodable & Sendable)?) async throws
+        -> ByteBuffer
+    {
         var bytes = ByteBuffer()
         if let body { bytes.writeBytes(try JSONEncoder().encode(body)) }
         var failures: [String] = []
@@ -40,21 +48,21 @@ extension AdminClient {
                 failures.append("  \(node.name.map { "\($0): " } ?? "")\(error)")
                 continue
             }
-            return try Self.decode(answer, as: type)
+            return try Self.body(of: answer)
         }
         throw CommandFailure(
             .unreachable, (["no node of \(cluster.source) answers:"] + failures).joined(separator: "\n"))
     }
 
-    private static func decode<Answer: Decodable>(_ answer: HTTPAnswer, as type: Answer.Type) throws -> Answer {
+    private static func body(of answer: HTTPAnswer) throws -> ByteBuffer {
         if let denial = answer.denial { throw denial }
-        guard answer.status == 200 else {
+        guard answer.status == 200 || answer.status == 204 else {
             let text = answer.text.trimmingCharacters(in: .whitespacesAndNewlines)
             let isUnknown = answer.header("X-Coterie-Outcome") == "unknown"
             let status: ExitStatus = isUnknown ? .unknownOutcome : answer.status == 400 ? .usage : .failed
             throw RefusedChange(
                 code: answer.header("X-Coterie-Error") ?? "", failure: CommandFailure(status, text))
         }
-        return try JSONDecoder().decode(type, from: Data(answer.body.readableBytesView))
+        return answer.body
     }
 }

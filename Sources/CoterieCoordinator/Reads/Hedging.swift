@@ -3,6 +3,7 @@
 //
 // What must hold:
 //   - An answer rests on the same quorum as if all owners had been asked, and a difference that is seen is repaired at all owners.
+//   - A read that the owners of its coordinator's zone can answer asks no other zone, unless those owners differ, fail or are late.
 //   - A late owner costs the reads of one short time, not every read.
 //   - No read's time runs out while an owner is left out. So the budget puts hedges off, and forbids none. Only a node that is
 //     behind itself does without them, because more questions would keep an overload up.
@@ -39,35 +40,64 @@ final class Hedging: NodePart {
         self.peers = peers
     }
 
-    /// Leaves out the owners that a read can do without: first late ones, then those that are not asked in this tick anyway, then
-    /// others in turn. Each read compares two replicas at least, so that it finds what is stale.
+    /// Leaves out the owners that a read can do without, and has the read looked at when the others are late.
     func leaveOut(_ machine: ReadMachine, _ coordination: Coordination, _ now: Now) {
-        let asked = coordination.plan.options.asked
-        var left = asked.n - max(asked.quorum, asked.primary, asked.nodeConfirms, 2)
-        guard settings.hedgeAfter > .zero, left > 0, machine.canLeaveOut, !replica.disk.readsAreStalled,
+        guard settings.hedgeAfter > .zero, !replica.disk.readsAreStalled,
             let due = whenToHedge(after: usualWait, before: coordination.deadline, now)
         else { return }
-        let owners = machine.owners
-        var someAreLate = false
-        for place in owners.indices where owners[place] != me {
-            guard view.isWell(owners[place]) else { return }
-            if peers.promptness(of: owners[place], now) != .prompt { someAreLate = true }
-        }
-        if someAreLate {
-            let late = owners.filter { peers.promptness(of: $0, now) != .prompt }.sorted {
-                peers.promptness(of: $0, now) > peers.promptness(of: $1, now)
+        let far = view.prefersZone ? view.zones.places(of: machine.owners, farFrom: me) : 0
+        if far != 0, zoneSuffices(machine, without: far, now) {
+            machine.staysInZone = true
+            for place in machine.owners.indices where far & 1 << place != 0 && view.isReachable(machine.owners[place]) {
+                _ = machine.leaveOut(machine.owners[place])
             }
-            for owner in late where left > 0 && machine.leaveOut(owner) { left -= 1 }
+            leaveOutSpare(machine, among: ~far, far: 0, now)
+        } else if coordination.plan.options.uncounted == 0 {
+            leaveOutSpare(machine, among: .max, far: far, now)
         }
+        guard machine.leftOut > 0 else { return }
         saved = min(saved + 1, Self.mostSaved)
+        waiting.insert(coordination.id, at: due)
+    }
+
+    /// Whether the owners of this node's zone can answer the read. One that was late still counts, because the link costs more.
+    private func zoneSuffices(_ machine: ReadMachine, without far: UInt32, _ now: Now) -> Bool {
+        machine.owners.indices.count {
+            far & 1 << $0 == 0 && machine.mayCount($0)
+                && (machine.owners[$0] == me || view.isResponsive(machine.owners[$0], now))
+        } >= machine.quorum.asked.most
+    }
+
+    /// Leaves out first late owners, then those of other zones, then those that are not asked in this tick anyway, then others in
+    /// turn. A read compares two replicas if it can, so that it finds what is stale.
+    /// - Parameters:
+    ///   - places: one bit for each owner that the read would ask.
+    ///   - far: the same for the owners in other zones.
+    private func leaveOutSpare(_ machine: ReadMachine, among places: UInt32, far: UInt32, _ now: Now) {
+        let owners = machine.owners
+        var left = owners.indices.count { places & 1 << $0 != 0 } - max(machine.quorum.asked.most, 2)
+        guard left > 0, machine.canLeaveOut else { return }
+        var late: [MemberNumber] = []
+        for place in owners.indices where places & 1 << place != 0 && owners[place] != me {
+            guard view.isWell(owners[place]) else { return }
+            if peers.promptness(of: owners[place], now) != .prompt { late.append(owners[place]) }
+        }
+        late.sort { peers.promptness(of: $0, now) > peers.promptness(of: $1, now) }
+        for owner in late where left > 0 && machine.leaveOut(owner) { left -= 1 }
         if !peers.outbox.hasReads { turn &+= 1 }
+        if far != 0 { leaveOutInTurn(machine, among: far, &left) }
+        leaveOutInTurn(machine, among: places, &left)
+    }
+
+    private func leaveOutInTurn(_ machine: ReadMachine, among places: UInt32, _ left: inout Int) {
+        let owners = machine.owners
         for sparesAsked in [true, false] {
             for step in owners.indices where left > 0 {
-                let owner = owners[(Int(turn % UInt(owners.count)) + step) % owners.count]
-                if owner != me, !sparesAsked || !peers.outbox.isAsked(owner), machine.leaveOut(owner) { left -= 1 }
+                let place = (Int(turn % UInt(owners.count)) + step) % owners.count
+                guard places & 1 << place != 0, owners[place] != me else { continue }
+                if !sparesAsked || !peers.outbox.isAsked(owners[place]), machine.leaveOut(owners[place]) { left -= 1 }
             }
         }
-        waiting.insert(coordination.id, at: due)
     }
 
     /// Three times what most reads took of late is long.

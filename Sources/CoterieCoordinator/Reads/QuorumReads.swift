@@ -67,7 +67,9 @@ final class QuorumReads: NodePart {
     ) {
         let machine = ReadMachine(
             owners: coordination.plan.owners, fallbacks: options.sloppy ? coordination.plan.fallbacks : [],
-            quorum: ReadQuorum(asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum),
+            quorum: ReadQuorum(
+                asked: options.asked, notfoundOK: options.notfoundOK, basicQuorum: options.basicQuorum,
+                uncounted: options.uncounted),
             projection: purpose == .answer ? coordination.request.options.projection : nil)
         if !purpose.needsQuorum {
             if let dot = replica.acceptors.writeAwaitedByRepair(of: coordination.key, in: coordination.plan.group) {
@@ -317,7 +319,7 @@ final class QuorumReads: NodePart {
     private func receipt(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Receipt {
         requests.receipt(
             of: coordination, machine.quorum.asked, met: machine.quorum.met, metPrimary: machine.quorum.primary,
-            responders: machine.responders, now)
+            counted: coordination.isWrite ? nil : machine.quorum.counted, responders: machine.responders, now)
     }
 
     private func keepAsLastRead(_ machine: ReadMachine, of key: ObjectKey) {
@@ -388,11 +390,15 @@ final class QuorumReads: NodePart {
 
     /// Whether enough owners have answered, or are expected to.
     private func ownersWillDo(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now) -> Bool {
-        let expected = zip(machine.owners, machine.standings).count { owner, standing in
+        func isExpected(_ place: Int) -> Bool {
+            let (owner, standing) = (machine.owners[place], machine.standings[place])
             guard coordination.lookAt != nil, standing == .waiting || standing == .leftOut else { return false }
             return owner == me ? !replica.disk.readsAreStalled : view.isResponsive(owner, now)
         }
-        return machine.quorum.primary + expected >= machine.quorum.asked.most
+        let (quorum, places) = (machine.quorum, machine.owners.indices)
+        return quorum.primary + places.count(where: isExpected) >= quorum.asked.most
+            && quorum.counted - quorum.fallbacks + places.count { !quorum.uncounted.contains($0) && isExpected($0) }
+                >= quorum.asked.quorum
     }
 
     /// Asks one fallback for each missing owner. Returns whether this node is to read its own hints.

@@ -106,6 +106,8 @@ final class ReadMachine {
     private(set) var waiting: Int
     /// How many owners were not asked.
     private(set) var leftOut = 0
+    /// Whether the owners of the coordinator's zone suffice, so that all others were left out.
+    var staysInZone = false
     /// How many owners are away and have no fallback asked in their place yet.
     var missing = 0
     var wait = Wait.none
@@ -146,11 +148,14 @@ final class ReadMachine {
     var canLeaveOut: Bool {
         standings.allSatisfy {
             switch $0 {
-            case .waiting, .holds, .projects: true
-            case .leftOut, .lacks, .corrupt, .failed: false
+            case .waiting, .leftOut, .holds, .projects: true
+            case .lacks, .corrupt, .failed: false
             }
         }
     }
+
+    /// Whether the owner at this index has answered with what it holds, or may still do so.
+    func mayCount(_ place: Int) -> Bool { standings[place] != .failed && standings[place] != .corrupt }
 
     /// Leaves an owner out for now. Returns false if the read was not waiting for that owner.
     func leaveOut(_ member: MemberNumber) -> Bool {
@@ -171,9 +176,10 @@ final class ReadMachine {
     }
 
     /// Whether the owners that were left out are needed: all others have answered, and the read is undecided, empty or shows a stale
-    /// replica.
+    /// replica. Another zone is not asked only because the key is missing here, or an owner is away.
     var needsLeftOut: Bool {
         guard leftOut > 0, waiting == 0 else { return false }
+        if staysInZone { return !isDecided || standings.contains(.corrupt) || hasSomethingToRepair }
         return !isDecided || merged.isEmpty || standings.contains { !isSettled($0) }
     }
 
@@ -272,7 +278,7 @@ final class ReadMachine {
             counted = .failed
         }
         if !isDecided { responders.append(Responder(member: member, role: .primary, answer: counted)) }
-        return quorum.add(counted, role: .primary)
+        return quorum.add(counted, role: .primary, at: index)
     }
 
     /// Takes a fallback's answer. A hint counts, but its absence does not.

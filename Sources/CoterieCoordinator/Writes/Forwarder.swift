@@ -62,7 +62,7 @@ final class Forwarder: NodePart {
             coordination, Failure(code, "\(view.name(of: me)) cannot order commands of the key now"), now, &effects)
     }
 
-    /// Tries responsive owners first, then silent ones, and suspects last.
+    /// Tries responsive owners first, then silent ones, and suspects last. Among equals, a plain write stays in this node's zone.
     /// - Parameter refusal: of the owner that was asked last.
     private func forward(
         _ coordination: Coordination, id: RequestID, avoiding unreached: [MemberNumber], after refusal: Failure? = nil,
@@ -74,7 +74,7 @@ final class Forwarder: NodePart {
         }
         let owners =
             coordination.plan.options.isOrdered
-            ? ordered.holders(for: coordination) : coordination.plan.owners.filter(view.isReachable)
+            ? ordered.holders(for: coordination) : view.nearestFirst(coordination.plan.owners.filter(view.isReachable))
         let patience = patience(of: coordination)
         let candidates = owners.filter { !unreached.contains($0) }
         let best =
@@ -255,7 +255,8 @@ final class Forwarder: NodePart {
     /// All hints of the key that are kept here are known.
     func writeAsFallback(_ coordination: Coordination, over found: HintContent, _ now: Now, _ effects: inout Effects) {
         guard case .loading = coordination.phase else { return }
-        let target = coordination.plan.owners.first { !view.isReachable($0) } ?? coordination.plan.owners[0]
+        let counted = coordination.plan.owners.filter(coordination.plan.counts(owner:))
+        let target = counted.first { !view.isReachable($0) } ?? counted[0]
         do throws(Failure) {
             guard replica.service == .serving else { throw Failure(.notInSync, "this fallback does not serve now") }
             switch try replica.writer.write(coordination.intent, over: found, for: target, now, &effects) {

@@ -67,7 +67,7 @@ final class HintPacing: NodePart {
     /// Whether enough owners are there for the write, and there is time to ask fallbacks should they be silent.
     private func ownersWillDo(_ coordination: Coordination, _ now: Now) -> Bool {
         coordination.lookAt != nil && replica.disk.takesMore && !replica.disk.readsAreStalled && peers.isQuick(me, now)
-            && coordination.owners { $0 == me || view.isResponsive($0, now) } >= coordination.plan.options.asked.most
+            && coordination.ownersSuffice { $0 == me || view.isResponsive($0, now) }
     }
 
     /// Ends the pauses that are over, and all of them when the node stops.

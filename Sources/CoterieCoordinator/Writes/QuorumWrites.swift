@@ -54,7 +54,8 @@ final class QuorumWrites: NodePart {
             fallbacks: coordination.plan.fallbacks, object: write.object,
             event: write.event, round: round ?? view.rounds.current,
             observed: coordination.request.operation.context ?? VersionVector(),
-            quorum: WriteQuorum(asked: options.asked, durableOwnersOnly: options.durableOwnersOnly))
+            quorum: WriteQuorum(
+                asked: options.asked, durableOwnersOnly: options.durableOwnersOnly, uncounted: options.uncounted))
         (coordination.asked, coordination.isFallback, coordination.phase) = (
             now.monotonic, target != nil, .writing(machine)
         )
@@ -76,7 +77,7 @@ final class QuorumWrites: NodePart {
             if areAllQuick || view.isReachable(owner) {
                 send(store, to: owner, isSpared: preferred.spares(place), coordination)
             }
-            guard !areAllQuick, !view.isWell(owner), owner != target else { continue }
+            guard !areAllQuick, !view.isWell(owner), owner != target, coordination.plan.counts(place) else { continue }
             if write.digest != nil, hints.putOff(for: owner, of: coordination, now) {
                 machine.putOffHint(at: place)
             } else {
@@ -181,7 +182,8 @@ final class QuorumWrites: NodePart {
         for owner: MemberNumber, _ machine: WriteMachine, _ coordination: Coordination, _ now: Now,
         _ effects: inout Effects
     ) {
-        guard !coordination.plan.fallbacks.isEmpty, hasWhole(machine, coordination, &effects),
+        guard !coordination.plan.fallbacks.isEmpty, coordination.plan.counts(owner: owner),
+            hasWhole(machine, coordination, &effects),
             let member = machine.standIn(for: owner, where: { view.isWell($0) })
         else { return }
         var hint = store(of: machine, coordination, machine.object.encoded())
@@ -307,7 +309,7 @@ final class QuorumWrites: NodePart {
         let quorum = machine.quorum
         let receipt = requests.receipt(
             of: coordination, quorum.asked, met: quorum.stored, metPrimary: quorum.primary, metDurable: quorum.durable,
-            responders: machine.responders, written: machine.run?.last, now)
+            counted: quorum.counted, responders: machine.responders, written: machine.run?.last, now)
         requests.answer(coordination, result, receipt, &effects)
         requests.end(coordination)
     }

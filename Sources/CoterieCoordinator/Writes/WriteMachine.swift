@@ -85,7 +85,7 @@ final class WriteMachine {
             }
             answered |= 1 << index
             responders.append(Responder(member: owners[index], role: .primary, answer: answer))
-            return quorum.add(answer, role: .primary)
+            return quorum.add(answer, role: .primary, at: index)
         }
         guard let index = standIns.firstIndex(where: { $0.member == member && !$0.hasAnswered }) else {
             return quorum.verdict
@@ -103,7 +103,7 @@ final class WriteMachine {
             _ = add(.failed, from: coordinator)
             return
         }
-        quorum.withdraw(responders[index].answer)
+        quorum.withdraw(responders[index].answer, at: place)
         responders[index].answer = .failed
     }
 

@@ -1,6 +1,7 @@
 // Answers as JSON: the same fields as HTTP's `application/vnd.coterie.object+json` (CoterieHTTP, ObjectJSON).
 
 import CoterieClient
+import CoterieHTTP
 import CoteriePrimitives
 import CoterieTypes
 import CoterieWire
@@ -75,6 +76,7 @@ struct ReceiptReport: Encodable {
     let met: Int
     let primaries: Int
     let durable: Int
+    let zone: ZoneJSON?
     let answers: [AnswerReport]
     let ordered: Bool?
     let position: String?
@@ -97,6 +99,7 @@ struct ReceiptReport: Encodable {
         met = receipt.met
         primaries = receipt.metPrimary
         durable = receipt.metDurable
+        zone = receipt.zone.map(ZoneJSON.init)
         answers = receipt.responders.map {
             AnswerReport(member: names.name($0.member), answer: $0.answer.text, fallback: $0.role == .fallback)
         }

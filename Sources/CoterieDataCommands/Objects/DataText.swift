@@ -90,5 +90,11 @@ enum DataText {
                 + "  by \(names.name(receipt.coordinator)), epoch \(receipt.epoch.rawValue), "
                 + "\(duration / 1_000).\(String(1_000 + duration % 1_000).dropFirst()) ms",
         ] + (receipt.position.map { [output.styled("ordered", .dim) + "  at position \($0)"] } ?? [])
+            + (receipt.zone.map { [output.styled("zone", .dim) + "     " + text(of: $0)] } ?? [])
+    }
+
+    private static func text(of zone: Receipt.Zone) -> String {
+        guard zone.owners > 0 else { return "\(zone.name) has no owner, so a majority of all owners was asked" }
+        return "\(zone.name) has \(zone.owners) of the owners, and gave \(zone.met) of the answers"
     }
 }

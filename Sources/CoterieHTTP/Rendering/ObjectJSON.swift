@@ -105,6 +105,7 @@ struct ReceiptJSON: Encodable {
     let met: Int
     let primaries: Int
     let durable: Int
+    let zone: ZoneJSON?
     let answers: [AnswerJSON]
     /// True, or absent.
     let ordered: Bool?
@@ -132,6 +133,7 @@ struct ReceiptJSON: Encodable {
         met = receipt.met
         primaries = receipt.metPrimary
         durable = receipt.metDurable
+        zone = receipt.zone.map(ZoneJSON.init)
         answers = receipt.responders.map {
             AnswerJSON(member: names.name($0.member), answer: $0.answer.text, fallback: $0.role == .fallback)
         }

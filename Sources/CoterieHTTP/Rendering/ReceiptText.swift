@@ -8,7 +8,8 @@
 // decided, in that order: `value`, `notfound`, `stored`, `durable` or `failed`, with `:fallback` behind it where it was
 // no owner. `us` are microseconds at the coordinator. A request that was refused before any replica was asked has
 // `coordinator`, `epoch` and `us`; an answer that needed no coordinator (a listing, a malformed request) `coordinator`
-// and `epoch` alone. An ordered command has `ordered=true` and its `position` before `us`.
+// and `epoch` alone. An ordered command has `ordered=true` and its `position` before `us`. A request with
+// `local_quorum` has `zone`, `zone_owners` and `zone_met` before `answers`.
 
 import CoteriePrimitives
 import CoterieRing
@@ -31,6 +32,9 @@ struct ReceiptText {
         if asked.durable > 0 { pairs.append("dw=\(asked.durable)") }
         if asked.nodeConfirms > 0 { pairs.append("node_confirms=\(asked.nodeConfirms)") }
         pairs += ["met=\(receipt.met)", "primaries=\(receipt.metPrimary)", "durable=\(receipt.metDurable)"]
+        if let zone = receipt.zone {
+            pairs += ["zone=\(zone.name)", "zone_owners=\(zone.owners)", "zone_met=\(zone.met)"]
+        }
         if !receipt.responders.isEmpty {
             let answers = receipt.responders.map { responder in
                 "\(name(responder.member)):\(responder.answer.text)"

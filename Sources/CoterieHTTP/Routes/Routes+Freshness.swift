@@ -15,7 +15,10 @@ extension Routes {
         let text = ReceiptText(layout: gateway.layout).text(receipt, kind: kind)
         let n = receipt.asked.n
         guard parameters.wantsFreshness, n > 0 else { return text }
-        guard let forecast = await forecast(receipt.asked, kind, path) else { return text + "; stale=unknown" }
+        // The prediction knows no zones.
+        guard receipt.zone == nil, let forecast = await forecast(receipt.asked, kind, path) else {
+            return text + "; stale=unknown"
+        }
         let tenThousandths = Int((forecast.stale * 10_000).rounded())
         let digits = tenThousandths % 100
         let percent = "\(tenThousandths / 100).\(digits < 10 ? "0" : "")\(digits)"
@@ -30,7 +33,9 @@ extension Routes {
         }
         let bucket = ObjectKey.bucketPrefix(type: path.type, bucket: path.bucket)
         guard let properties = try? await data.properties(bucket: bucket, of: type).effective else { return nil }
-        let other = ((kind == .read ? properties.w : properties.r) ?? .quorum).resolved(n: asked.n)
+        let quorum = (kind == .read ? properties.w : properties.r) ?? .quorum
+        guard quorum != .localQuorum else { return nil }
+        let other = quorum.resolved(n: asked.n)
         let (r, w) = kind == .read ? (asked.quorum, other) : (other, asked.quorum)
         // An answer takes at least one replica.
         return report.forecasts.first { $0.r == max(r, 1) && $0.w == max(w, 1) }

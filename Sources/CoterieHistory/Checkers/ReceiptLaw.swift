@@ -16,6 +16,9 @@ public struct KnownCluster: Sendable {
     /// The owners of a key in an epoch; nil where they are not known.
     public var owners: (@Sendable (ObjectKey, Epoch) -> [MemberNumber]?)?
 
+    /// A member's zone in an epoch; nil where it is not known.
+    public var zone: (@Sendable (MemberNumber, Epoch) -> String?)?
+
     public init(epochs: Set<Epoch>? = nil, owners: (@Sendable (ObjectKey, Epoch) -> [MemberNumber]?)? = nil) {
         self.epochs = epochs
         self.owners = owners
@@ -40,6 +43,7 @@ struct ReceiptLaw {
                 law.judgeCounts(receipt, record)
                 law.judgeAsked(receipt, record)
                 law.judgeReply(receipt, record)
+                law.checkZone(receipt, record)
             }
             if law.found.isFull { break }
         }
@@ -128,7 +132,8 @@ struct ReceiptLaw {
     private mutating func judgeAsked(_ receipt: Receipt, _ record: SharedRecord) {
         let asked = receipt.asked
         func compare(_ name: String, _ quorum: Quorum?, _ resolved: Int) {
-            guard let quorum, quorum.resolved(n: asked.n) != resolved else { return }
+            let local = quorum == .localQuorum ? receipt.zone?.owners ?? 0 : 0
+            guard let quorum, quorum.resolved(n: local > 0 ? local : asked.n) != resolved else { return }
             add(record, "says that \(name)=\(resolved) was asked, the client asked \(quorum) of \(asked.n)")
         }
         if asked.n > 0, record.outcome == .ok, !isInner(receipt, record) {
@@ -141,14 +146,29 @@ struct ReceiptLaw {
             return
         }
         let short =
-            receipt.met < asked.quorum || receipt.metPrimary < asked.primary || receipt.metDurable < asked.durable
+            receipt.metTowardsQuorum < asked.quorum || receipt.metPrimary < asked.primary
+            || receipt.metDurable < asked.durable
             || receipt.met < asked.nodeConfirms
         if short {
             add(
                 record,
-                "is of an answer that is ok and met \(receipt.met) of \(asked.quorum), \(receipt.metPrimary) of "
+                "is of an answer that is ok and met \(receipt.metTowardsQuorum) of \(asked.quorum), \(receipt.metPrimary) of "
                     + "\(asked.primary) owners, \(receipt.metDurable) of \(asked.durable) durable, "
                     + "\(asked.nodeConfirms) members: \(list(receipt))")
+        }
+    }
+
+    /// An answer under `local_quorum` names the zone's owners, and has counted nobody from elsewhere.
+    private mutating func checkZone(_ receipt: Receipt, _ record: SharedRecord) {
+        guard record.outcome == .ok, let zone = receipt.zone, let zoneOf = cluster.zone,
+            let known, known.epoch == receipt.epoch, let owners = known.members
+        else { return }
+        func isNear(_ member: MemberNumber) -> Bool { zoneOf(member, receipt.epoch) == zone.name }
+        let near = owners.count(where: isNear)
+        if near != zone.owners { add(record, "says that \(zone.name) has \(zone.owners) owners, and it has \(near)") }
+        let answers = receipt.responders.count { $0.answer != .failed && isNear($0.member) }
+        if zone.met > answers {
+            add(record, "says \(zone.met) met in \(zone.name), the list has \(answers): \(list(receipt))")
         }
     }
 

@@ -117,6 +117,13 @@ extension JSONObject {
         field("duration", receipt.duration.nanoseconds)
         field("written", receipt.written?.word)
         field("position", receipt.position)
+        if let zone = receipt.zone {
+            object("zone") {
+                $0.field("name", zone.name)
+                $0.field("owners", zone.owners)
+                $0.field("met", zone.met)
+            }
+        }
         list("responders", receipt.responders) { responder, out in
             JSONObject.write(to: &out) {
                 $0.field("member", responder.member.rawValue)

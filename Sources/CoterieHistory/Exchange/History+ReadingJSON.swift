@@ -128,7 +128,7 @@ private struct Fields {
         guard let field = value[name], field != .null else { return nil }
         let word = field.text ?? field.int64.map(String.init) ?? ""
         guard let quorum = Quorum(parsing: word) else {
-            throw fail("\"\(name)\" must be one, quorum, all or a number, not '\(word)'")
+            throw fail("\"\(name)\" must be one, quorum, local_quorum, all or a number, not '\(word)'")
         }
         return quorum
     }
@@ -282,6 +282,10 @@ extension Fields {
                 n: try asked.number("n") ?? 0, quorum: try asked.number("quorum") ?? 0,
                 primary: try asked.number("primary") ?? 0, durable: try asked.number("durable") ?? 0,
                 nodeConfirms: try asked.number("node_confirms") ?? 0)
+        }
+        if let zone = inner("zone") {
+            receipt.zone = Receipt.Zone(
+                name: zone.text("name") ?? "", owners: try zone.required("owners"), met: try zone.required("met"))
         }
         for responder in inners("responders") ?? [] {
             receipt.responders.append(

@@ -3,7 +3,8 @@
 //
 // A write that stands on s owners and a later read that stands on r have an owner in common if s + r > n; that owner's
 // object covers the write, so the answer does. What is known is kept per strength s as the join of the dots and the
-// join of what they replaced: a read is checked against n vectors, not against all writes.
+// join of what they replaced: a read is checked against n vectors, not against all writes. Local quorums of one zone and layout
+// have an owner in common too, and are kept like a further strength.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -14,6 +15,11 @@ struct Obligation {
     var seen = VersionVector()
     /// What these writes have replaced.
     var replaced = VersionVector()
+
+    mutating func merge(_ other: Obligation) {
+        seen.merge(other.seen)
+        replaced.merge(other.replaced)
+    }
 }
 
 struct QuorumSweep {
@@ -27,7 +33,9 @@ struct QuorumSweep {
     }
 
     private let history: KeyHistory
+    /// By strength, and behind those one for each local majority.
     private var floors: [Obligation]
+    private var localFloors: [LocalMajority: Int] = [:]
     /// What the store had to find for such a write, at its call.
     private var found: [Int: VersionVector] = [:]
     /// With reclaiming: what deletes may have made forgotten; nil for everything.
@@ -81,18 +89,32 @@ struct QuorumSweep {
         case .deletes(let index): forget(history.writes[index].mayReplace)
         case .reads(let index):
             let answer = history.answers[index]
-            obligations.append((index, withoutForgotten(obligation(ofStrength: answer.strength), by: answer)))
+            var owed = obligation(ofStrength: answer.strength)
+            if let floor = history.localMajority(of: answer.record, isWrite: false).flatMap({ localFloors[$0] }) {
+                owed.merge(floors[floor])
+            }
+            obligations.append((index, withoutForgotten(owed, by: answer)))
         }
     }
 
     private mutating func acknowledge(_ index: Int) {
         let write = history.writes[index]
-        if let sent = write.replaces { floors[write.strength].replaced.merge(sent) }
-        if let chosen = found[index] { floors[write.strength].replaced.merge(chosen) }
+        acknowledge(index, in: write.strength)
+        guard let majority = history.localMajority(of: write.record, isWrite: true) else { return }
+        let floor = localFloors[majority] ?? floors.count
+        if floor == floors.count { floors.append(Obligation()) }
+        localFloors[majority] = floor
+        acknowledge(index, in: floor)
+    }
+
+    private mutating func acknowledge(_ index: Int, in floor: Int) {
+        let write = history.writes[index]
+        if let sent = write.replaces { floors[floor].replaced.merge(sent) }
+        if let chosen = found[index] { floors[floor].replaced.merge(chosen) }
         // A marker that was reclaimed takes its own dot along.
         if history.promise.reclaimsMarkers, write.value == nil { return }
         guard let dot = write.dot, let forgotten, !forgotten.covers(dot) else { return }
-        floors[write.strength].seen.observe(dot)
+        floors[floor].seen.observe(dot)
     }
 
     private mutating func forget(_ deleted: VersionVector?) {
@@ -123,10 +145,7 @@ struct QuorumSweep {
 
     private func obligation(ofStrength strength: Int) -> Obligation {
         var result = Obligation()
-        for other in floors.indices where other + strength > history.rule.n {
-            result.seen.merge(floors[other].seen)
-            result.replaced.merge(floors[other].replaced)
-        }
+        for other in 0 ... history.rule.n where other + strength > history.rule.n { result.merge(floors[other]) }
         return result
     }
 }
@@ -135,8 +154,17 @@ extension KeyHistory {
     /// The first acknowledged write before `answer` that shares an owner with it and fulfils `condition`. O(writes):
     /// for the text of a violation.
     func acknowledged(before answer: Answer, where condition: (WriteEvent) -> Bool) -> WriteEvent? {
-        writes.first {
-            $0.strength + answer.strength > rule.n && $0.record.returnOrder < answer.called && condition($0)
+        let local = localMajority(of: answer.record, isWrite: false)
+        return writes.first {
+            ($0.strength + answer.strength > rule.n
+                || local != nil && localMajority(of: $0.record, isWrite: true) == local)
+                && $0.record.returnOrder < answer.called && condition($0)
         }
+    }
+
+    /// The local majority on which a write, or else a read, stands. The object that a write returns is no local read.
+    fileprivate func localMajority(of record: SharedRecord?, isWrite: Bool) -> LocalMajority? {
+        guard let record, record.action.isWrite == isWrite else { return nil }
+        return record.value.localMajority(promise, rule)
     }
 }

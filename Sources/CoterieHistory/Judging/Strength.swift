@@ -25,8 +25,21 @@ extension Record {
         return isOrdered ? min(strength, rule.n - rule.majority + 1) : strength
     }
 
+    /// The zone and layout in which the answer stands on a majority of the zone's owners; nil if it promises none.
+    func localMajority(_ promise: Promise, _ rule: BucketRule) -> LocalMajority? {
+        guard outcome == .ok, let receipt, let zone = receipt.zone, zone.owners > 0, promise.silentLosses == 0,
+            !receipt.responders.contains(where: { $0.role == .fallback }), strength(promise, rule) > 0
+        else { return nil }
+        // A write needs a majority of the zone on disks that keep it: only that majority counts, whoever else has answered.
+        if action.isWrite {
+            let isKept = receipt.responders.allSatisfy { $0.answer == .failed || $0.answer.counts(promise) }
+            guard isKept, zone.met > promise.lostDisks else { return nil }
+        }
+        return LocalMajority(zone: zone.name, epoch: receipt.epoch)
+    }
+
     private func asksMajority(_ rule: BucketRule) -> Bool {
-        (receipt?.asked.most ?? (asked.quorum ?? rule.r).resolved(n: rule.n)) >= rule.majority
+        (receipt?.asked.most ?? (asked.quorum ?? rule.r).least(of: rule.n)) >= rule.majority
     }
 
     private func owners(_ promise: Promise, _ rule: BucketRule) -> Int {
@@ -53,18 +66,18 @@ extension Record {
     private func askedOwners(_ promise: Promise, _ rule: BucketRule) -> Int {
         let resolved = receipt?.asked
         if action.isWrite {
-            let durable = resolved?.durable ?? (asked.durable ?? rule.dw).resolved(n: rule.n)
+            let durable = resolved?.durable ?? (asked.durable ?? rule.dw).least(of: rule.n)
             // Where dw follows w, fallbacks count towards it as they do towards w.
             let durableOwners = isStrict(rule) || asked.durable != nil ? durable : 0
             if promise.copies == .durable { return durableOwners }
-            let primary = resolved?.primary ?? asked.primary?.resolved(n: rule.n) ?? 0
-            let quorum = resolved?.quorum ?? (asked.quorum ?? rule.w).resolved(n: rule.n)
+            let primary = resolved?.primary ?? asked.primary?.least(of: rule.n) ?? 0
+            let quorum = resolved?.quorum ?? (asked.quorum ?? rule.w).least(of: rule.n)
             return max(durableOwners, primary, isStrict(rule) ? quorum : 0)
         }
-        let primary = resolved?.primary ?? asked.primary?.resolved(n: rule.n) ?? 0
+        let primary = resolved?.primary ?? asked.primary?.least(of: rule.n) ?? 0
         // Without `notfound_ok`, a not-found is answered by other numbers than r.
         if asked.notfoundOK == false, reply?.siblings?.isEmpty ?? true { return 0 }
-        let quorum = resolved?.quorum ?? (asked.quorum ?? rule.r).resolved(n: rule.n)
+        let quorum = resolved?.quorum ?? (asked.quorum ?? rule.r).least(of: rule.n)
         return max(primary, isStrict(rule) ? quorum : 0)
     }
 
@@ -85,6 +98,17 @@ extension Record {
         if let receipt { return !receipt.responders.contains { $0.role == .fallback } }
         return !(asked.sloppy ?? rule.sloppy)
     }
+}
+
+/// Two answers with the same one have an owner in common.
+struct LocalMajority: Hashable {
+    let zone: String
+    let epoch: Epoch
+}
+
+extension Quorum {
+    /// How many owners it is sure to stand on. Only a receipt tells the size of a local quorum.
+    fileprivate func least(of n: Int) -> Int { self == .localQuorum ? 1 : resolved(n: n) }
 }
 
 extension BucketRule {

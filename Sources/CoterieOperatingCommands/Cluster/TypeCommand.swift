@@ -10,13 +10,13 @@ import CoterieTypes
 
 struct TypeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "type", abstract: "List, show, create and drop bucket types.",
+        commandName: "type", abstract: "List, show, create, change and drop bucket types.",
         discussion: """
             Examples:
               coterie type list
               coterie type show sets
             """,
-        subcommands: [List.self, Show.self, Create.self, DropTypeCommand.self])
+        subcommands: [List.self, Show.self, Create.self, Change.self, DropTypeCommand.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -53,19 +53,36 @@ struct TypeCommand: AsyncParsableCommand {
         var json = false
 
         func run() async throws {
-            let types = try await TypeCommand.types(cluster)
-            guard let type = types.first(where: { $0.name == name }) else {
-                throw TypeCommand.unknown(name, types)
-            }
-            let path = "/types/\(AdminClient.encoded(name))/props"
-            let answer = try await AdminClient(cluster: cluster.find()).get(path, as: [String: JSONValue].self).answer
-            if json { return Output.standard.line(try JSONText.of(answer)) }
+            let remote = try await TypeProperties(of: name, on: cluster)
+            let (type, properties) = (remote.type, try await remote.read())
+            if json { return Output.standard.line(try JSONText.of(["props": properties])) }
             Output.standard.line("\(type.name): \(type.type), n=\(type.n)")
             Output.standard.line("  \(PictureText.rule(of: type.type))")
-            guard case .object(let properties)? = answer["props"] else { return }
             for (name, value) in properties.sorted(by: { $0.key < $1.key }) {
                 Output.standard.line("  \(Output.standard.styled(name, .dim)) \(value.line)")
             }
+        }
+    }
+
+    struct Change: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "set", abstract: "Set properties of a bucket type, such as its default quorums.",
+            discussion: """
+                They hold for all its buckets that do not set their own. The value null removes a property's override.
+
+                Examples:
+                  coterie type set default r=2 w=2 sloppy_quorum=false
+                  coterie type set lww r=local_quorum w=local_quorum
+                """)
+
+        @OptionGroup var cluster: ClusterOptions
+        @Argument(help: "The bucket type.") var name: String
+        @Argument(help: ArgumentHelp("Properties, as coterie type show names them.", valueName: "name=value"))
+        var properties: [String]
+
+        func run() async throws {
+            try await TypeProperties(of: name, on: cluster).set(properties)
+            Output.standard.line("\(name) has \(properties.joined(separator: " ").printable)")
         }
     }
 

@@ -110,17 +110,25 @@ extension RESPClient {
         func name(_ member: MemberNumber) -> String { layout.member(member)?.name ?? "\(member)" }
         let responders = receipt.responders.map { "\(name($0.member)) \($0.role) \($0.answer)" }
         return .answer(
-            .map([
-                .string("coordinator"), .string(name(receipt.coordinator)),
-                .string("epoch"), .integer(Int64(clamping: receipt.epoch.rawValue)),
-                .string("n"), .count(receipt.asked.n), .string("asked"), .count(receipt.asked.quorum),
-                .string("met"), .count(receipt.met), .string("primary"), .count(receipt.metPrimary),
-                .string("durable"), .count(receipt.metDurable),
-                .string("responders"), .array(responders.map { .string($0) }),
-                .string("microseconds"), .integer(receipt.duration.microseconds),
-                .string("ordered"), .flag(receipt.isOrdered),
-                .string("position"), receipt.position.map { .integer(Int64(clamping: $0)) } ?? .null,
-            ]))
+            .map(
+                [
+                    .string("coordinator"), .string(name(receipt.coordinator)),
+                    .string("epoch"), .integer(Int64(clamping: receipt.epoch.rawValue)),
+                    .string("n"), .count(receipt.asked.n), .string("asked"), .count(receipt.asked.quorum),
+                    .string("met"), .count(receipt.met), .string("primary"), .count(receipt.metPrimary),
+                    .string("durable"), .count(receipt.metDurable),
+                    .string("responders"), .array(responders.map { .string($0) }),
+                    .string("microseconds"), .integer(receipt.duration.microseconds),
+                    .string("ordered"), .flag(receipt.isOrdered),
+                    .string("position"), receipt.position.map { .integer(Int64(clamping: $0)) } ?? .null,
+                ] + (receipt.zone.map(Self.fields) ?? [])))
+    }
+
+    private static func fields(of zone: Receipt.Zone) -> [RESPValue] {
+        [
+            .string("zone"), .string(zone.name), .string("zone_owners"), .count(zone.owners), .string("zone_met"),
+            .count(zone.met),
+        ]
     }
 
     /// Where a key lives, and what its live events say.

@@ -115,7 +115,7 @@ public struct PlantedBug: Sendable {
                 plan.workload.returnBody = 0
                 return plan
             },
-        ] + ofRanks + ofDirectories + ofExpiry + ofOrdering
+        ] + ofRanks + ofZones + ofDirectories + ofExpiry + ofOrdering
 }
 
 extension RunPlan {

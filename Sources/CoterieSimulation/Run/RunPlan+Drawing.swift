@@ -41,6 +41,7 @@ extension RunPlan {
         if options.lists { workload.listingInterval = .milliseconds(Int64(listings.weighted([0: 3, 5: 1, 100: 2]))) }
         var comings = draws.split()
         if options.changesMembers { drawMemberChanges(&comings) }
+        if !zones.isEmpty, options.usesZones { drawLocalRequests(&comings) }
         var creations = draws.split()
         if options.changesLayouts, options.createsTypes { drawLateTypes(&creations) }
         var disasters = draws.split()
@@ -72,6 +73,7 @@ extension RunPlan {
         checkEvery = options.checkEvery
         canary = options.canary
         replication.omitted = options.omitted?.rule ?? []
+        if !options.usesZones { replication.omitted.insert(.preferringZone) }
     }
 
     /// A probe that cannot be answered in time by anybody tells nothing: at least twice the round trip of a link as it is
@@ -105,6 +107,14 @@ extension RunPlan {
         transitions.newcomers = draws.weighted([0: 1, 1: 1, 2: 2, 4: 1])
         let count = draws.weighted([1: 2, 2: 1, 3: 2])
         if count > 1 { zones = (0 ..< machines).map { _ in "z\(draws.below(count))" } }
+    }
+
+    private mutating func drawLocalRequests(_ draws: inout SeededGenerator) {
+        if draws.chance(1, in: 2) { client.zone = zones[draws.below(nodes)] }
+        guard draws.chance(2, in: 3) else { return }
+        for index in workload.quorums.indices where draws.chance(2, in: 3) {
+            (workload.quorums[index].r, workload.quorums[index].w) = (.localQuorum, .localQuorum)
+        }
     }
 
     /// In half of the runs some of the types that are used.

@@ -43,6 +43,8 @@ public struct SimulationRun: Sendable {
         public var hasDisasters = true
         /// Whether the indexes of events, and what waits for a disk, have little room, where the seed says so. Seeds that were kept before go without.
         public var limitsMemory = true
+        /// Whether requests prefer their zone, and ask for local quorums where the seed says so. Seeds that were kept before go without.
+        public var usesZones = true
 
         public init() {}
     }
@@ -95,7 +97,8 @@ extension World {
                 layout.preferenceList(for: layout.group(for: key, n: type.n)).primaries
             }
         }
-        let cluster = KnownCluster(epochs: Set(versions.map(\.epoch)), owners: owners)
+        var cluster = KnownCluster(epochs: Set(versions.map(\.epoch)), owners: owners)
+        cluster.zone = { member, epoch in versions.first { $0.epoch == epoch }?.member(member)?.zone }
         var judge = Judge(promise: plan.promise, cluster: cluster)
         // The other checkers look at one key's objects, which a procedure's answer does not show.
         if transactions != nil { judge.checkers = [.receipts] }

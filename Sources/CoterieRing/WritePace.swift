@@ -3,7 +3,7 @@
 import CoteriePrimitives
 
 /// How a replica has kept up with the writes that counted on it.
-struct WritePace: Equatable {
+package struct WritePace: Equatable {
     /// A write that takes this long was delayed by the replicas that it counted on and that have not answered.
     private static let usualWrite = TimeSpan.milliseconds(10)
     /// One delayed write weighs as much as this many prompt ones.
@@ -18,9 +18,11 @@ struct WritePace: Equatable {
     private var heldUpUntil = Instant(nanoseconds: 0)
     private var lookedAt = Instant(nanoseconds: 0)
 
+    package init() {}
+
     /// Scores a write that counted on the replica and has reached its quorum. Of concurrent writes only one is scored, because a single
     /// pause delays all of them.
-    mutating func wasCountedOn(from asked: Instant, to now: Instant, hasAnswered: Bool) {
+    package mutating func wasCountedOn(from asked: Instant, to now: Instant, hasAnswered: Bool) {
         guard !hasAnswered, now - asked >= Self.usualWrite else {
             guard writesHeldUp > 0, now - lookedAt >= Self.usualWrite else { return }
             writesHeldUp -= 1
@@ -36,8 +38,8 @@ struct WritePace: Equatable {
     }
 
     /// The replica has refused a write. Its disk may be full, so it would refuse the next writes too.
-    mutating func hasRefused(at now: Instant) { slowUntil = now + Self.patience }
+    package mutating func hasRefused(at now: Instant) { slowUntil = now + Self.patience }
 
     /// Whether writes may count on the replica.
-    func isQuick(at now: Instant) -> Bool { slowUntil.map { $0 <= now } ?? true }
+    package func isQuick(at now: Instant) -> Bool { slowUntil.map { $0 <= now } ?? true }
 }
