@@ -11,7 +11,9 @@ import Testing
     /// Member 1 alone acknowledges a write in the zone "a", and a later read finds nothing.
     private func missedWrite(_ changeRead: (inout Receipt) -> Void = { _ in }) -> History {
         var history = History()
-        let (key, asked) = (ObjectKey(type: "default", bucket: "b", key: "k"), Asked(quorum: .localQuorum))
+        let key = ObjectKey(type: "default", bucket: "b", key: "k")
+        var asked = Asked(quorum: .localQuorum)
+        asked.notfoundOK = true
         var (written, read) = (Situation.receipt(a, [1], isWrite: true), Situation.receipt(a, [1], isWrite: false))
         written.zone = Receipt.Zone(name: "a", owners: 1, met: 1)
         (written.written, read.zone, read.responders[0].answer) = (Dot(a, 1), written.zone, .notFound)
