@@ -1,5 +1,7 @@
 // Figures as people read them, the same in tables, sentences and charts.
 
+import CoterieLatency
+
 /// Numbers as text.
 public enum Figures {
     /// With so many digits behind the point, 0 to 6.
@@ -38,6 +40,14 @@ public enum Figures {
         let text = decimal(share * 100, 2)
         if text == "100.00" { return "> 99.99" }
         return text == "0.00" ? "< 0.01" : text
+    }
+
+    /// A share with its interval: `1.21 % (0.80 to 1.83)`.
+    public static func share(_ estimate: Estimate) -> String { "\(percent(estimate.value)) % (\(interval(estimate)))" }
+
+    /// The interval of a share, in per cent: `0.80 to 1.83`.
+    public static func interval(_ estimate: Estimate) -> String {
+        "\(percent(estimate.low)) to \(percent(estimate.high))"
     }
 
     /// `3 nodes`, `1 node`.

@@ -55,6 +55,10 @@ final class Forecaster: Sendable {
             reads: of(.read, others), writes: of(.write, others), ownWrites: of(.write, [me]), forecasts: [])
         report.patienceMilliseconds = Double(patience.nanoseconds) / 1_000_000
         report.asksAll = asksAll
+        if !times.distant.isEmpty {
+            report.nearReads = of(.read, others.filter { !times.distant.contains($0) })
+            report.farReads = of(.read, times.distant)
+        }
         guard report.reads.count >= Self.leastAnswers, report.writes.count >= Self.leastAnswers,
             !report.ownWrites.quantiles.isEmpty,
             QuorumTrials.replicas.contains(n)

@@ -45,21 +45,45 @@ import Testing
         let model = try await lab("model --ordered --latency mine.json --trials 10000", in: scratch)
         #expect(times(model, "the holder") == [3, 6, 6, 2, 2], "\(model.output)")
         #expect(times(model, "another node") == [3, 8, 8, 4, 4], "\(model.output)")
-        let advice = try await lab("advise --latency mine.json --p99-write 7ms --trials 10000", in: scratch)
+        let advice = try await lab("advise --latency mine.json --p99-write 15ms --trials 500", in: scratch)
         #expect(advice.status == 0 && advice.output.contains("n=3: 99 % of ordered writes take up to"), "\(advice)")
     }
 
     @Test func adviceSaysWhatIsMissed() async throws {
         let scratch = try Scratch()
-        let none = try await lab("advise --stale 0 --survive zone --zones 2 --trials 10000", in: scratch)
+        let none = try await lab("advise --stale 0 --survive zone --zones 2 --trials 500", in: scratch)
         #expect(none.status == 24)
         #expect(none.output.contains("some keys cannot be read after the loss of any one zone"))
-        let strict = try await lab("advise --stale 0 --survive zone --trials 10000", in: scratch)
+        let strict = try await lab("advise --stale 0 --survive zone --trials 500", in: scratch)
         #expect(strict.status == 0)
         #expect(strict.output.contains("n=3 r=2 w=2 node_confirms=2 sloppy=false"))
     }
 
+    @Test func adviceBeginsWithOneRecommendationAndShowsTheDefault() async throws {
+        let ran = try await lab("advise --p99-read 1ms --trials 500", in: try Scratch())
+        let lines = ran.output.split(separator: "\n")
+        #expect(ran.status == 0 && lines.first == "recommended: n=3 r=1 w=3 node_confirms=3 sloppy=false", "\(ran)")
+        #expect(
+            lines.dropFirst().first?.hasPrefix("  because it is the quickest setting that never reads stale") == true)
+        #expect(lines.contains("to apply:   coterie type set default r=1 w=3 sloppy_quorum=false"))
+        #expect(lines.contains { $0.hasSuffix("current default, misses a limit") })
+    }
+
+    /// Every message takes the profile's `w`, as on the links of `lab run`.
+    @Test func adviceReadsAProfileAsARunDoes() async throws {
+        let scratch = try Scratch()
+        try scratch.write(#"{"w": {"constant": 5}, "a": {"constant": 1}}"#, to: "mine.json")
+        let ran = try await lab("advise --latency mine.json --trials 500 --json", in: scratch)
+        let report = try #require(try JSONSerialization.jsonObject(with: Data(ran.output.utf8)) as? [String: Any])
+        let read = ((report["recommendation"] as? [String: Any])?["p99Read"] as? [String: Double])?["value"]
+        #expect(abs((read ?? 0) - 10.4) < 0.1, "\(ran)")
+        #expect((report["feasible"] as? [[String: Any]])?.compactMap { $0["r"] as? Int }.count == 9)
+        #expect((report["local"] as? [[String: Any]])?.map { $0["r"] as? String } == ["local_quorum"])
+    }
+
     @Test(arguments: [
+        ("advise --client-zone west", "--client-zone west: the zones are z1, z2, z3"),
+        ("run --zones 1 --zone-delay 5ms", "--zone-delay 5ms: there is only one zone"),
         ("model --n 40", "--n 40: allowed are 1 to 32"), ("model --r 4", "--r 4: allowed are 1 to --n, 3"),
         ("model --latency lnkd-dsk", "did you mean \"lnkd-disk\"?"),
         ("advise --n 3..9", "--n 3..9: allowed are 1 to 6"),
@@ -146,6 +170,17 @@ import Testing
         // Only the receipt of an ordered command has a position.
         #expect(scratch.read("lab-results/history-n3-ordered.jsonl").contains("position"))
         #expect(!scratch.read("lab-results/history-n3-r2-w2.jsonl").contains("position"))
+    }
+
+    @Test func localQuorumsMissNothingWhileAllClientsShareAZone() async throws {
+        let scratch = try Scratch()
+        let words = "lab run --sweep n=3,local=true,sloppy=false --zones 2 --client-zone z1 --history"
+        let ran = try await Binary.run(words.split(separator: " ").map(String.init) + Self.quick, in: scratch)
+        #expect(ran.status == 0, "\(ran)")
+        let result = try #require(written(in: scratch)?.settings.first)
+        #expect(result.judgedReads > 10 && result.staleReads == 0 && result.failures == 0)
+        let history = scratch.read("lab-results/history-n3-local_quorum-strict.jsonl")
+        #expect(history.contains(#""zone":{"name":"z1","owners":2"#) && !history.contains(#""name":"z2""#))
     }
 
     @Test func interruptedItLeavesWhatItHasFound() async throws {

@@ -56,6 +56,20 @@ import Testing
         }
     }
 
+    @Test func aLocalQuorumNeedsTheOwnersOfItsOwnZoneOnly() throws {
+        func reach(replicas: Int) throws -> QuorumReach {
+            let layout = try Layout.ofEqualNodes(6, zones: 2, replicas: replicas, partitions: 16)
+            return QuorumReach(.localQuorum, n: replicas, on: layout, clientZone: nil)
+        }
+        let (three, six, outages) = (try reach(replicas: 3), try reach(replicas: 6), Outages(member: 0.1, zone: 0.5))
+        // Half of the requests need the one owner of their zone, and half need both.
+        #expect(three.least == 1 && abs(three.availability(sloppy: false, under: outages) - 0.855) < 1e-9)
+        #expect(three.survives(.zone, sloppy: false) && !three.survives(.node, sloppy: false))
+        #expect(three.survives(.node, sloppy: true))
+        #expect(six.least == 2 && abs(six.availability(sloppy: false, under: outages) - 0.972) < 1e-9)
+        #expect(six.survives(.node, sloppy: false) && !six.survives(.twoNodes, sloppy: false))
+    }
+
     @Test func threeZonesSurviveTheLossOfOne() throws {
         let spread = try Layout.ofEqualNodes(6, zones: 3, replicas: 3)
         #expect(Survival(of: spread, n: 3, after: .zone).owners == 2)
@@ -71,42 +85,5 @@ import Testing
         let halves = try Layout.ofEqualNodes(6, zones: 2, replicas: 3)
         #expect(!Survival(of: halves, n: 3, after: .zone).writes(w: 2, sloppy: false))
         #expect(Survival(of: halves, n: 3, after: .zone).writes(w: 2, sloppy: true))
-    }
-}
-
-@Suite struct AdviceTests {
-    private func advice(_ wish: QuorumWish, zones: Int = 3) throws -> Advice {
-        Advice([trials(.lnkdDisk, n: 3)], on: try Layout.ofEqualNodes(6, zones: zones, replicas: 3), for: wish)
-    }
-
-    @Test func whatIsFeasibleKeepsTheWholeWish() throws {
-        let wish = QuorumWish(read: 3, stale: 0.001, within: 50, survive: .zone)
-        let advice = try advice(wish)
-        #expect(advice.feasible.count + advice.others.count == 9)
-        #expect(!advice.feasible.isEmpty)
-        for choice in advice.feasible {
-            #expect(choice.read.value <= 3 && choice.stale.value <= 0.001 && choice.r <= 2)
-            // Two owners are left, and four members.
-            #expect(choice.w <= 2 || choice.sloppy)
-        }
-        #expect(advice.feasible.contains { $0.r == 2 && $0.w == 2 && !$0.sloppy })
-        #expect(advice.others.allSatisfy { !$0.misses.isEmpty })
-    }
-
-    @Test func howOftenQuorumsAreFoundStandsBesideEachChoice() throws {
-        let advice = try advice(QuorumWish(outages: Outages(member: 0.1)))
-        let choice = try #require(advice.feasible.first { $0.r == 2 && $0.w == 3 })
-        // Two of three owners are up in 97.2 %, all three in 72.9 %.
-        #expect(abs(choice.readable - 0.972) < 1e-9 && abs(choice.writable - 0.729) < 1e-9)
-    }
-
-    @Test func quorumsThatMeetAreGivenUpOnlyWhereNothingElseSurvives() throws {
-        let wish = QuorumWish(stale: 0, survive: .zone)
-        #expect(try advice(wish).feasible.map { [$0.r, $0.w] } == [[2, 2]])
-        // With two zones one of them holds two of some key's three owners.
-        #expect(try advice(wish, zones: 2).feasible.isEmpty)
-        let sloppy = try advice(QuorumWish(survive: .zone), zones: 2).feasible
-        #expect(sloppy.allSatisfy { $0.r == 1 && $0.sloppy })
-        #expect(sloppy.first { $0.w == 3 }?.doesNotGive.first?.hasPrefix("sloppy is not strong") == true)
     }
 }

@@ -1,6 +1,7 @@
 // The model under load: as the plain one where connections are seldom used, and staler where messages wait for each other.
 
 import CoteriePrimitives
+import CoterieRing
 import Testing
 
 @testable import CoterieLab
@@ -21,17 +22,26 @@ private struct Writers: RequestSource {
 @Suite struct LoadedTrialsTests {
     private let way = LatencyProfile.lnkdDisk.w
 
-    private func cluster() -> ModelledCluster {
-        ModelledCluster(
-            nodes: 5, owners: (0 ..< 5).map { [$0, ($0 + 1) % 5, ($0 + 3) % 5] }, groups: (0 ..< 500).map { $0 % 5 },
-            way: way, hop: .constant(0), fsync: .constant(1), wake: .constant(0))
+    private func cluster(
+        _ way: LatencyDistribution? = nil, zones: [String] = Array(repeating: "a", count: 5), zoneDelay: Double = 0
+    ) -> ModelledCluster {
+        var times = ClusterTimes(way: way ?? self.way, zoneDelay: zoneDelay)
+        times.fsync = .constant(1)
+        return ModelledCluster(
+            zones: zones, owners: (0 ..< 5).map { [$0, ($0 + 1) % 5, ($0 + 3) % 5] },
+            groups: (0 ..< 500).map { $0 % 5 },
+            times: times)
     }
 
     private func played(
-        r: Int, w: Int, pause: Double, after: Double = 3, requests: Int = 2_000, parts: Range<Int> = 0 ..< 1
+        on cluster: ModelledCluster? = nil, r: Int, w: Int, pause: Double, after: Double = 3, requests: Int = 2_000,
+        parts: Range<Int> = 0 ..< 1, _ change: (inout LoadedTrials.Plan) -> Void = { _ in }
     ) -> LoadedTrials {
-        var trials = LoadedTrials(
-            cluster(), Writers(pause: pause, after: after), r: r, w: w, seed: 7, requestsOfPart: requests)
+        var plan = LoadedTrials.Plan(
+            cluster ?? self.cluster(), Writers(pause: pause, after: after), r: .count(r), w: .count(w))
+        plan.requestsOfPart = requests
+        change(&plan)
+        var trials = LoadedTrials(plan, seed: 7)
         for part in parts { trials.run(part: part) }
         return trials
     }
@@ -64,18 +74,38 @@ private struct Writers: RequestSource {
 
     @Test func orderedCommandsWaitForAMajorityAndForTheBatchBefore() {
         func played(pause: Double) -> LoadedTrials {
-            var cluster = cluster()
-            cluster.way = .constant(10)
-            var trials = LoadedTrials(
-                cluster, Writers(pause: pause, after: 0), r: 1, w: 1, isOrdered: true, seed: 7, requestsOfPart: 2_000)
-            trials.run(part: 0)
-            return trials
+            self.played(on: cluster(.constant(10)), r: 1, w: 1, pause: pause, after: 0) { $0.ordered = .inItsZone }
         }
         let (idle, busy) = (played(pause: 2_000), played(pause: 1))
         // There, the fsync, and back. On a busy group the rest of another batch comes first, half of one on average.
         #expect(abs(idle.writes.quantile(0.5) - 21) < 0.5, "\(idle.writes.quantile(0.5))")
         #expect(abs(busy.writes.quantile(0.5) - 31.5) < 1.5, "\(busy.writes.quantile(0.5))")
         #expect(fresh(idle) == 1 && fresh(busy) == 1)
+    }
+
+    /// The write is acknowledged after 3 ms, and its third copy arrives after 21 ms. One read in three asks that owner.
+    @Test(arguments: [(w: 2, after: 5.0, stale: 1 / 3.0), (w: 2, after: 19, stale: 0), (w: 1, after: 5, stale: 0)])
+    func theCopyThatAMajorityDoesNotNeedIsSentLate(w: Int, after: Double, stale: Double) {
+        var cluster = cluster(.constant(1))
+        cluster.times.patience = 20
+        let trials = played(on: cluster, r: 1, w: w, pause: 20_000) { $0.lookAfter = after }
+        #expect(abs(trials.staleAfterWrite.value - stale) < 0.03, "\(trials.staleAfterWrite)")
+    }
+
+    @Test func aLocalQuorumWaitsForNoOtherZoneAndIsStaleOnlyThere() {
+        func played(_ quorum: Quorum, clients zone: String?) -> LoadedTrials {
+            var cluster = cluster(.constant(1), zones: ["a", "a", "a", "b", "b"], zoneDelay: 50)
+            (cluster.clientZone, cluster.times.hedgeAfter) = (zone, 10)
+            return self.played(on: cluster, r: 1, w: 1, pause: 20_000) {
+                ($0.r, $0.w, $0.lookAfter) = (quorum, quorum, 0)
+            }
+        }
+        let (near, everywhere) = (played(.localQuorum, clients: "a"), played(.localQuorum, clients: nil))
+        #expect(near.writes.quantile(1) < 4 && near.staleAfterWrite.value == 0)
+        // The reader is in the other zone for 2 × 0.6 × 0.4 of the writes.
+        #expect(abs(everywhere.staleAfterWrite.value - 0.48) < 0.04, "\(everywhere.staleAfterWrite)")
+        let majority = played(.quorum, clients: nil)
+        #expect(abs(majority.writes.quantile(0.99) - 103) < 1 && majority.staleAfterWrite.value == 0)
     }
 
     @Test func partsAddUpWhoeverRunsThem() {

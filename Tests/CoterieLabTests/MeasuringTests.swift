@@ -114,6 +114,10 @@ import Testing
         #expect(try Sweep("n=3,r=1..3,w=1..3", nodes: 5).settings.count == 9)
         #expect(try Sweep("n=3", nodes: 5).settings.count == 9)
         #expect(try Sweep("n=3..4,ordered=true", nodes: 5).settings == [.ordered(n: 3), .ordered(n: 4)])
+        #expect(try Sweep("n=3,local=true", nodes: 5).settings == [.local(n: 3)])
+        #expect(
+            try Sweep("n=3,r=2,w=2,local=both,sloppy=false", nodes: 5).settings.map(\.description)
+                == ["n=3 r=2 w=2 strict", "n=3 local_quorum strict"])
         let beside = try Sweep("n=3,r=2,w=2,ordered=both", nodes: 5).settings
         #expect(beside.map(\.description) == ["n=3 r=2 w=2", "n=3 ordered"])
         #expect(
@@ -132,11 +136,12 @@ import Testing
         ("r=1", "does not say n: give n=3, or n=1..3"),
         ("n=3,r=3..1", "has r=3..1, which is empty: give the smaller number first"),
         ("n=3,r=", "has r=, which is neither a number nor a range such as 1..3"),
-        ("n=3,x=1", "has \"x=1\", which is not n=…, r=…, w=…, sloppy=… or ordered=…: give n=3,r=1..3,w=1..3"),
+        ("n=3,x=1", "has \"x=1\", which is not n=…, r=…, w=…, sloppy=…, local=… or ordered=…: give n=3,r=1..3,w=1..3"),
         (
             "n=3,w=1,ordered=true",
             "has r, w or sloppy, which ordered commands ignore: give ordered=both to measure quorums too"
         ),
+        ("n=3,r=1,local=true", "has r or w, which local_quorum replaces: give local=both to measure those too"),
         ("n=3,ordered=all", "has ordered=all: allowed are true, false and both"),
         ("n=3,n=2", "names n twice"), ("n=3,sloppy=maybe", "has sloppy=maybe: allowed are true, false and both"),
     ]) func whatIsNoneIsRefusedWithWhatIsAllowed(_ text: String, _ reason: String) {
@@ -223,7 +228,17 @@ import Testing
         let sentences = Verdict(results: results()).sentences
         #expect(sentences[0].hasPrefix("R = 2, W = 2 is the quickest choice whose quorums always overlap"))
         #expect(sentences[1].hasPrefix("R = 1, W = 1 is quicker"))
-        #expect(sentences[1].contains("10.00 % of reads miss"))
+    }
+
+    @Test func eachShareOfStaleReadsHasItsIntervalAndSaysWhichReadsItCounts() {
+        var run = results()
+        run.settings[0].behind = [990, 10]
+        let sentence = Verdict(results: run).sentences[1]
+        #expect(sentence.contains("1.00 % (0.54 to 1.83) of all reads of the workload"), "\(sentence)")
+        #expect(sentence.contains("10.00 % (5.52 to 17.44) of the first reads of a key that began up to 8 ms after"))
+        let page = ReportPage(run).html
+        #expect(page.contains("<td>1.00 % (0.54 to 1.83)</td><td>–</td><td>10.00 % (5.52 to 17.44)</td>"))
+        #expect(page.contains("Stale, all reads") && page.contains("Stale, first reads ≤ 8 ms"))
     }
 
     @Test func whatWasAnsweredIsToldFromEachFaultToTheNext() throws {

@@ -29,7 +29,9 @@ import Testing
     @Test func onlyAMajorityOfOwnersCounts() throws {
         let layout = try Layout.ofEqualNodes(6, zones: 3, replicas: 3)
         func choice(_ loss: ToleratedLoss) -> OrderedChoice {
-            OrderedChoice(ordered(.lnkdSSD), on: layout, for: QuorumWish(survive: loss, outages: Outages(member: 0.1)))
+            OrderedChoice(
+                OrderedForecast(ordered(.lnkdSSD)), on: layout,
+                for: QuorumWish(survive: loss, outages: Outages(member: 0.1)))
         }
         // 0.9³ + 3 × 0.9² × 0.1
         #expect(abs(choice(.zone).available - 0.972) < 1e-9)

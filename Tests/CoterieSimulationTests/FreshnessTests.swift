@@ -2,6 +2,7 @@
 
 import CoterieLatency
 import CoteriePrimitives
+import CoterieRing
 import Testing
 
 @testable import CoterieSimulation
@@ -19,7 +20,7 @@ import Testing
 
         var run = FreshnessRun(
             delays: drawn.map { Int64($0 * 1e6) }, times: [0, 1, 5, 20].map { .milliseconds($0) }, trials: 120)
-        run.w = w
+        run.w = .count(w)
         for point in try run.run(seed: 1) {
             #expect(point.reads == 120)
             let predicted = delays.share(upTo: Double(point.after.nanoseconds) / 1e6).value

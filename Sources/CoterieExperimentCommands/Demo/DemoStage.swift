@@ -17,14 +17,16 @@ struct DemoStage: Sendable {
     ///   - name: of the cluster, and part of its directory's name.
     ///   - bucketTypes: the cluster's, all with three replicas; nil: those that every local cluster has.
     ///   - nodes: how many; nil: as every local cluster. Likewise `replicas`.
+    ///   - basePort: as for every local cluster; 0 takes free ports.
     ///   - change: what else is to be different.
     init(
         name: String = "demo", bucketTypes: KeyValuePairs<String, TypeKind>? = nil, allowsFaults: Bool = false,
-        nodes: Int? = nil, replicas: Int? = nil, _ change: (inout ClusterFile) throws -> Void = { _ in }
+        nodes: Int? = nil, replicas: Int? = nil, basePort: Int = 0,
+        _ change: (inout ClusterFile) throws -> Void = { _ in }
     ) throws {
         var options = try LocalPlanOptions.parse([])
         (options.nodes, options.replicas) = (nodes, replicas)
-        options.basePort = 0
+        options.basePort = basePort
         options.name = name
         var file = try LocalPlan(options).newFile()
         if let bucketTypes {

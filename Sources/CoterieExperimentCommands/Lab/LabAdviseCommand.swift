@@ -13,19 +13,22 @@ struct LabAdviseCommand: AsyncParsableCommand {
         commandName: "advise",
         abstract: "Recommend quorums that meet your latency, staleness and failure targets.",
         discussion: """
-            Latencies are predicted as by `coterie lab model`, what is left after a loss is found by trying each loss on \
-            the layout of such a cluster. Without a limit nothing is asked of that figure. READABLE and WRITABLE are the \
+            Begins with one recommendation: the quickest setting that meets your limits, and if possible outlives a \
+            node. Without --stale it is a setting that never reads stale. --apply makes it the default of a bucket type.
+
+            Latencies and staleness are predicted by the model of coterie lab run, for the same load. What is left \
+            after a loss is found by trying each loss on the layout of such a cluster. READABLE and WRITABLE are the \
             shares of keys that quorums are found for, on average, while nodes and zones are down as often as \
-            --node-down and --zone-down say, each independently of the others. --live takes nodes, zones and \
-            latencies from a cluster that runs: its nodes remember how long their peers take to answer.
+            --node-down and --zone-down say, each independently of the others. --live takes nodes, zones, latencies \
+            and the current default from a cluster that runs: its nodes remember how long their peers take to answer.
 
             A second table predicts ordered commands, such as conditional writes. It does not change the exit code.
 
             Examples:
               coterie lab advise --p99-read 10ms --stale 0.1% --within 50ms --survive zone
-              coterie lab advise --latency wan --stale 0 --survive node
+              coterie lab advise --zones 2 --zone-delay 50ms --client-zone z1 --p99-write 60ms
               coterie lab advise --n 1..5 --nodes 9 --zones 3 --survive two-nodes
-              coterie lab advise --live --stale 1% --p99-read 5ms
+              coterie lab advise --live --apply
             """)
 
     @Option(name: .customLong("p99-read"), help: ArgumentHelp("The longest 99 % of reads may take.", valueName: "time"))
@@ -35,7 +38,7 @@ struct LabAdviseCommand: AsyncParsableCommand {
     var write: TimeFlag?
     @Option(
         help: ArgumentHelp(
-            "The share of reads that may miss an acknowledged write; 0 requires R + W > N.",
+            "The share of reads that may miss a write acknowledged --within before (default: recommend none that can).",
             valueName: "percent"
         ))
     var stale: PercentFlag?
@@ -50,67 +53,100 @@ struct LabAdviseCommand: AsyncParsableCommand {
     @OptionGroup var latency: LatencyOptions
     @Flag(help: "Ask the running cluster for its latencies, nodes and zones.") var live = false
     @OptionGroup var cluster: ClusterOptions
-    @Option(help: ArgumentHelp("Replicas to consider, a number or a range.", valueName: "count|from..to"))
-    var n = CountsFlag(counts: 3 ... 3)
+    @Option(help: ArgumentHelp("The bucket type whose default is shown, and changed by --apply.", valueName: "name"))
+    var type = BucketType.defaultName
+    @Flag(help: "Make the recommendation that type's default on the running cluster.") var apply = false
+    @OptionGroup var load: LoadOptions
+    @Option(
+        help: ArgumentHelp(
+            "Replicas to consider, a number or a range (default: the type's).", valueName: "count|from..to"))
+    var n: CountsFlag?
     @Option(help: ArgumentHelp("Nodes of the cluster.", valueName: "count")) var nodes = 6
-    @Option(help: ArgumentHelp("Zones that they are spread over.", valueName: "count")) var zones = 3
+    @Option(help: ArgumentHelp("Zones that they are spread over (default: 3).", valueName: "count")) var zones: Int?
+    @OptionGroup var zoning: ZoneOptions
     @Flag(help: "Also show choices that miss a target.") var all = false
     @OptionGroup var trials: TrialOptions
     @Flag(help: "Print one JSON object.") var json = false
 
+    /// Processes and disks of a machine that nobody has measured, in milliseconds.
+    private static let assumed = (hop: 0.1, fsync: 0.5)
+
     func validate() throws {
         try require("nodes", nodes, in: 1 ... 100)
-        if !(1 ... nodes).contains(zones) {
+        if let zones, !(1 ... nodes).contains(zones) {
             throw ValidationError("--zones \(zones): allowed are 1 to --nodes, \(nodes)")
         }
-        if n.counts.lowerBound < 1 || n.counts.upperBound > min(nodes, 7) {
+        if let n, n.counts.lowerBound < 1 || n.counts.upperBound > min(nodes, 7) {
             throw ValidationError("--n \(n): allowed are 1 to \(min(nodes, 7)), and no more than there are nodes")
         }
     }
 
     func run() async throws {
-        let running = live ? try await LiveCluster(cluster, replicas: n.counts.upperBound) : nil
-        let profile = try running?.profile ?? latency.profile()
-        var found: [QuorumTrials] = []
-        let asksAll = running?.asksAll ?? true
-        for n in n.counts {
-            found.append(try await trials.run(profile, n: n, asksAll: asksAll))
-            for w in 1 ... n {
-                guard let spared = SparedReplicas(n: n, w: w, patience: running?.patience ?? 0) else { continue }
-                found.append(try await trials.run(profile, n: n, asksAll: asksAll, sparing: spared))
-            }
+        let plan = try load.plan()
+        let type = try await AdvisedType(type, on: cluster, asks: live || apply, n: min(3, nodes))
+        let counts = n?.counts ?? type.quorums.n ... type.quorums.n
+        let site = try await site(replicas: max(counts.upperBound, type.quorums.n))
+        try zoning.check(against: site.layout.members.map(\.zone))
+        let model = AdviceModel(site: site, plan: plan, wish: wish, trials: trials)
+        let advice = try await model.advice(for: counts, current: type)
+        var text = AdviceText(
+            site: site, plan: plan, wish: wish, type: type, advice: advice,
+            ordered: try await model.ordered(for: counts),
+            measuring: advice.recommendation.flatMap { command(measuring: $0, on: site, plan) })
+        if apply, let choice = advice.recommendation {
+            try await type.apply(choice)
+            text.isApplied = true
         }
-        let layout = try running?.layout ?? imaginedLayout()
-        let advice = Advice(found, on: layout, for: wish)
-        var ordered: [OrderedChoice] = []
-        for n in n.counts {
-            ordered.append(OrderedChoice(try await trials.runOrdered(profile, n: n), on: layout, for: wish))
-        }
-        if json {
-            Output.standard.line(try JSONText.of(AdviceText.Report(profile.name, advice, ordered)))
-        } else {
-            let text = AdviceText(output: .standard, advice: advice, ordered: ordered, wish: wish, showsAll: all)
-            let zones = Set(layout.members.map(\.zone)).count
-            let cluster = "\(Figures.count(layout.members.count, "node")) in \(Figures.count(zones, "zone"))"
-            for line in text.lines(title: "latencies of \(profile.name), \(cluster)") { Output.standard.line(line) }
+        for line in json ? [try JSONText.of(AdviceReport(text))] : text.lines(showingAll: all, on: .standard) {
+            Output.standard.line(line)
         }
         if advice.feasible.isEmpty { throw CommandFailure(.expectationFailed, "") }
+        if apply, !text.isApplied { throw CommandFailure(.expectationFailed, "nothing was applied: \(advice.reason)") }
     }
 
-    private func imaginedLayout() throws -> Layout {
+    private func site(replicas: Int) async throws -> AdviceModel.Site {
+        if live {
+            let running = try await LiveCluster(cluster, replicas: replicas, zoneDelay: zoning.zoneDelay?.span)
+            return AdviceModel.Site(
+                latency: running.layout.clusterName, remark: "as its nodes have measured them", layout: running.layout,
+                times: running.times, zoneDelay: running.zoneDelay)
+        }
+        let profile = try latency.profile()
+        let network = LabNetwork(profile, zoneDelay: zoning.zoneDelay?.span)
+        let layout: Layout
         do {
-            return try Layout.ofEqualNodes(nodes, zones: zones, replicas: n.counts.upperBound)
+            layout = try Layout.ofEqualNodes(nodes, zones: zones ?? min(3, nodes), replicas: replicas)
         } catch {
             throw CommandFailure(.usage, "\(error)")
         }
+        var times = network.times.following(nodes: nodes)
+        (times.hop, times.fsync) = (.constant(Self.assumed.hop), .constant(Self.assumed.fsync))
+        return AdviceModel.Site(
+            latency: profile.name,
+            remark: "plus \(Figures.time(Self.assumed.hop)) a hop and \(Figures.time(Self.assumed.fsync)) an fsync",
+            layout: layout, times: times, zoneDelay: network.zoneDelay)
+    }
+
+    /// The `lab run` that measures what was predicted; nil if it cannot.
+    private func command(measuring choice: QuorumChoice, on site: AdviceModel.Site, _ plan: LabPlan) -> String? {
+        guard !live, LabRunCommand.allowedNodes.contains(nodes) else { return nil }
+        let quorums = choice.quorums
+        let sweep = quorums.isLocal ? "local=true" : "r=\(quorums.r),w=\(quorums.w)"
+        guard !quorums.isLocal || quorums.r == quorums.w else { return nil }
+        let words = [
+            "coterie lab run --sweep n=\(quorums.n),\(sweep),sloppy=\(choice.sloppy) --nodes \(nodes)",
+            "--zones \(site.zones) --latency \(latency.latency.shellQuoted)", load.words(plan),
+        ]
+        return (words + zoning.words).joined(separator: " ")
     }
 
     private var wish: QuorumWish {
-        func milliseconds(_ time: TimeFlag) -> Double { Double(time.span.nanoseconds) / 1e6 }
-        return QuorumWish(
-            read: read.map(milliseconds), write: write.map(milliseconds), stale: stale?.share,
-            within: milliseconds(within), survive: survive,
+        var wish = QuorumWish(
+            read: read?.span.inMilliseconds, write: write?.span.inMilliseconds, stale: stale?.share,
+            within: within.span.inMilliseconds, survive: survive,
             outages: Outages(member: nodeDown.share, zone: zoneDown.share))
+        wish.clientZone = zoning.clientZone
+        return wish
     }
 }
 

@@ -3,7 +3,6 @@
 
 import CoterieClient
 import CoterieLab
-import CoterieLatency
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
@@ -16,8 +15,7 @@ import NIOPosix
 struct LabCluster: Sendable {
     let stage: DemoStage
     let group: MultiThreadedEventLoopGroup
-    /// Of every message between nodes.
-    var delay: LatencyDistribution?
+    let network: LabNetwork
     var faults: LabFaults?
 
     private static let warming = TimeSpan.seconds(1)
@@ -26,11 +24,12 @@ struct LabCluster: Sendable {
     func start() async throws {
         let cluster = stage.cluster
         try await LocalStartup(cluster: cluster, output: .nowhere).start(cluster.members)
-        guard let delay else { return }
+        guard network.addsDelays else { return }
         for member in cluster.members {
             try await ClusterFaults(cluster: cluster).change(at: member) { table in
                 for other in cluster.members where other.name != member.name {
-                    table[FaultyLinkName(.to, .member(other.name))] = LinkFault(delay: delay)
+                    guard let fault = network.fault(from: member, to: other) else { continue }
+                    table[FaultyLinkName(.to, .member(other.name))] = fault
                 }
             }
         }
@@ -42,20 +41,22 @@ struct LabCluster: Sendable {
         let loop = group.next()
         let seeds = stage.cluster.members.map(\.peer)
         let clients = try await loop.submit {
-            (0 ..< 2).map { _ in
-                let client = LoopClient(seeds: seeds, settings: plan.clientSettings, eventLoop: loop)
+            func client(in zone: String?) -> LoopClient {
+                let client = LoopClient(seeds: seeds, settings: plan.clientSettings(in: zone), eventLoop: loop)
                 client.start()
                 return client
             }
+            let zones: [String?] = plan.clientZones.isEmpty ? [nil] : Set(plan.clientZones).sorted()
+            return zones.map { LabWorker.Clients(zone: $0, writer: client(in: $0), reader: client(in: $0)) }
         }.get()
-        let worker = LabWorker(plan, setting, bucket: bucket, client: clients[0], reader: clients[1])
+        let worker = LabWorker(plan, setting, bucket: bucket, clients: clients)
         let result: Result<LabRecord, any Error>
         do {
             result = .success(try await measure(plan, worker, on: loop))
         } catch {
             result = .failure(error)
         }
-        for client in clients { try await Self.close(client, on: loop) }
+        for client in clients.flatMap({ [$0.writer, $0.reader] }) { try await Self.close(client, on: loop) }
         return try result.get()
     }
 
@@ -65,7 +66,7 @@ struct LabCluster: Sendable {
         _ = try await Self.outcome(of: worker, on: loop) { $0.measure(for: Self.warming) }.get()
         try Task.checkCancellation()
         let before = await LabCounters(of: stage.cluster)
-        let play = try faults.map { try LabFaultPlay($0, on: stage.cluster, delay: delay, seed: plan.seed) }
+        let play = try faults.map { try LabFaultPlay($0, on: stage.cluster, network: network, seed: plan.seed) }
         let begin = ContinuousClock().now
         let breaking = play.map { play in Task { try await play.run() } }
         let measured = await Self.outcome(of: worker, on: loop) { $0.measure(for: plan.duration) }

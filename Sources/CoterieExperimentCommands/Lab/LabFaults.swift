@@ -4,7 +4,6 @@ import CoterieClient
 import CoterieCommandSupport
 import CoterieHistory
 import CoterieLab
-import CoterieLatency
 import CoterieOperatingCommands
 import CoteriePrimitives
 import CoterieRing
@@ -49,12 +48,9 @@ struct LabFaults: Sendable {
         }
     }
 
-    /// Gives a cluster the zones and settings that the file tells.
+    /// Gives a cluster the settings that the file tells.
     func apply(to file: inout ClusterFile) throws {
         let told = try ClusterFile(scenario, basePort: 10_000)
-        for (index, member) in told.cluster.members.enumerated() where file.cluster.members.indices.contains(index) {
-            file.cluster.members[index].zone = member.zone
-        }
         file.settings += told.settings.filter { $0.setting.name != "allowFaults" }
     }
 }
@@ -64,15 +60,15 @@ struct LabFaultPlay: Sendable {
     private let play: ProcessPlay
     private let clients: BlackBoxClients
 
-    /// - Parameter delay: of every message between nodes, whatever else is done.
-    init(_ faults: LabFaults, on cluster: LocalCluster, delay: LatencyDistribution?, seed: UInt64) throws {
+    /// - Parameter network: its delays stay, whatever else is done.
+    init(_ faults: LabFaults, on cluster: LocalCluster, network: LabNetwork, seed: UInt64) throws {
         let layout = try Layout(first: cluster.file.cluster)
         clients = try BlackBoxClients(
             count: 1, seeds: layout.members.map(\.peer), doors: [], clusterName: layout.clusterName)
         play = ProcessPlay(
             scenario: faults.scenario, plan: .nobody, cluster: cluster, layout: layout, clients: clients,
             recorder: HistoryRecorder(rules: [:], seed: seed), seed: seed,
-            standing: delay.map { LinkFault(delay: $0) })
+            standing: { network.fault(from: $0, to: $1) })
     }
 
     /// Returns when the last step is done.

@@ -4,12 +4,14 @@ import CoterieCommandSupport
 import CoterieLab
 import CoterieLatency
 import CoteriePrimitives
+import CoterieRing
 import CoterieServer
 
 /// What processes take by themselves it knows from the measurements: hops from the last one with R = 1, where the owner that is asked
 /// answers alone, fsyncs from the last one with W = 1. The very first is made for that.
 struct LabModel: Sendable {
-    private let latency: LatencyProfile
+    private let network: LabNetwork
+    private let clientZones: [String]
     private let load: LabLoad
     private let seed: UInt64
     /// From one process to another, until what is written is durable, and how late timers are, in milliseconds.
@@ -22,15 +24,15 @@ struct LabModel: Sendable {
     /// So many answers say what is usual.
     private static let fewest = 100
 
-    init(_ latency: LatencyProfile, _ plan: LabPlan, _ sweep: Sweep, on cluster: LabCluster) async throws {
-        (self.latency, load, seed) = (latency, LabLoad(plan), plan.seed)
+    init(_ plan: LabPlan, _ sweep: Sweep, on cluster: LabCluster) async throws {
+        (network, clientZones, load, seed) = (cluster.network, plan.clientZones, LabLoad(plan), plan.seed)
         var plan = plan
-        (plan.duration, plan.workload, plan.keepsHistory) = (.seconds(2), .a, false)
+        (plan.duration, plan.workload, plan.keepsHistory, plan.clientZones) = (.seconds(2), .a, false, [])
         var calm = cluster
         calm.faults = nil
         let setting = QuorumSetting(n: sweep.settings.map(\.n).max() ?? 1, r: 1, w: 1)
         let record = try await calm.measure(setting, plan, bucket: "lab-own")
-        learn(from: record, of: setting)
+        learn(record.own, of: setting)
         if hops.isEmpty || fsyncs.isEmpty {
             throw CommandFailure(
                 .failed,
@@ -41,8 +43,11 @@ struct LabModel: Sendable {
     }
 
     mutating func learn(from record: LabRecord, of setting: QuorumSetting) {
-        guard !setting.isOrdered else { return }
-        let own = record.own
+        // A client that keeps to its zone may ask a node that is no owner.
+        if !setting.isOrdered, clientZones.isEmpty { learn(record.own, of: setting) }
+    }
+
+    private mutating func learn(_ own: OwnTimes, of setting: QuorumSetting) {
         func isKnown(_ times: [Double], _ before: [Double]) -> Bool {
             times.count >= (before.isEmpty ? 1 : Self.fewest)
         }
@@ -57,25 +62,24 @@ struct LabModel: Sendable {
     /// Many more requests of the same kind. Whoever ends a run early still gets the model of what was measured until then. Nil where
     /// nobody knows who owns what.
     func trials(_ setting: QuorumSetting, _ record: LabRecord) async throws -> LoadedTrials? {
-        let owners = record.owners
-        guard owners.nodes > 0 else { return nil }
-        let cluster = ModelledCluster(
-            nodes: owners.nodes, owners: owners.owners, groups: owners.groups, way: latency.w, hop: .samples(hops),
-            fsync: .samples(fsyncs), wake: .samples(wakes))
-        let none = LoadedTrials(cluster, load, r: setting.r, w: setting.w, isOrdered: setting.isOrdered, seed: seed)
+        guard let owners = record.owners else { return nil }
+        var times = network.times.following(nodes: owners.layout.members.count)
+        (times.hop, times.fsync, times.wake) = (.samples(hops), .samples(fsyncs), .samples(wakes))
+        var cluster = ModelledCluster(owners.layout, n: setting.n, groups: owners.groups, times: times)
+        if clientZones.count == 1 { cluster.clientZone = clientZones[0] }
+        var play = LoadedTrials.Plan(cluster, load, r: setting.quorums.r, w: setting.quorums.w)
+        if setting.isOrdered { play.ordered = .inItsZone }
         let requests = min(
             max(record.requests * Self.repetitions, Self.allowedRequests.lowerBound), Self.allowedRequests.upperBound)
-        return try await Task { [seed] in
-            try await TrialCrew(trials: requests, seed: seed).run(none, ofPart: none.requestsOfPart)
+        return try await Task { [seed, play] in
+            try await TrialCrew(trials: requests, seed: seed).run(play)
         }.value
     }
 }
 
 /// Who owns the keys of a measurement.
 struct KeyOwners: Sendable {
-    var nodes = 0
-    /// Of each partition, as places in the list of members, the preferred one first.
-    var owners: [[Int]] = []
+    let layout: Layout
     /// The partition of each key.
-    var groups: [Int] = []
+    let groups: [Int]
 }

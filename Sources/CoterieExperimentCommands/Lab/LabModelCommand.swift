@@ -12,7 +12,8 @@ struct LabModelCommand: AsyncParsableCommand {
         abstract: "Predict latency and staleness of quorums from message delays.",
         discussion: """
             A read is fresh where it sees the last write that was acknowledged before it began. The model (WARS) draws \
-            what each message takes; nothing fails and nothing is repaired. Where R + W > N every read is fresh.
+            what each message takes; nothing fails and nothing is repaired. Where R + W > N every read is fresh. \
+            This is the paper's store, in which every request goes to all replicas; coterie lab advise models Coterie.
 
             Examples:
               coterie lab model --latency lnkd-disk --n 3 --all
@@ -52,7 +53,7 @@ struct LabModelCommand: AsyncParsableCommand {
     func run() async throws {
         let profile = try latency.profile()
         let found = try await trials.run(profile, n: n)
-        let times = at.times.map { Double($0.nanoseconds) / 1e6 }
+        let times = at.times.map { $0.inMilliseconds }
         let quorums = all ? (1 ... n).flatMap { r in (1 ... n).map { (r, $0) } } : [(r ?? 1, w ?? 1)]
         let choices = quorums.map { QuorumForecast(found, r: $0.0, w: $0.1, at: times) }
         let forecast = ordered ? OrderedForecast(try await trials.runOrdered(profile, n: n)) : nil
@@ -75,11 +76,13 @@ struct LabModelCommand: AsyncParsableCommand {
             let latencies = [choice.read, choice.write].flatMap { [$0.p50, $0.p99.value, $0.p999.value] }
             columns.add(
                 ["\(choice.r)", "\(choice.w)"] + latencies.map(Figures.milliseconds)
-                    + choice.freshness.map { Figures.percent($0.fresh.value) + " %" } + [
+                    + choice.freshness.map { Figures.share($0.fresh) } + [
                         LabText.time(choice.visibility)
                     ])
         }
-        let title = "\(profile.name), n=\(n), \(grouped(choices.first?.trials ?? 0)) trials, seed \(trials.seed)"
+        let title =
+            "\(profile.name), n=\(n), \(grouped(choices.first?.trials ?? 0)) trials, seed \(trials.seed)"
+            + "; FRESH counts one read of each write, begun so long after its acknowledgement, with 95 % intervals"
         return [Output.standard.styled(title, .dim)] + columns.lines(on: .standard)
     }
 }
@@ -101,6 +104,9 @@ struct TimesFlag: ExpressibleByArgument, Sendable {
 
 /// Words that the laboratory's commands share.
 enum LabText {
+    /// The title of a column.
+    static let staleOverall = "STALE, \(SettingResult.allReads.title)"
+
     /// A time in milliseconds with half of its interval, where that is seen: `53.4 ± 2.0 ms`.
     static func time(_ estimate: Estimate) -> String {
         let half = (estimate.high - estimate.low) / 2

@@ -21,14 +21,17 @@ struct LabPlan: Sendable {
     var seed: UInt64 = 1
     /// Whether every request is written down, and every key read from all replicas in the end.
     var keepsHistory = false
+    /// Each request comes from one of these zones, each entry as likely. Empty: clients have no zone.
+    var clientZones: [String] = []
 
     /// The skew of YCSB's zipfian keys.
     static let theta = 0.99
     /// How many requests may be under way: what comes on top is counted as refused.
     static let maxInFlight = 20_000
 
-    var clientSettings: ClientSettings {
+    func clientSettings(in zone: String?) -> ClientSettings {
         var settings = ClientSettings()
+        settings.zone = zone
         settings.name = "coterie lab"
         settings.maxPending = Self.maxInFlight
         settings.maxInFlightPerConnection = Self.maxInFlight
@@ -39,8 +42,7 @@ struct LabPlan: Sendable {
 
     func options(_ setting: QuorumSetting) -> RequestOptions {
         var options = RequestOptions()
-        options.r = .count(setting.r)
-        options.w = .count(setting.w)
+        (options.r, options.w) = setting.quorums
         options.sloppy = setting.sloppy
         options.timeout = timeout
         if setting.isOrdered { options.ordered = .all }
@@ -70,7 +72,7 @@ struct LabRecord: Sendable {
     var history: History?
     var own = OwnTimes()
     /// When the measurement began.
-    var owners = KeyOwners()
+    var owners: KeyOwners?
 
     /// - Parameter begin: how long after the beginning the request was due, in milliseconds.
     mutating func ended(_ isAnswered: Bool, dueAfter begin: Double) {

@@ -19,19 +19,16 @@ final class LabRun: Sendable {
 
     private let plan: LabPlan
     private let sweep: Sweep
-    private let latency: LatencyProfile?
     private let folder: LabFolder
     private let output: Output
     private let found: Mutex<Found>
 
-    /// - Parameter latency: what each message between nodes takes is drawn from its `w`.
     init(
-        _ plan: LabPlan, _ sweep: Sweep, latency: LatencyProfile?, results: LabResults, folder: LabFolder,
+        _ plan: LabPlan, _ sweep: Sweep, results: LabResults, folder: LabFolder,
         output: Output
     ) {
         self.plan = plan
         self.sweep = sweep
-        self.latency = latency
         self.folder = folder
         self.output = output
         found = Mutex(Found(results: results))
@@ -45,7 +42,7 @@ final class LabRun: Sendable {
     func perform(on cluster: LabCluster) async throws {
         output.line("\(Figures.count(results.nodes, "node")) start")
         try await cluster.start()
-        var model = try await latency.asyncMap { try await LabModel($0, plan, sweep, on: cluster) }
+        var model = cluster.network.addsDelays ? try await LabModel(plan, sweep, on: cluster) : nil
         let seconds = Double(plan.duration.nanoseconds) / 1e9
         var progress = LabProgress(output: output, count: sweep.settings.count, duration: seconds)
         for (index, setting) in sweep.settings.enumerated() {
@@ -76,13 +73,6 @@ final class LabRun: Sendable {
     }
 }
 
-extension Optional where Wrapped: Sendable {
-    fileprivate func asyncMap<Result>(_ body: (Wrapped) async throws -> Result) async throws -> Result? {
-        guard let self else { return nil }
-        return try await body(self)
-    }
-}
-
 extension SettingResult {
     init(_ setting: QuorumSetting, _ record: LabRecord, seconds: Double, _ model: LabModel?) async throws {
         let trials = try await model?.trials(setting, record)
@@ -92,9 +82,7 @@ extension SettingResult {
             errors: record.errors, curve: record.curve.points(predictedBy: trials?.curve))
         repairedCurve = record.repairedCurve.points()
         (siblings, lost) = (record.siblings, record.lost)
-        (predictedReads, predictedWrites) = (
-            trials.map { MeasuredLatencies($0.reads) }, trials.map { MeasuredLatencies($0.writes) }
-        )
+        if let trials { note(predicted: trials) }
         (cost, slices, faults) = (record.cost, record.slices, record.faults)
     }
 }

@@ -5,6 +5,7 @@ import CoterieCommandSupport
 import CoterieLab
 import CoterieLatency
 import CoteriePrimitives
+import CoterieRing
 import CoterieServer
 import CoterieSimulation
 import CoterieTransport
@@ -33,13 +34,15 @@ struct LabRunCommand: AsyncParsableCommand {
             Examples:
               coterie lab run --sweep n=3,r=1..2,w=1..2 --duration 10s
               coterie lab run --sweep n=3,r=2,w=2,ordered=both
+              coterie lab run --sweep n=3,r=2,w=2,local=both --zones 2 --zone-delay 50ms
               coterie lab run --workload ycsb-b --rate 1000 --latency none
               coterie lab run --faults Scenarios/Lab/AZoneDies.yaml
             """)
 
     @Option(
         help: ArgumentHelp(
-            "The settings to try; sloppy=true, false or both says whether fallbacks count, and "
+            "The settings to try; sloppy=true, false or both says whether fallbacks count, "
+                + "local=true, false or both whether R and W are local_quorum, and "
                 + "ordered=true, false or both whether requests are ordered commands.",
             valueName: "n=3,r=1..3,w=1..3"))
     var sweep = "n=3,r=1..3,w=1..3"
@@ -48,17 +51,18 @@ struct LabRunCommand: AsyncParsableCommand {
             "Nodes of the cluster, 1 to 15 (default: 5, or those of --faults).", valueName: "count"))
     var nodes: Int?
     @Option(
-        help: ArgumentHelp("What clients do: ycsb-a, b, c, d, f, or a file.", valueName: "name|file"),
-        completion: .list(RequestMix.core.map(\.name)))
-    var workload = RequestMix.a.name
+        help: ArgumentHelp(
+            "Zones that they are spread over (default: those of --faults; 3 if zones are apart; else 1).",
+            valueName: "count"))
+    var zones: Int?
+    @OptionGroup var zoning: ZoneOptions
+    @OptionGroup var load: LoadOptions
     @Option(
         help: ArgumentHelp("A scenario file with faults to inject.", valueName: "file"),
         completion: .file(extensions: ["yaml"]))
     var faults: String?
     @Option(help: ArgumentHelp("How long each setting is measured.", valueName: "time"))
     var duration = TimeFlag(span: .seconds(10))
-    @Option(help: ArgumentHelp("Requests a second.", valueName: "requests")) var rate = 300.0
-    @Option(help: ArgumentHelp("Keys (default: the workload's, or 100).", valueName: "count")) var keys: Int?
     @Option(help: ArgumentHelp("Bytes of each value (default: the workload's, or 100).", valueName: "bytes"))
     var valueSize: Int?
     @Option(help: ArgumentHelp("How long a request may take.", valueName: "time"))
@@ -69,6 +73,7 @@ struct LabRunCommand: AsyncParsableCommand {
             valueName: "name|file|none"))
     var latency = LatencyProfile.lnkdDisk.name
     @Option(help: ArgumentHelp("The random seed for requests and arrivals.", valueName: "number")) var seed: UInt64 = 1
+    @Option(help: ArgumentHelp("As for coterie local up; 0 takes free ports.", valueName: "port")) var basePort = 0
     @Flag(help: "Record a history for each setting, for coterie history judge.") var history = false
     @Option(
         name: .shortAndLong,
@@ -76,14 +81,12 @@ struct LabRunCommand: AsyncParsableCommand {
         completion: .directory)
     var output = "lab-results"
 
+    static let allowedNodes = 1 ... 15
+
     func validate() throws {
-        let ranges: [(String, Int?, ClosedRange<Int>)] = [
-            ("nodes", nodes, 1 ... 15), ("keys", keys, 2 ... 1_000_000), ("value-size", valueSize, 0 ... 1 << 20),
-        ]
-        for (name, value, allowed) in ranges {
-            try require(name, value, in: allowed)
-        }
-        if !(rate > 0 && rate <= 100_000) { throw ValidationError("--rate \(rate): more than 0, up to 100000") }
+        try require("nodes", nodes, in: Self.allowedNodes)
+        if basePort != 0 { try require("base-port", basePort, in: 2_000 ... 64_000) }
+        try require("value-size", valueSize, in: 0 ... 1 << 20)
         for (name, time) in [("duration", duration), ("timeout", timeout)] where time.span <= .zero {
             throw ValidationError("--\(name): more than 0")
         }
@@ -93,22 +96,27 @@ struct LabRunCommand: AsyncParsableCommand {
         let choice = try choose()
         let sweep = choice.sweep
         var results = LabResults(
-            command: command(choice), seed: seed, workload: choice.workload, nodes: choice.nodes, rate: rate,
-            latency: choice.latency?.name, planned: sweep.settings.count)
+            command: command(choice), seed: seed, workload: choice.plan.workload, nodes: choice.zones.count,
+            rate: load.rate,
+            latency: choice.network.profile?.name, planned: sweep.settings.count)
         results.faults = choice.faults?.scenario.title
+        if !choice.plan.clientZones.isEmpty {
+            results.zones = LabNetwork.words(
+                zones: Set(choice.zones).count, delay: choice.network.zoneDelay, clientZone: zoning.clientZone)
+        }
         let folder = LabFolder(path: output)
-        let run = LabRun(choice.plan, sweep, latency: choice.latency, results: results, folder: folder, output: .error)
+        let run = LabRun(choice.plan, sweep, results: results, folder: folder, output: .error)
         try run.prepare()
         let most = sweep.settings.map(\.n).max() ?? 1
-        let stage = try DemoStage(name: "lab", allowsFaults: true, nodes: choice.nodes, replicas: most) { file in
-            // The model's reads ask all replicas, its writes reach all at once, and so do these.
-            file.set("replication.hedgeAfter", to: "0s")
-            file.set("transport.patience", to: "0s")
+        let stage = try DemoStage(
+            name: "lab", allowsFaults: true, nodes: choice.zones.count, replicas: most, basePort: basePort
+        ) { file in
+            for (index, zone) in choice.zones.enumerated() { file.cluster.members[index].zone = zone }
             try choice.faults?.apply(to: &file)
         }
         let cluster = LabCluster(
             stage: stage, group: MultiThreadedEventLoopGroup(numberOfThreads: 1),
-            delay: choice.latency?.w, faults: choice.faults)
+            network: choice.network, faults: choice.faults)
         let problem = await Self.outcome(of: run, on: cluster)
         await cluster.clear()
         for line in LabRunText(results: run.results, folder: folder).lines(on: .standard) { Output.standard.line(line) }
@@ -131,16 +139,15 @@ struct LabRunCommand: AsyncParsableCommand {
 extension LabRunCommand {
     /// Everything that is decided before anything starts.
     private struct Choice {
-        let workload: RequestMix
         let faults: LabFaults?
-        let nodes: Int
+        /// Of each node.
+        let zones: [String]
         let sweep: Sweep
-        let latency: LatencyProfile?
+        let network: LabNetwork
         let plan: LabPlan
     }
 
     private func choose() throws -> Choice {
-        let workload = try RequestMix.chosen(by: self.workload)
         let faults = try faults.map { try LabFaults(file: $0) }
         let nodes = nodes ?? faults?.scenario.cluster.nodes ?? 5
         if let faults, let told = self.faults {
@@ -161,37 +168,50 @@ extension LabRunCommand {
         } catch {
             throw CommandFailure(.usage, "--sweep \(self.sweep) \(error.reason)")
         }
-        return Choice(
-            workload: workload, faults: faults, nodes: nodes, sweep: sweep, latency: try profile(),
-            plan: plan(workload))
+        let network = try network()
+        let zones = try zoneNames(of: nodes, faults, network)
+        try zoning.check(against: zones)
+        return Choice(faults: faults, zones: zones, sweep: sweep, network: network, plan: try plan(zones: zones))
     }
 
-    private func profile() throws -> LatencyProfile? {
-        guard latency != "none" else { return nil }
-        let profile = try LatencyOptions.profile(latency)
-        if let problem = LinkFault.problem(of: profile.w) {
+    private func network() throws -> LabNetwork {
+        let network = LabNetwork(
+            latency == "none" ? nil : try LatencyOptions.profile(latency), zoneDelay: zoning.zoneDelay?.span)
+        if let problem = LinkFault.problem(of: network.times.farWay) {
             throw CommandFailure(.usage, "--latency \(latency): \(problem)")
         }
-        return profile
+        return network
     }
 
-    private func plan(_ workload: RequestMix) -> LabPlan {
-        var plan = LabPlan()
-        plan.workload = workload
-        plan.keys = keys ?? workload.keys ?? plan.keys
-        plan.valueSize = valueSize ?? workload.valueSize ?? plan.valueSize
-        (plan.rate, plan.duration, plan.timeout) = (rate, duration.span, timeout.span)
+    /// The zone of each node.
+    private func zoneNames(of nodes: Int, _ faults: LabFaults?, _ network: LabNetwork) throws -> [String] {
+        if let named = faults?.scenario.cluster.zones, !named.isEmpty {
+            guard let zones else { return named }
+            throw CommandFailure(.usage, "--zones \(zones): the file of --faults names the zones; leave --zones out")
+        }
+        let count = zones ?? (network.zoneDelay > 0 ? min(3, nodes) : 1)
+        guard (1 ... nodes).contains(count) else {
+            throw CommandFailure(.usage, "--zones \(count): allowed are 1 to the number of nodes, \(nodes)")
+        }
+        return (0 ..< nodes).map { Layout.zone(ofEqualNode: $0, zones: count) }
+    }
+
+    private func plan(zones: [String]) throws -> LabPlan {
+        var plan = try load.plan()
+        plan.valueSize = valueSize ?? plan.workload.valueSize ?? plan.valueSize
+        (plan.duration, plan.timeout) = (duration.span, timeout.span)
         (plan.seed, plan.keepsHistory) = (seed, history)
+        if Set(zones).count > 1 { plan.clientZones = zoning.clientZone.map { [$0] } ?? zones }
         return plan
     }
 
     /// To measure the same again.
     private func command(_ choice: Choice) -> String {
-        var words = ["coterie lab run --sweep \(sweep) --nodes \(choice.nodes)"]
-        words.append("--workload \(workload.shellQuoted)")
+        var words = ["coterie lab run --sweep \(sweep) --nodes \(choice.zones.count)"]
+        if let zones { words.append("--zones \(zones)") }
+        words += zoning.words + [load.words(choice.plan)]
         if let faults { words.append("--faults \(faults.shellQuoted)") }
-        words.append("--duration \(duration) --rate \(Figures.short(rate)) --timeout \(timeout)")
-        words.append("--keys \(choice.plan.keys) --value-size \(choice.plan.valueSize)")
+        words.append("--duration \(duration) --timeout \(timeout) --value-size \(choice.plan.valueSize)")
         words.append("--latency \(latency.shellQuoted) --seed \(seed)")
         if history { words.append("--history") }
         return words.joined(separator: " ")

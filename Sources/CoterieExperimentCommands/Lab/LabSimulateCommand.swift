@@ -5,8 +5,7 @@ import CoterieCommandSupport
 import CoterieLab
 import CoterieLatency
 import CoteriePrimitives
-import CoterieServer
-import CoterieSimulation
+import CoterieRing
 
 struct LabSimulateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -14,60 +13,57 @@ struct LabSimulateCommand: AsyncParsableCommand {
         abstract: "Compare the model's staleness with that of simulated nodes.",
         discussion: """
             The nodes run the code that serves in production. Every message between them takes one of 20,000 latencies \
-            drawn from the writes of --latency; the model draws from the same ones. Each write is read once, through \
-            another node, so that nothing is repaired.
+            drawn from the writes of --latency; the model of lab advise and lab run draws from the same ones. Each write \
+            is read once, through a random node, so that nothing is repaired.
 
             Examples:
               coterie lab simulate
               coterie lab simulate --latency ymmr --w 2 --reads 5000 --at 0ms,20ms,200ms
+              coterie lab simulate --r local_quorum --w local_quorum --zones 2 --zone-delay 50ms
             """)
 
     @OptionGroup var latency: LatencyOptions
     @Option(help: ArgumentHelp("Replicas, and nodes, 1 to 9.", valueName: "count")) var n = 3
-    @Option(help: ArgumentHelp("Replicas that must answer a read.", valueName: "count")) var r = 1
-    @Option(help: ArgumentHelp("Replicas that must acknowledge a write.", valueName: "count")) var w = 1
+    @Option(help: ArgumentHelp("Replicas that must answer a read.", valueName: "quorum")) var r = QuorumFlag(
+        quorum: .count(1))
+    @Option(help: ArgumentHelp("Replicas that must acknowledge a write.", valueName: "quorum")) var w = QuorumFlag(
+        quorum: .count(1))
+    @Option(help: ArgumentHelp("Zones that the nodes are spread over.", valueName: "count")) var zones = 1
+    @Option(help: ArgumentHelp("What a message between zones takes more, one way.", valueName: "time")) var zoneDelay:
+        TimeFlag?
     @Option(help: ArgumentHelp("How long after a write's acknowledgement to read.", valueName: "time,time"))
     var at = TimesFlag(times: [0, 1, 2, 5, 10, 20].map { .milliseconds($0) })
     @Option(help: ArgumentHelp("Reads for each time, 1 to 100000.", valueName: "count")) var reads = 2_000
     @Option(help: ArgumentHelp("The random seed.", valueName: "number")) var seed: UInt64 = 1
 
     func validate() throws {
-        for (name, value, allowed) in [
-            ("n", n, 1 ... 9), ("r", r, 1 ... n), ("w", w, 1 ... n), ("reads", reads, 1 ... 100_000),
-        ]
-        where !allowed.contains(value) {
-            throw ValidationError("--\(name) \(value): allowed are \(allowed.lowerBound) to \(allowed.upperBound)")
+        try require("n", n, in: 1 ... 9)
+        for (name, value) in [("r", r.quorum.resolved(n: n)), ("w", w.quorum.resolved(n: n)), ("zones", zones)] {
+            try require(name, value, in: 1 ... n)
+        }
+        try require("reads", reads, in: 1 ... 100_000)
+        if let zoneDelay, !(.zero ... .milliseconds(200)).contains(zoneDelay.span) {
+            throw ValidationError("--zone-delay \(zoneDelay): allowed are 0 to 200ms")
         }
     }
 
     func run() async throws {
-        let drawn = LatencySampler(try latency.profile().w).draw(20_000, seed: seed)
-        let samples = LatencyDistribution.samples(drawn)
-        let profile = LatencyProfile(
-            name: "drawn", w: samples, a: samples, r: samples, s: samples,
-            coordinator: .replica(acknowledges: .constant(0.01)))
-        let model = try await TrialCrew(trials: 1_000_000, seed: seed).run(profile, n: n)
-        let delays = model.freshnessDelays(r: r, w: w)
-        var run = FreshnessRun(delays: drawn.map { Int64($0 * 1e6) }, times: at.times, trials: reads)
-        (run.n, run.r, run.w) = (n, r, w)
-        let found: [FreshnessRun.Point]
-        do {
-            found = try run.run(seed: seed)
-        } catch {
-            throw CommandFailure(.usage, "\(error)")
-        }
-        var columns = Columns([("AFTER", .left), ("READS", .right), ("SIMULATED", .right), ("MODEL", .right)])
-        var squares = 0.0
-        for point in found {
-            let after = Double(point.after.nanoseconds) / 1e6
-            let share = Double(point.fresh) / Double(max(point.reads, 1))
-            let predicted = delays.share(upTo: after).value
-            squares += (share - predicted) * (share - predicted)
+        var check = ModelCheck(times: at.times, reads: reads)
+        (check.latency, check.n, check.r, check.w) = (latency.latency, n, r.quorum, w.quorum)
+        (check.zones, check.zoneDelay, check.seed) = (zones, zoneDelay?.span, seed)
+        let rows = try await check.run()
+        var columns = Columns([("AFTER", .left), ("READS", .right), ("STALE, SIMULATED", .right), ("MODEL", .right)])
+        for row in rows {
             columns.add(
-                [Figures.time(after), "\(point.reads)"] + [share, predicted].map { Figures.percent($0) + " %" })
+                [Figures.time(row.after.inMilliseconds), "\(row.reads)"]
+                    + [row.simulated, row.modelled].map(Figures.share))
         }
-        for line in columns.lines(on: .standard) { Output.standard.line(line) }
-        let error = (squares / Double(found.count)).squareRoot()
-        Output.standard.line("the root of the mean squared difference is \(Figures.decimal(error * 100, 2)) points")
+        let output = Output.standard
+        for line in columns.lines(on: output) { output.line(line) }
+        output.line(
+            output.styled(
+                "of one read for each write, begun so long after its acknowledgement; with 95 % intervals", .dim))
+        let error = (rows.reduce(0) { $0 + $1.difference * $1.difference } / Double(rows.count)).squareRoot()
+        output.line("the root of the mean squared difference is \(Figures.decimal(error * 100, 2)) points")
     }
 }

@@ -15,6 +15,15 @@ import NIOCore
 
 /// Measures one setting. Confined to its client's event loop.
 final class LabWorker: CompletionReceiver, @unchecked Sendable {
+    /// The clients of one zone.
+    struct Clients: Sendable {
+        let zone: String?
+        let writer: LoopClient
+        /// Reads go through a client of their own. One client's reads avoid owners that have much to do for it, and so prefer the
+        /// one that has just acknowledged a write: they would find it sooner than those of other clients.
+        let reader: LoopClient
+    }
+
     private struct Flight {
         let key: Int
         /// When it was due, and when it was sent.
@@ -40,10 +49,9 @@ final class LabWorker: CompletionReceiver, @unchecked Sendable {
 
     private let plan: LabPlan
     private let setting: QuorumSetting
-    private let client: LoopClient
-    /// Reads go through a client of their own. One client's reads avoid owners that have much to do for it, and so prefer the one
-    /// that has just acknowledged a write: they would find it sooner than those of other clients.
-    private let reader: LoopClient
+    /// All on one event loop. Not empty.
+    private let clients: [Clients]
+    private var client: LoopClient { clients[0].writer }
     private let bucket: String
     private let options: RequestOptions
     private let requests: LabLoad
@@ -67,12 +75,11 @@ final class LabWorker: CompletionReceiver, @unchecked Sendable {
     private var processes: UInt32 = 0
 
     /// - Parameter bucket: a fresh one: what others wrote there would be values that nobody has written.
-    init(_ plan: LabPlan, _ setting: QuorumSetting, bucket: String, client: LoopClient, reader: LoopClient) {
+    init(_ plan: LabPlan, _ setting: QuorumSetting, bucket: String, clients: [Clients]) {
         self.plan = plan
         self.setting = setting
         self.bucket = bucket
-        self.client = client
-        self.reader = reader
+        self.clients = clients
         options = plan.options(setting)
         requests = LabLoad(plan)
         draws = SeededGenerator(seed: plan.seed)
@@ -85,16 +92,11 @@ final class LabWorker: CompletionReceiver, @unchecked Sendable {
 
     private static var now: Int64 { Instant(.now()).nanoseconds }
 
-    /// As the client knows them; without a layout nobody.
-    private var owners: KeyOwners {
-        guard let layout = client.layout else { return KeyOwners() }
-        let places = Dictionary(uniqueKeysWithValues: layout.members.enumerated().map { ($1.number, $0) })
-        return KeyOwners(
-            nodes: layout.members.count,
-            owners: layout.partitions.map { partition in
-                layout.preferenceList(for: Group(partition: partition, n: UInt8(setting.n))).primaries
-                    .compactMap { places[$0] }
-            }, groups: keys.map { Int(layout.partition(for: $0).rawValue) })
+    /// As the client knows them; nil without a layout.
+    private var owners: KeyOwners? {
+        client.layout.map { layout in
+            KeyOwners(layout: layout, groups: keys.map { Int(layout.partition(for: $0).rawValue) })
+        }
     }
 
     private func addKey() {
@@ -227,7 +229,9 @@ final class LabWorker: CompletionReceiver, @unchecked Sendable {
         lastFlight += 1
         flight.sent = Self.now
         flights[lastFlight] = flight
-        (flight.read == nil ? client : reader).submit(request, tag: lastFlight, to: self)
+        let zone = draws.pick(plan.clientZones)
+        let local = clients.first { $0.zone == zone } ?? clients[0]
+        (flight.read == nil ? local.writer : local.reader).submit(request, tag: lastFlight, to: self)
     }
 
     private func newProcess() -> ProcessNumber {

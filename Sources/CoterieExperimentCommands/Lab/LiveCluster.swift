@@ -2,6 +2,7 @@
 
 import CoterieCommandSupport
 import CoterieHTTP
+import CoterieLab
 import CoterieLatency
 import CoteriePrimitives
 import CoterieRing
@@ -11,14 +12,15 @@ import NIOCore
 
 /// What `--live` asks.
 struct LiveCluster: Sendable {
-    let profile: LatencyProfile
     let layout: Layout
-    /// How many milliseconds later owners are told that a write does not need.
-    let patience: Double
-    let asksAll: Bool
+    let times: ClusterTimes
+    /// What a message between zones takes more, in milliseconds.
+    let zoneDelay: Double
 
-    /// - Parameter replicas: the greatest N that is looked at.
-    init(_ options: ClusterOptions, replicas: Int) async throws {
+    /// - Parameters:
+    ///   - replicas: the greatest N that is looked at.
+    ///   - zoneDelay: stands in place of what was measured between zones.
+    init(_ options: ClusterOptions, replicas: Int, zoneDelay: TimeSpan?) async throws {
         let known = try options.find()
         let (described, _) = try await AdminClient(cluster: known).get("/admin/layout", as: LayoutDescription.self)
         layout = try Self.layout(described, replicas: replicas)
@@ -27,18 +29,34 @@ struct LiveCluster: Sendable {
             // One that is down has nothing to tell.
             if let report = try? await Self.report(of: member, known) { reports.append(report) }
         }
-        let (reads, writes) = (reports.flatMap(\.reads.quantiles), reports.flatMap(\.writes.quantiles))
+        // A way is half of a read's round trip, and includes what the processes take.
+        let near = reports.flatMap { ($0.nearReads ?? $0.reads).quantiles }.map { $0 / 2 }.sorted()
+        let far = reports.flatMap { $0.farReads?.quantiles ?? [] }.map { $0 / 2 }.sorted()
         let own = reports.flatMap(\.ownWrites.quantiles)
-        guard !reads.isEmpty, !writes.isEmpty, !own.isEmpty else {
+        guard !near.isEmpty || !far.isEmpty, !own.isEmpty else {
             let counts = reports.reduce(0) { $0 + $1.reads.count + $1.writes.count }
             throw CommandFailure(
                 .failed,
                 "the nodes of \(described.cluster) have measured \(counts) answers of each other, and both reads and writes are "
                     + "needed: use the cluster for a while, or give --latency instead of --live")
         }
-        patience = reports.map(\.patienceMilliseconds).max() ?? 0
-        asksAll = reports.allSatisfy(\.asksAll)
-        profile = LatencyProfile(live: described.cluster, reads: reads, writes: writes, ownWrites: own)
+        if layout.spansZones, far.isEmpty, zoneDelay == nil {
+            throw CommandFailure(
+                .failed,
+                "no read of \(described.cluster) has crossed zones yet: give --zone-delay, or read with r=all for a while"
+            )
+        }
+        // Where no zone has two nodes, no message stays in one.
+        let way = near.isEmpty ? [0] : near
+        var times = ClusterTimes(way: .samples(way), zoneDelay: zoneDelay?.inMilliseconds ?? 0)
+            .following(nodes: layout.members.count)
+        if zoneDelay == nil, !far.isEmpty { times.farWay = .samples(far) }
+        times.fsync = .samples(own)
+        times.patience = reports.map(\.patienceMilliseconds).max() ?? 0
+        if reports.allSatisfy(\.asksAll) { times.hedgeAfter = 0 }
+        self.times = times
+        self.zoneDelay =
+            zoneDelay?.inMilliseconds ?? (far.isEmpty ? 0 : max(0, far[far.count / 2] - way[way.count / 2]))
     }
 
     private struct Stats: Decodable {

@@ -3,6 +3,7 @@
 import ArgumentParser
 import CoterieCommandSupport
 import CoterieHTTP
+import CoterieLab
 import CoterieLatency
 import CoteriePrimitives
 import CoterieServer
@@ -10,7 +11,11 @@ import Foundation
 
 /// How much is drawn.
 struct TrialOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Trials, rounded up to ten thousands.", valueName: "count")) var trials = 1_000_000
+    @Option(
+        help: ArgumentHelp(
+            "Trials, rounded up to ten thousands (default: 1000000; for advise 50000 requests a setting).",
+            valueName: "count"))
+    var trials: Int?
     @Option(help: ArgumentHelp("The random seed.", valueName: "number")) var seed: UInt64 = 1
     @Option(help: ArgumentHelp("Threads (default: one for each core).", valueName: "count")) var threads: Int?
 
@@ -22,17 +27,18 @@ struct TrialOptions: ParsableArguments {
         try require("threads", threads, in: 1 ... 1_024)
     }
 
-    func run(
-        _ profile: LatencyProfile, n: Int, asksAll: Bool = true, sparing spared: SparedReplicas? = nil
-    ) async throws -> QuorumTrials {
-        try await TrialCrew(trials: trials, seed: seed, threads: threads).run(
-            QuorumTrials(profile, n: n, seed: seed, asksAll: asksAll, spared: spared),
-            ofPart: QuorumTrials.trialsOfPart)
-    }
+    /// Of the WARS model.
+    var crew: TrialCrew { TrialCrew(trials: trials ?? 1_000_000, seed: seed, threads: threads) }
+
+    func run(_ profile: LatencyProfile, n: Int) async throws -> QuorumTrials { try await crew.run(profile, n: n) }
 
     func runOrdered(_ profile: LatencyProfile, n: Int) async throws -> OrderedTrials {
-        try await TrialCrew(trials: trials, seed: seed, threads: threads).run(
-            OrderedTrials(profile, n: n, seed: seed), ofPart: QuorumTrials.trialsOfPart)
+        try await crew.run(OrderedTrials(profile, n: n, seed: seed), ofPart: QuorumTrials.trialsOfPart)
+    }
+
+    /// Of the model under load, whose trials take far longer.
+    func run(_ plan: LoadedTrials.Plan) async throws -> LoadedTrials {
+        try await TrialCrew(trials: trials ?? 50_000, seed: seed, threads: threads).run(plan)
     }
 }
 
@@ -45,6 +51,12 @@ struct TrialCrew: Sendable {
 
     func run(_ profile: LatencyProfile, n: Int) async throws -> QuorumTrials {
         try await run(QuorumTrials(profile, n: n, seed: seed), ofPart: QuorumTrials.trialsOfPart)
+    }
+
+    func run(_ plan: LoadedTrials.Plan) async throws -> LoadedTrials {
+        var plan = plan
+        plan.requestsOfPart = min(plan.requestsOfPart, trials)
+        return try await run(LoadedTrials(plan, seed: seed), ofPart: plan.requestsOfPart)
     }
 
     /// The result does not depend on the number of threads.
@@ -80,7 +92,8 @@ struct LatencyOptions: ParsableArguments {
                 in milliseconds: {"constant": 2}, {"uniform": [1, 4]}, {"exponential": {"mean": 5}}, \
                 {"pareto": {"scale": 1, "shape": 4}}, {"samples": [0.8, 1.1]}, {"sum": […, …]}, \
                 {"mixture": [{"weight": 9, "delay": …}, …]}. "distance": 75 puts each coordinator beside one replica, \
-                and all others so much farther.
+                and all others so much farther. Only lab model uses all of that: for advise, run and simulate, every message \
+                between nodes takes "w", and "distance" is the delay between zones.
                 """, valueName: "name|file"),
         completion: .list(LatencyProfile.published.map(\.name)))
     var latency = LatencyProfile.lnkdDisk.name

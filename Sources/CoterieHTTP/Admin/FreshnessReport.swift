@@ -33,6 +33,9 @@ public struct FreshnessReport: Codable, Hashable, Sendable {
     public var writes: Times
     /// From a write to this node's own acknowledgement.
     public var ownWrites: Times
+    /// The part of `reads` that stayed in this node's zone, and the part that left it; absent until another zone has answered.
+    public var nearReads: Times?
+    public var farReads: Times?
     /// For each R and W; empty while too little is measured.
     public var forecasts: [Forecast]
     /// How much later owners are told that a write does not need.

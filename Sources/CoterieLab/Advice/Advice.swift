@@ -1,4 +1,4 @@
-// Which quorums keep a wish, and if none does, which come near and what they lack.
+// Which quorums keep a wish, which one of them to take, and if none does, which come near and what they lack.
 
 import CoterieLatency
 import CoterieRing
@@ -9,27 +9,55 @@ public struct Advice: Sendable {
     public let feasible: [QuorumChoice]
     /// The others, those that miss least first.
     public let others: [QuorumChoice]
+    /// What requests get now if they ask for nothing.
+    public let current: QuorumChoice
+    /// Nil if nothing keeps the wish, or only what may read stale while the wish allows no staleness.
+    public let recommendation: QuorumChoice?
+    /// Why that is recommended, or why nothing is.
+    public let reason: String
 
     /// - Parameters:
-    ///   - trials: of the same latencies, one for each N to be considered, and others for those W that spare replicas.
+    ///   - predictions: of the same latencies and load.
+    ///   - current: the present default, and whether its fallbacks count.
     ///   - layout: of at least as many replicas as the greatest N.
-    public init(_ trials: [QuorumTrials], on layout: Layout, for wish: QuorumWish) {
-        var choices: [QuorumChoice] = []
-        for whole in trials where whole.spared == nil {
-            for r in 1 ... whole.n {
-                for w in 1 ... whole.n {
-                    let own = trials.first { $0.n == whole.n && $0.spared?.w == w } ?? whole
-                    choices.append(QuorumChoice(own, r: r, w: w, on: layout, for: wish))
-                }
-            }
-        }
+    public init(
+        _ predictions: [QuorumPrediction], current: (prediction: QuorumPrediction, sloppy: Bool), on layout: Layout,
+        for wish: QuorumWish
+    ) {
+        let choices = predictions.map { QuorumChoice($0, on: layout, for: wish) }
         feasible = choices.filter(\.misses.isEmpty).sorted { Self.order($0) < Self.order($1) }
         others = choices.filter { !$0.misses.isEmpty }
             .sorted { ($0.misses.count, Self.order($0)) < ($1.misses.count, Self.order($1)) }
+        let present = QuorumChoice(current.prediction, sloppy: current.sloppy, on: layout, for: wish)
+        self.current = present
+        // The present default stands first, so that an equally good choice does not replace it.
+        let keepsPresent = present.misses.isEmpty && choices.contains { $0.quorums.n == present.quorums.n }
+        let allowed = ((keepsPresent ? [present] : []) + feasible).filter { wish.stale != nil || $0.isNeverStale }
+        let sturdy = allowed.filter(\.outlivesNode)
+        recommendation = (sturdy.isEmpty ? allowed : sturdy).min { Self.order($0) < Self.order($1) }
+        reason = Self.reason(for: recommendation, wish, hasFeasible: !feasible.isEmpty)
     }
 
     /// The sum of both latencies; among equals fewer replicas.
     private static func order(_ choice: QuorumChoice) -> Double {
-        choice.read.value + choice.write.value + Double(choice.n) * 1e-6
+        choice.read.value + choice.write.value + Double(choice.quorums.n) * 1e-6
+    }
+
+    private static func reason(for choice: QuorumChoice?, _ wish: QuorumWish, hasFeasible: Bool) -> String {
+        guard let choice else {
+            return hasFeasible
+                ? "every setting that meets your limits can read stale; say with --stale how much of that you accept"
+                : "no setting meets all your limits"
+        }
+        var merits = choice.isNeverStale && (wish.stale ?? 0) == 0 ? ["never reads stale"] : []
+        if wish.read != nil || wish.write != nil || (wish.stale ?? 0) > 0 || wish.survive != .nothing {
+            merits.append("meets your limits")
+        }
+        if choice.outlivesNode { merits.append("loses neither a request nor a write when one node fails") }
+        let last = merits.removeLast()
+        return "it is the quickest setting that "
+            + (merits.isEmpty ? last : merits.joined(separator: ", ") + " and " + last)
+            + (choice.outlivesNode
+                ? "" : "; no such setting is sure to keep all requests and writes when one node fails")
     }
 }

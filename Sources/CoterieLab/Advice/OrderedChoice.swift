@@ -11,9 +11,9 @@ public struct OrderedChoice: Sendable, Encodable {
     /// What the wish asked for and ordered commands do not keep, in words. Latency limits must hold through any node.
     public let misses: [String]
 
-    public init(_ trials: OrderedTrials, on layout: Layout, for wish: QuorumWish) {
-        let (n, majority) = (trials.n, trials.n / 2 + 1)
-        forecast = OrderedForecast(trials)
+    public init(_ forecast: OrderedForecast, on layout: Layout, for wish: QuorumWish) {
+        let (n, majority) = (forecast.n, forecast.n / 2 + 1)
+        self.forecast = forecast
         available = Availability(of: layout, n: n, under: wish.outages).writes(w: majority, sloppy: false)
         let route = layout.members.count > 1 ? forecast.forwarded : forecast.atHolder
         var misses: [String] = []

@@ -14,6 +14,8 @@ public struct QuorumWish: Hashable, Sendable {
     public var survive: ToleratedLoss
     /// How often things are down; nothing is asked of what that leaves.
     public var outages: Outages
+    /// The zone of all clients; nil if every zone has clients.
+    public var clientZone: String?
 
     public init(
         read: Double? = nil, write: Double? = nil, stale: Double? = nil, within: Double = 0,

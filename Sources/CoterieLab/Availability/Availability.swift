@@ -49,7 +49,7 @@ public struct Availability: Sendable {
     /// The share of keys that can be written: W owners are up, or with sloppy quorums W members, one for each owner.
     public func writes(w: Int, sloppy: Bool) -> Double { Self.atLeast(w, sloppy ? members : owners) }
 
-    private static func atLeast(_ count: Int, _ distribution: [Double]) -> Double {
+    static func atLeast(_ count: Int, _ distribution: [Double]) -> Double {
         // The few cases that fail are added up, not the many that succeed: rounding errors stay small.
         1 - distribution[..<min(count, distribution.count)].reduce(0, +)
     }

@@ -48,7 +48,7 @@ public struct Survival: Hashable, Sendable {
     /// Whether every key can be written to `w` replicas.
     public func writes(w: Int, sloppy: Bool) -> Bool { (sloppy ? members : owners) >= w }
 
-    private static func losses(_ loss: ToleratedLoss, _ members: [Member]) -> [[MemberNumber]] {
+    static func losses(_ loss: ToleratedLoss, _ members: [Member]) -> [[MemberNumber]] {
         let numbers = members.map(\.number)
         switch loss {
         case .nothing: return [[]]

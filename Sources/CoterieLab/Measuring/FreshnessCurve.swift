@@ -66,6 +66,12 @@ public struct FreshnessCurve: Sendable {
 }
 
 extension [FreshnessCurve.Point] {
+    /// The share of stale reads among those that began up to so many milliseconds after the write.
+    func stale(upTo time: Double) -> Estimate {
+        let early = filter { $0.upTo <= time }
+        return .share(early.reduce(0) { $0 + $1.reads - $1.fresh }, of: early.reduce(0) { $0 + $1.reads })
+    }
+
     /// The root of the mean squared difference between measured and predicted shares, each span weighted by its reads; nil without
     /// a prediction. What chance alone would do with so many reads is in `expectedError`.
     public var error: Double? { root { ($0 - $1) * ($0 - $1) * Double($2) } }

@@ -11,8 +11,7 @@ enum Charts {
             let stale = result.staleSoon
             return Chart.Point(
                 x: result.time, y: stale.value,
-                text: "\(result.setting): \(Figures.percent(stale.value)) % stale "
-                    + "(\(Figures.percent(stale.low)) to \(Figures.percent(stale.high))). "
+                text: "\(result.setting): \(Figures.share(stale)) of \(SettingResult.soonReads.words) were stale. "
                     + "A read and a write take \(Figures.milliseconds(result.time)) ms together."
                     + (dominated.contains(result.setting) ? " Another setting is at least as good in both." : ""),
                 label: label(result.setting, in: results), isHollow: dominated.contains(result.setting),
@@ -24,7 +23,7 @@ enum Charts {
         let best = points.filter { !$0.isHollow }.sorted { $0.x < $1.x }
         return Chart(
             x: .times("99 % of reads and 99 % of writes take, added up", points.map(\.x)),
-            y: Axis(title: "stale reads", from: 0, to: top, ticks: ticks),
+            y: Axis(title: "stale \(SettingResult.soonReads.title)", from: 0, to: top, ticks: ticks),
             series: [
                 Chart.Series(name: "", points: points.filter(\.isHollow), hasLine: false, style: 3),
                 Chart.Series(name: "", points: best, hasLine: best.count > 1, style: 0, dashes: 2),
@@ -35,7 +34,7 @@ enum Charts {
     private static func label(_ setting: QuorumSetting, in results: LabResults) -> String {
         let replicas = Set(results.settings.map(\.setting.n))
         return (replicas.count > 1 ? "N\(setting.n) " : "")
-            + (setting.isOrdered ? "ordered" : "R\(setting.r) W\(setting.w)")
+            + (setting.word ?? "R\(setting.r) W\(setting.w)")
             + (setting.sloppy.map { $0 ? " sloppy" : " strict" } ?? "")
     }
 
@@ -48,7 +47,7 @@ enum Charts {
         var styles = 0
         let replicas = Set(results.settings.map(\.setting.n))
         for result in results.settings {
-            let kind = result.setting.isOrdered ? "ordered" : "\(name) = \(quorum(result.setting))"
+            let kind = result.setting.word ?? "\(name) = \(quorum(result.setting))"
             let title = kind + (replicas.count > 1 ? ", N = \(result.setting.n)" : "")
             guard measured(result).count > 0, !series.contains(where: { $0.name == title }), styles < 6 else {
                 continue
@@ -89,7 +88,8 @@ enum Charts {
                 share(point).map {
                     Chart.Point(
                         x: point.upTo * 0.75, y: $0,
-                        text: "\(who): \(Figures.percent($0)) % of \(point.reads) reads, "
+                        text:
+                            "\(who): \(hasInterval ? Figures.share(point.estimate) : Figures.percent($0) + " %") of \(point.reads) reads, "
                             + "\(Figures.time(point.upTo / 2)) to \(Figures.time(point.upTo)) after the write",
                         interval: hasInterval ? point.estimate.low ... point.estimate.high : nil)
                 }

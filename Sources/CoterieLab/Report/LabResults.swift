@@ -17,6 +17,8 @@ public struct LabResults: Hashable, Sendable, Codable {
     public var rate: Double
     /// What each message between nodes was made to take; nil: as long as it took.
     public var latency: String?
+    /// The zones, how far apart they are and where clients stand, in words; nil for one zone.
+    public var zones: String?
     /// What was done to the cluster: the title of a scenario.
     public var faults: String?
     /// How many settings there were to be.
@@ -80,7 +82,8 @@ public struct LabResults: Hashable, Sendable, Codable {
         var lines = [
             "n,r,w,sloppy,seconds,reads,writes,read_p50_ms,read_p99_ms,read_p999_ms,write_p50_ms,write_p99_ms,write_p999_ms,"
                 + "judged_reads,stale_reads,oldest_missed_ms,failures,reads_with_siblings,most_siblings,peer_bytes_per_request,"
-                + "cpu_us_per_request,read_repairs,hints_kept,hints_delivered,ordered"
+                + "cpu_us_per_request,read_repairs,hints_kept,hints_delivered,ordered,local,"
+                + "stale_all,stale_all_low,stale_all_high,stale_soon,stale_soon_low,stale_soon_high"
         ]
         for result in settings {
             let latencies = [result.reads, result.writes].flatMap { kind in
@@ -94,6 +97,10 @@ public struct LabResults: Hashable, Sendable, Codable {
             cells += ["\(result.failures)", "\(result.siblings.dropFirst(2).reduce(0, +))", "\(result.mostValues)"]
             cells += [cost.peerBytes, cost.microseconds].map { Figures.decimal(cost.perRequest($0), 1) }
             cells += ["\(cost.readRepairs)", "\(cost.hintsKept)", "\(cost.hintsDelivered)", "\(setting.isOrdered)"]
+            cells.append("\(setting.isLocal)")
+            cells += [result.stale, result.staleSoon].flatMap { [$0.value, $0.low, $0.high] }.map {
+                Figures.decimal($0, 5)
+            }
             lines.append(cells.joined(separator: ","))
         }
         return lines.joined(separator: "\n") + "\n"

@@ -12,7 +12,7 @@ struct QuorumMap {
     /// One for each N and each answer to whether fallbacks count, where there is more than a row or a column of them.
     static func all(_ results: LabResults) -> [(title: String, map: QuorumMap)] {
         var groups: [(key: QuorumSetting, results: [SettingResult])] = []
-        for result in results.settings where !result.setting.isOrdered {
+        for result in results.settings where result.setting.word == nil {
             let key = QuorumSetting(n: result.setting.n, r: 0, w: 0, sloppy: result.setting.sloppy)
             if let place = groups.firstIndex(where: { $0.key == key }) {
                 groups[place].results.append(result)
@@ -54,7 +54,7 @@ struct QuorumMap {
         let shade = stale > 0 ? 0.12 + 0.55 * stale.squareRoot() : 0
         var text = "<td class=\"\(result.setting.quorumsMeet ? "meets" : "")\" "
         text += "style=\"background:rgba(214,104,34,\(Figures.decimal(shade, 2)))\">"
-        text += "<b>\(Figures.percent(stale)) %</b> <small>stale</small>"
+        text += "<b>\(Figures.percent(stale)) %</b> <small>(\(Figures.interval(result.staleSoon))) stale</small>"
         for (kind, latencies) in [("read", result.reads), ("write", result.writes)] {
             let time = latencies[0.99] ?? 0
             let width = Figures.decimal(100 * length(of: time), 0)

@@ -59,6 +59,7 @@ public struct ReportPage: Sendable {
         let seconds = results.settings.first.map { Figures.decimal($0.seconds, 0) } ?? "0"
         return "\(results.workload.name) at \(Figures.decimal(results.rate, 0)) requests a second on "
             + "\(Figures.count(results.nodes, "node")), \(latency), \(seconds) s for each setting"
+            + (results.zones.map { ", in \($0)" } ?? "")
             + (results.faults.map { ", under faults: \($0)" } ?? "") + "."
             + (results.isComplete ? "" : " Ended early: \(results.settings.count) of \(results.planned) settings.")
     }
@@ -66,10 +67,10 @@ public struct ReportPage: Sendable {
     // MARK: Sections
 
     private func choices(_ results: LabResults) -> String {
-        let soon = Figures.time(SettingResult.soon)
         var parts = QuorumMap.all(results).map { title, map in
             HTML.figure(
-                "\(title): stale reads, and p99 latency (logarithmic bars). Framed: R + W > N", map.html)
+                "\(title): stale \(SettingResult.soonReads.title), and p99 latency (logarithmic bars). Framed: R + W > N",
+                map.html)
         }
         if results.settings.count > 1 {
             parts.append(
@@ -79,8 +80,8 @@ public struct ReportPage: Sendable {
         }
         return HTML.section(
             "The choice",
-            "A read is stale where it misses a write that was acknowledged before it began; counted here are reads that began up to "
-                + "\(soon) after it.", parts, kind: "two")
+            "A read is stale where it misses a write that was acknowledged before it began; counted here are only "
+                + "\(SettingResult.soonReads.words). 95 % intervals are in brackets.", parts, kind: "two")
     }
 
     private func figures(_ results: LabResults) -> String {
@@ -90,16 +91,32 @@ public struct ReportPage: Sendable {
             let most = result.behind.lastIndex { $0 > 0 } ?? 0
             return ["\(result.setting)", "\(result.reads.count)"] + [0.5, 0.99, 0.999].map { time(result.reads[$0]) }
                 + ["\(result.writes.count)"] + [0.5, 0.99, 0.999].map { time(result.writes[$0]) }
-                + ["\(Figures.percent(result.stale.value)) %", most == 0 ? "–" : "\(most)"]
+                + [Figures.share(result.stale), most == 0 ? "–" : "\(most)"]
                 + [result.oldestMissed > 0 ? "\(Figures.milliseconds(result.oldestMissed)) ms" : "–"]
                 + ["\(Figures.percent(result.availability)) %"] + (hasLost ? [result.lost.map { "\($0)" } ?? "–"] : [])
         }
         let titles =
             [
-                "", "Reads", "p50 ms", "p99", "p99.9", "Writes", "p50 ms", "p99", "p99.9", "Stale", "Writes behind",
+                "", "Reads", "p50 ms", "p99", "p99.9", "Writes", "p50 ms", "p99", "p99.9",
+                "Stale, \(SettingResult.allReads.title)", "Writes behind",
                 "Missed for", "Answered",
             ] + (hasLost ? ["Keys with a lost write"] : [])
-        return HTML.section("Results", "All requests of the workload, and no others.", [HTML.table(titles, rows)])
+        return HTML.section(
+            "Results", "All requests of the workload, and no others.", [HTML.table(titles, rows), staleness(results)])
+    }
+
+    /// Both figures of staleness side by side, each with the model's.
+    private func staleness(_ results: LabResults) -> String {
+        let (all, soon) = (SettingResult.allReads, SettingResult.soonReads)
+        let rows = results.settings.map { result in
+            ["\(result.setting)"]
+                + [result.stale, result.predictedStale, result.staleSoon, result.predictedStaleSoon].map {
+                    $0.map(Figures.share) ?? "–"
+                }
+        }
+        return HTML.figure(
+            "Staleness of \(all.words), and of \(soon.words). Few reads of a workload come so soon after a write",
+            HTML.table(["", "Stale, \(all.title)", "Model", "Stale, \(soon.title)", "Model"], rows), kind: "full")
     }
 
     private func freshness(_ results: LabResults) -> String {
@@ -184,13 +201,13 @@ public struct ReportPage: Sendable {
                 "\(one.setting)", change(one.reads[0.99], other.reads[0.99]),
                 change(one.writes[0.99], other.writes[0.99]),
             ]
-                + [(one.staleSoon, other.staleSoon)].map {
-                    "\(Figures.percent($0.value)) → \(Figures.percent($1.value)) %"
-                }
+                + ["\(Figures.share(one.staleSoon)) → \(Figures.share(other.staleSoon))"]
                 + ["\(Figures.percent(one.availability)) → \(Figures.percent(other.availability)) %"]
         }
         guard !rows.isEmpty else { return "<p>The two have no setting in common.</p>" }
-        let titles = ["", "p99 of reads, ms", "p99 of writes, ms", "Stale soon after", "Answered"]
+        let titles = [
+            "", "p99 of reads, ms", "p99 of writes, ms", "Stale, \(SettingResult.soonReads.title)", "Answered",
+        ]
         return HTML.section("From \(runs[0].name) to \(runs[1].name)", "", [HTML.table(titles, rows)])
     }
 }

@@ -61,6 +61,8 @@ public struct SettingResult: Hashable, Sendable, Codable {
     /// What the model says of the same setting; nil without one.
     public var predictedReads: MeasuredLatencies?
     public var predictedWrites: MeasuredLatencies?
+    public var predictedStale: Estimate?
+    public var predictedStaleSoon: Estimate?
     public var cost = SettingCost()
     /// Requests by when they were due, and what was done to the cluster meanwhile.
     public var slices: [TimeSlice] = []
@@ -77,15 +79,24 @@ public struct SettingResult: Hashable, Sendable, Codable {
     public var judgedReads: Int { behind.reduce(0, +) }
     public var staleReads: Int { behind.dropFirst().reduce(0, +) }
     public var failures: Int { errors.values.reduce(0, +) }
-    /// The share of reads that missed an acknowledged write.
+    /// The share of all the workload's reads that missed an acknowledged write.
     public var stale: Estimate { .share(staleReads, of: judgedReads) }
-    /// The share of reads that missed the last write although it had been acknowledged, within `soon` milliseconds of that.
-    public var staleSoon: Estimate {
-        let early = curve.filter { $0.upTo <= Self.soon }
-        let reads = early.reduce(0) { $0 + $1.reads }
-        return .share(reads - early.reduce(0) { $0 + $1.fresh }, of: reads)
-    }
+    /// The share of `soonReads` that missed the write.
+    public var staleSoon: Estimate { curve.stale(upTo: Self.soon) }
     public static let soon = 8.0
+    /// Which reads `stale` and `staleSoon` count, as a column's title and in a sentence.
+    public static let allReads = (title: "all reads", words: "all reads of the workload")
+    public static let soonReads = (
+        title: "first reads ≤ \(Figures.time(soon))",
+        words: "the first reads of a key that began up to \(Figures.time(soon)) after a write's acknowledgement"
+    )
+
+    /// Takes what the model says of the same setting.
+    public mutating func note(predicted trials: LoadedTrials) {
+        (predictedReads, predictedWrites) = (MeasuredLatencies(trials.reads), MeasuredLatencies(trials.writes))
+        (predictedStale, predictedStaleSoon) = (trials.stale, trials.curve.points().stale(upTo: Self.soon))
+    }
+
     /// What of all requests was answered.
     public var availability: Double {
         let answered = reads.count + writes.count

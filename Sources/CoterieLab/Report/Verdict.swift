@@ -9,13 +9,17 @@ struct Verdict {
     private func name(_ setting: QuorumSetting) -> String {
         let replicas = Set(results.settings.map(\.setting.n)).count > 1 ? "N = \(setting.n), " : ""
         if setting.isOrdered { return replicas + "ordered=all" }
-        return replicas + "R = \(setting.r), W = \(setting.w)"
+        return replicas + (setting.word ?? "R = \(setting.r), W = \(setting.w)")
             + (setting.sloppy.map { $0 ? " with fallbacks" : " of owners alone" } ?? "")
     }
 
     private func time(_ result: SettingResult) -> String {
         "99 % of reads take up to \(Figures.milliseconds(result.reads[0.99] ?? 0)) ms, of writes "
             + "\(Figures.milliseconds(result.writes[0.99] ?? 0)) ms"
+    }
+
+    private func staleness(_ result: SettingResult) -> String {
+        "\(Figures.share(result.stale)) of \(SettingResult.allReads.words) were stale"
     }
 
     var sentences: [String] {
@@ -25,25 +29,17 @@ struct Verdict {
         let quick = quorums.min { $0.time < $1.time }
         var sentences: [String] = []
         if let safe {
-            let missed =
-                safe.staleReads == 0 ? "missed nothing" : "missed \(Figures.percent(safe.stale.value)) % of writes"
             sentences.append(
-                "\(name(safe.setting)) is the quickest choice whose quorums always overlap: \(time(safe)); reads \(missed)."
+                "\(name(safe.setting)) is the quickest choice whose quorums always overlap: \(time(safe)); \(staleness(safe))."
             )
         }
         if let quick, quick.setting != safe?.setting {
-            let stale = quick.staleSoon
             sentences.append(
-                "\(name(quick.setting)) is \(safe == nil ? "the quickest" : "quicker") (\(time(quick))), and "
-                    + (stale.value > 0
-                        ? "\(Figures.percent(stale.value)) % of reads miss a write acknowledged up to "
-                            + "\(Figures.time(SettingResult.soon)) before."
-                        : "no read was stale in this run, which is not guaranteed."))
+                "\(name(quick.setting)) is \(safe == nil ? "the quickest" : "quicker") (\(time(quick))). "
+                    + "\(staleness(quick)), and \(Figures.share(quick.staleSoon)) of \(SettingResult.soonReads.words).")
         }
         for result in measured where result.setting.isOrdered {
-            let stale =
-                result.staleReads == 0 ? "no read was" : "\(Figures.percent(result.stale.value)) % of reads were"
-            sentences.append("With \(name(result.setting)), \(time(result)); \(stale) stale.")
+            sentences.append("With \(name(result.setting)), \(time(result)); \(staleness(result)).")
         }
         if results.faults != nil, let best = measured.max(by: { $0.availability < $1.availability }),
             let worst = measured.min(by: { $0.availability < $1.availability }), best.availability > worst.availability

@@ -2,6 +2,7 @@
 
 import CoterieLatency
 import CoteriePrimitives
+import CoterieRing
 import HeapModule
 
 /// Plays one part.
@@ -9,38 +10,63 @@ struct LoadedPlay {
     private enum Step: UInt8 {
         /// The source's next request; a read that looks for a write of the key `request`.
         case issue, look
-        /// At the coordinator.
-        case arrives
+        /// At the node that the client has asked, and at the coordinator.
+        case enters, arrives
         /// A write at another owner; its acknowledgement leaves there, and is counted.
         case stored, durable, acknowledged
-        /// A read at another owner, its answer at the coordinator, what it repairs.
-        case asked, answered, repaired
+        /// The messages that wait on the connection from the node `request` to the node `place` may have to leave.
+        case patienceEnds
+        /// A read at another owner, its answer at the coordinator, the end of its wait, what it repairs.
+        case asked, answered, hedge, repaired
         /// A batch at another owner; its acceptance leaves there, and is counted. `request` is the batch's first.
         case proposed, recorded, accepted
-        /// The client has its answer.
-        case done
+        /// The answer is at the node that the client has asked, and at the client.
+        case returns, done
+    }
+
+    private struct Message {
+        let step: Step
+        var request = 0
+        /// Which owner of the key.
+        var place = 0
     }
 
     private struct Event: Comparable {
         let time: Double
-        let step: Step
-        /// Which owner of the key.
-        let place: Int
-        let request: Int
+        /// Events of one moment happen in the order in which they were scheduled.
+        let order: Int
+        let message: Message
 
-        static func < (a: Self, b: Self) -> Bool { a.time < b.time }
+        static func < (a: Self, b: Self) -> Bool { a.time < b.time || a.time == b.time && a.order < b.order }
+        static func == (a: Self, b: Self) -> Bool { a.order == b.order }
     }
 
+    /// Sets of owners have one bit for each, by its place.
     private struct Request {
         let key: Int
+        let group: Int
         let begin: Double
         /// Nil: a write.
         let read: StalenessLedger.Read?
-        /// Which owner carries it.
-        let coordinator: Int
+        /// The node that the client asks.
+        var entry = 0
+        var coordinator = 0
+        /// When it reached its coordinator.
+        var arrived = 0.0
+        /// The owners in the client's zone.
+        var near: UInt32 = 0
+        /// The owners whose answers count.
+        var counted: UInt32 = 0
+        var needed = 0
+        var asked: UInt32 = 0
+        var answered: UInt32 = 0
+        /// Of a write: see `PreferredReplicas`.
+        var countedOn: UInt32 = 0
         var isProbe = false
         var isFollowed = false
-        var answers = 0
+        var isDecided = false
+        /// Whether it counts in the results.
+        var isWarm = false
         /// Of the first request of a batch: whether the batch writes.
         var isRecorded = false
         /// The write that it is, or the newest that it shows.
@@ -56,121 +82,132 @@ struct LoadedPlay {
         var waiting: [Int] = []
     }
 
-    private let cluster: ModelledCluster
-    private let source: any RequestSource
+    private let plan: LoadedTrials.Plan
     private let n: Int
-    private let r: Int
-    private let w: Int
-    private let isOrdered: Bool
-    private let way: LatencySampler
-    private let hop: LatencySampler
-    private let fsync: LatencySampler
-    private let wake: LatencySampler
+    private let groups: [Int]
+    /// As the links name zones.
+    private let clientZone: Int?
+    private let spansZones: Bool
+    private let samplers: (hop: LatencySampler, fsync: LatencySampler, wake: LatencySampler)
     private var draws: SeededGenerator
     private var events = Heap<Event>()
+    private var scheduled = 0
+    private var links: ModelledLinks<Message>
+    private var hedging: ModelledHedging
     private var requests: [Request] = []
-    private var left: Int
+    private var issued = 0
     private var ledger = StalenessLedger()
     private var keys: Int
     /// The newest write that each owner of each key has, and that it told each read.
     private var held: [UInt64]
     private var found: [UInt64] = []
-    /// From each node to each other: when the last piece left, arrives at the earliest, and is handled.
-    private var connections: [(sent: Double, arrival: Double, handled: Double)]
     /// When each node stored something last, and when that is durable.
     private var disks: [(stored: Double, durable: Double)]
+    /// What each node knows of each node's pace, its own included.
+    private var paces: [WritePace]
     /// Reads that each node owes their client: it prefers those that owe the fewest.
     private var owed: [Int]
-    private var turn = 0
     private var queues: [Queue]
 
-    init(_ trials: LoadedTrials, seed: UInt64) {
-        (cluster, source, r, w) = (trials.cluster, trials.source, trials.r, trials.w)
-        n = cluster.owners[0].count
-        isOrdered = trials.isOrdered
-        queues = Array(repeating: Queue(), count: cluster.owners.count)
-        left = trials.requestsOfPart
-        (way, hop) = (LatencySampler(cluster.way), LatencySampler(cluster.hop))
-        (fsync, wake) = (LatencySampler(cluster.fsync), LatencySampler(cluster.wake))
-        draws = SeededGenerator(seed: seed)
-        keys = cluster.groups.count
+    init(_ plan: LoadedTrials.Plan, seed: UInt64) {
+        let (cluster, times) = (plan.cluster, plan.cluster.times)
+        var draws = SeededGenerator(seed: seed)
+        (self.plan, n) = (plan, cluster.replicas)
+        groups = cluster.shufflesKeys ? cluster.groups.map { _ in draws.below(cluster.owners.count) } : cluster.groups
+        clientZone = cluster.clientZone.flatMap(cluster.zones.firstIndex)
+        spansZones = cluster.zones.contains { $0 != cluster.zones[0] }
+        samplers = (LatencySampler(times.hop), LatencySampler(times.fsync), LatencySampler(times.wake))
+        links = ModelledLinks(cluster, draws: draws.split())
+        hedging = ModelledHedging(nodes: cluster.nodes, hedgeAfter: times.hedgeAfter)
+        self.draws = draws
+        keys = groups.count
         held = Array(repeating: 0, count: keys * n)
-        connections = Array(repeating: (-1, 0, 0), count: cluster.nodes * cluster.nodes)
         disks = Array(repeating: (-1, 0), count: cluster.nodes)
+        paces = Array(repeating: WritePace(), count: cluster.nodes * cluster.nodes)
         owed = Array(repeating: 0, count: cluster.nodes)
+        queues = Array(repeating: Queue(), count: cluster.owners.count)
     }
 
     mutating func run(into trials: inout LoadedTrials) {
-        schedule(.issue, at: 0)
-        while let event = events.popMin() { take(event, into: &trials) }
+        schedule(Message(step: .issue), at: 0)
+        while let event = events.popMin() { take(event.message, event.time, into: &trials) }
     }
 
-    private mutating func schedule(_ step: Step, at time: Double, place: Int = 0, request: Int = 0) {
-        events.insert(Event(time: time, step: step, place: place, request: request))
+    private mutating func schedule(_ message: Message, at time: Double) {
+        scheduled += 1
+        events.insert(Event(time: time, order: scheduled, message: message))
     }
 
-    private func node(_ request: Int, _ place: Int) -> Int {
-        cluster.owners(of: requests[request].key)[place]
+    private var everyOwner: UInt32 { .max >> (32 - n) }
+    private func owners(_ request: Int) -> [Int] { plan.cluster.owners[requests[request].group] }
+
+    // MARK: Messages and disks
+
+    /// Sends what waits on a connection, and behind it the message. Within one node that takes no time.
+    private mutating func send(_ message: Message?, from: Int, to: Int, at now: Double) {
+        let (handled, along) = from == to ? (now, []) : links.send(from: from, to: to, at: now)
+        for earlier in along { schedule(earlier, at: handled) }
+        if let message { schedule(message, at: handled) }
     }
 
-    /// Sends a message between the request's coordinator and another owner, and says when it is handled.
-    private mutating func pass(_ request: Int, _ place: Int, isBack: Bool, at now: Double) -> Double {
-        let (near, far) = (node(request, requests[request].coordinator), node(request, place))
-        let index = isBack ? far * cluster.nodes + near : near * cluster.nodes + far
-        // What leaves at the same moment is one piece, and what had to wait arrives together with what it waited for.
-        guard connections[index].sent < now else { return connections[index].handled }
-        connections[index].sent = now
-        let arrival = now + way.draw(&draws)
-        if arrival > connections[index].arrival {
-            connections[index].arrival = arrival
-            connections[index].handled = max(
-                connections[index].handled, arrival + wake.draw(&draws) + hop.draw(&draws))
+    /// Sends a step between the request's coordinator and an owner. A write's messages wait if it does not count on that owner.
+    private mutating func pass(_ step: Step, _ request: Int, _ place: Int, isBack: Bool = false, at now: Double) {
+        let (coordinator, owner) = (requests[request].coordinator, owners(request)[place])
+        let (from, to) = isBack ? (owner, coordinator) : (coordinator, owner)
+        let (message, countedOn) = (Message(step: step, request: request, place: place), requests[request].countedOn)
+        guard from != to, countedOn != 0, countedOn & 1 << place == 0 else {
+            return send(message, from: from, to: to, at: now)
         }
-        return connections[index].handled
+        if let due = links.putOff(message, from: from, to: to, at: now) {
+            schedule(Message(step: .patienceEnds, request: from, place: to), at: due)
+        }
     }
 
     /// When what a node stores now is durable: one fsync serves all that came at the same moment.
     private mutating func durable(_ request: Int, _ place: Int, at now: Double) -> Double {
-        let node = node(request, place)
-        if disks[node].stored < now { disks[node] = (now, now + fsync.draw(&draws)) }
+        let node = owners(request)[place]
+        if disks[node].stored < now { disks[node] = (now, now + samplers.fsync.draw(&draws)) }
         return disks[node].durable
     }
 
     // MARK: What happens
 
-    private mutating func take(_ event: Event, into trials: inout LoadedTrials) {
-        let (now, request, place) = (event.time, event.request, event.place)
-        switch event.step {
+    private mutating func take(_ message: Message, _ now: Double, into trials: inout LoadedTrials) {
+        let (request, place) = (message.request, message.place)
+        switch message.step {
         case .issue: issue(now)
         case .look: read(request, at: now, isProbe: true)
-        case .arrives where isOrdered: enqueue(request, now)
-        case .arrives: if requests[request].read == nil { spread(request, now) } else { ask(request, now) }
+        case .enters:
+            let (entry, coordinator) = (requests[request].entry, requests[request].coordinator)
+            send(Message(step: .arrives, request: request), from: entry, to: coordinator, at: now)
+        case .arrives: arrive(request, now)
         case .stored:
             hold(requests[request].number, request, place)
-            schedule(.durable, at: durable(request, place, at: now), place: place, request: request)
-        case .durable:
-            let time = pass(request, place, isBack: true, at: now)
-            schedule(.acknowledged, at: time, place: place, request: request)
-        case .acknowledged: answered(request, by: w, now)
+            schedule(Message(step: .durable, request: request, place: place), at: durable(request, place, at: now))
+        case .durable: pass(.acknowledged, request, place, isBack: true, at: now)
+        case .acknowledged: if decides(request, by: place, now) { notePace(of: request, now) }
+        case .patienceEnds:
+            if links.isDue(from: request, to: place, at: now) { send(nil, from: request, to: place, at: now) }
         case .asked:
             found[request * n + place] = held[requests[request].key * n + place]
-            let time = pass(request, place, isBack: true, at: now)
-            schedule(.answered, at: time, place: place, request: request)
-        case .answered:
-            if requests[request].answers < r { show(request, place) }
-            answered(request, by: r, now)
-            if requests[request].answers == n { repair(request, now) }
+            pass(.answered, request, place, isBack: true, at: now)
+        case .answered: answered(request, by: place, now)
+        case .hedge: if !requests[request].isDecided { ask(everyOwner, request, now) }
         case .repaired: hold(requests[request].newest, request, place)
         case .proposed:
             let time = requests[request].isRecorded ? durable(request, place, at: now) : now
-            schedule(.recorded, at: time, place: place, request: request)
-        case .recorded: schedule(.accepted, at: pass(request, place, isBack: true, at: now), request: request)
-        case .accepted: accepted(request, now)
+            schedule(Message(step: .recorded, request: request, place: place), at: time)
+        case .recorded: pass(.accepted, request, place, isBack: true, at: now)
+        case .accepted: accepted(request, by: place, now)
+        case .returns: schedule(Message(step: .done, request: request), at: now + samplers.hop.draw(&draws))
         case .done: done(request, now, into: &trials)
         }
     }
 
+    // MARK: Clients
+
     private mutating func issue(_ now: Double) {
+        let source = plan.source
         switch source.operation(&draws) {
         case .read: read(source.key(among: keys, &draws), at: now)
         case .readModifyWrite: read(source.key(among: keys, &draws), at: now, isFollowed: true)
@@ -180,54 +217,103 @@ struct LoadedPlay {
             held.append(contentsOf: repeatElement(0, count: n))
             write(keys - 1, at: now)
         }
-        left -= 1
-        if left > 0 { schedule(.issue, at: now + source.wait(&draws)) }
+        issued += 1
+        if issued < plan.requestsOfPart { schedule(Message(step: .issue), at: now + source.wait(&draws)) }
     }
 
     private mutating func read(_ key: Int, at now: Double, isProbe: Bool = false, isFollowed: Bool = false) {
-        let owners = cluster.owners(of: key)
-        turn += 1
-        var coordinator = isOrdered ? 0 : turn % n
-        for step in 1 ..< n where !isOrdered {
-            let next = (turn + step) % n
-            if owed[owners[next]] < owed[owners[coordinator]] { coordinator = next }
-        }
-        owed[owners[coordinator]] += 1
-        let read = ledger.readBegins(key, at: nanoseconds(now))
-        begin(
-            Request(
-                key: key, begin: now, read: read, coordinator: coordinator, isProbe: isProbe, isFollowed: isFollowed))
+        let read = ledger.readBegins(key, at: instant(now).nanoseconds)
+        var request = Request(key: key, group: groups[key % groups.count], begin: now, read: read)
+        (request.isProbe, request.isFollowed) = (isProbe, isFollowed)
+        begin(request)
     }
 
     private mutating func write(_ key: Int, at now: Double) {
-        let number = ledger.writeBegins(key, at: nanoseconds(now))
-        begin(Request(key: key, begin: now, read: nil, coordinator: 0, number: number))
+        var request = Request(key: key, group: groups[key % groups.count], begin: now, read: nil)
+        request.number = ledger.writeBegins(key, at: instant(now).nanoseconds)
+        begin(request)
     }
 
-    private mutating func begin(_ request: Request) {
+    private mutating func begin(_ request: consuming Request) {
+        let (owners, isRead) = (plan.cluster.owners[request.group], request.read != nil)
+        let zone = clientZone ?? links.zones[draws.below(links.zones.count)]
+        let near = owners.filter { links.zones[$0] == zone }
+        for place in owners.indices where near.contains(owners[place]) { request.near |= 1 << place }
+        let quorum = plan.ordered != nil ? .quorum : isRead ? plan.r : plan.w
+        request.counted = quorum == .localQuorum && !near.isEmpty ? request.near : everyOwner
+        request.needed = quorum.resolved(n: request.counted.nonzeroBitCount)
+        request.entry = entry(in: zone, near: near, first: owners[0], isRead: isRead)
+        let isForwarded = plan.ordered != nil || !isRead && near.isEmpty
+        request.coordinator = isForwarded ? owners[0] : request.entry
+        request.isWarm = request.begin >= LoadedTrials.warming || issued * 5 >= plan.requestsOfPart
+        if isRead { owed[request.entry] += 1 }
+        let arrival = request.begin + samplers.hop.draw(&draws)
         requests.append(request)
         found.append(contentsOf: repeatElement(0, count: n))
-        schedule(.arrives, at: request.begin + hop.draw(&draws), request: requests.count - 1)
+        schedule(Message(step: .enters, request: requests.count - 1), at: arrival)
     }
 
-    /// A write is at its coordinator.
-    private mutating func spread(_ request: Int, _ now: Double) {
-        hold(requests[request].number, request, 0)
-        schedule(.acknowledged, at: durable(request, 0, at: now), request: request)
-        for place in 1 ..< n {
-            schedule(.stored, at: pass(request, place, isBack: false, at: now), place: place, request: request)
+    /// As the Swift client chooses: the zone's first owner, for a plain read its least busy one, and else any node of the zone.
+    private mutating func entry(in zone: Int, near: [Int], first: Int, isRead: Bool) -> Int {
+        let zones = links.zones
+        if plan.ordered == .atHolder { return first }
+        if plan.ordered == .atAnotherNode { return draws.pick(zones.indices.filter { $0 != first }) ?? first }
+        guard !near.isEmpty else { return draws.pick(zones.indices.filter { zones[$0] == zone }) ?? first }
+        guard isRead, plan.ordered == nil else { return near[0] }
+        let turn = draws.below(near.count)
+        return near.indices.map { near[($0 + turn) % near.count] }.min { owed[$0] < owed[$1] } ?? first
+    }
+
+    /// The client has its answer.
+    private mutating func done(_ number: Int, _ now: Double, into trials: inout LoadedTrials) {
+        let request = requests[number]
+        if request.isWarm, !request.isProbe {
+            trials.note(now - request.begin + samplers.wake.draw(&draws), isRead: request.read != nil)
+        }
+        guard let read = request.read else {
+            ledger.writeIsAcknowledged(request.key, request.number, at: instant(now).nanoseconds)
+            for wait in plan.lookAfter.map({ [$0] }) ?? plan.source.looks(&draws) {
+                schedule(Message(step: .look, request: request.key), at: now + wait)
+            }
+            return
+        }
+        owed[request.entry] -= 1
+        if request.isWarm {
+            let shown = request.number == 0 ? [] : [request.number]
+            trials.note(ledger.verdict(on: read, showing: shown), isProbe: request.isProbe)
+        }
+        if request.isFollowed { write(request.key, at: now) }
+    }
+
+    // MARK: Coordinators
+
+    private mutating func arrive(_ request: Int, _ now: Double) {
+        requests[request].arrived = now
+        if plan.ordered != nil { return enqueue(request, now) }
+        if requests[request].read == nil { return spread(request, now) }
+        let coordinator = requests[request].coordinator
+        let first = hedging.askedFirst(
+            of: everyOwner, own: owners(request).firstIndex(of: coordinator).map { 1 << $0 } ?? 0,
+            near: requests[request].near, needed: requests[request].needed, &draws)
+        ask(first, request, now)
+        if first != everyOwner {
+            schedule(Message(step: .hedge, request: request), at: now + hedging.wait(at: coordinator))
         }
     }
 
-    /// A read is at its coordinator.
-    private mutating func ask(_ request: Int, _ now: Double) {
-        let own = requests[request].coordinator
-        found[request * n + own] = held[requests[request].key * n + own]
-        show(request, own)
-        answered(request, by: r, now)
-        for place in 0 ..< n where place != own {
-            schedule(.asked, at: pass(request, place, isBack: false, at: now), place: place, request: request)
-        }
+    /// Counts an owner's answer. True if it completes the quorum, so that the client is answered.
+    private mutating func decides(_ request: Int, by place: Int, _ now: Double) -> Bool {
+        requests[request].answered |= 1 << place
+        let met = (requests[request].answered & requests[request].counted).nonzeroBitCount
+        guard !requests[request].isDecided, met >= requests[request].needed else { return false }
+        answer(request, now)
+        return true
+    }
+
+    private mutating func answer(_ request: Int, _ now: Double) {
+        requests[request].isDecided = true
+        let (entry, coordinator) = (requests[request].entry, requests[request].coordinator)
+        send(Message(step: .returns, request: request), from: coordinator, to: entry, at: now)
     }
 
     private mutating func hold(_ number: UInt64, _ request: Int, _ place: Int) {
@@ -235,54 +321,58 @@ struct LoadedPlay {
         held[index] = max(held[index], number)
     }
 
-    private mutating func show(_ request: Int, _ place: Int) {
-        requests[request].number = max(requests[request].number, found[request * n + place])
+    // MARK: Writes
+
+    private mutating func spread(_ request: Int, _ now: Double) {
+        let (owners, coordinator, w) = (owners(request), requests[request].coordinator, requests[request].needed)
+        let areAllQuick = owners.allSatisfy { paces[coordinator * disks.count + $0].isQuick(at: instant(now)) }
+        let preferred = PreferredReplicas(
+            owners.map { MemberNumber(UInt32($0)) }, w: w, most: w, handedOver: nil,
+            at: MemberNumber(UInt32(coordinator)),
+            sparesNone: spansZones || !areAllQuick || plan.cluster.times.patience == 0)
+        requests[request].countedOn = preferred.countedOn
+        for place in 0 ..< n { pass(.stored, request, place, at: now) }
     }
 
-    /// One more; the client is answered at the last that it waits for.
-    private mutating func answered(_ request: Int, by quorum: Int, _ now: Double) {
-        requests[request].answers += 1
-        guard requests[request].answers == quorum else { return }
-        schedule(.done, at: now + hop.draw(&draws), request: request)
-    }
-
-    /// All have answered.
-    private mutating func repair(_ request: Int, _ now: Double) {
-        let row = found[request * n ..< (request + 1) * n]
-        guard let newest = row.max(), row.contains(where: { $0 < newest }) else { return }
-        requests[request].newest = newest
-        for (place, number) in row.enumerated() where number < newest {
-            if place == requests[request].coordinator {
-                hold(newest, request, place)
-            } else {
-                schedule(.repaired, at: pass(request, place, isBack: false, at: now), place: place, request: request)
-            }
-        }
-    }
-
-    /// The client has its answer.
-    private mutating func done(_ number: Int, _ now: Double, into trials: inout LoadedTrials) {
+    /// Owners that the write counted on and that have not answered have held it up.
+    private mutating func notePace(of number: Int, _ now: Double) {
         let request = requests[number]
-        let counts = request.begin >= LoadedTrials.warming
-        if counts, !request.isProbe {
-            trials.note(now - request.begin + wake.draw(&draws), isRead: request.read != nil)
+        guard request.countedOn != 0 else { return }
+        for (place, owner) in owners(number).enumerated()
+        where owner == request.coordinator || request.countedOn & 1 << place != 0 {
+            paces[request.coordinator * disks.count + owner].wasCountedOn(
+                from: instant(request.arrived), to: instant(now), hasAnswered: request.answered & 1 << place != 0)
         }
-        guard let read = request.read else {
-            ledger.writeIsAcknowledged(request.key, request.number, at: nanoseconds(now))
-            for wait in source.looks(&draws) { schedule(.look, at: now + wait, request: request.key) }
-            return
+    }
+
+    // MARK: Reads
+
+    /// Asks those of these owners that were not asked yet.
+    private mutating func ask(_ owners: UInt32, _ request: Int, _ now: Double) {
+        for place in 0 ..< n where owners & ~requests[request].asked & 1 << place != 0 {
+            pass(.asked, request, place, at: now)
         }
-        owed[node(number, request.coordinator)] -= 1
-        if counts { trials.note(ledger.verdict(on: read, showing: request.number == 0 ? [] : [request.number])) }
-        if request.isFollowed { write(request.key, at: now) }
+        requests[request].asked |= owners
+    }
+
+    private mutating func answered(_ request: Int, by place: Int, _ now: Double) {
+        requests[request].newest = max(requests[request].newest, found[request * n + place])
+        if decides(request, by: place, now) {
+            requests[request].number = requests[request].newest
+            hedging.noteRead(at: requests[request].coordinator, took: now - requests[request].arrived)
+        }
+        let (asked, newest) = (requests[request].asked, requests[request].newest)
+        guard requests[request].answered == asked else { return }
+        let stale = (0 ..< n).filter { asked & 1 << $0 != 0 && found[request * n + $0] < newest }
+        // A difference is repaired at all owners, so all are asked first.
+        if !stale.isEmpty, asked != everyOwner { return ask(everyOwner, request, now) }
+        for place in stale { pass(.repaired, request, place, at: now) }
     }
 
     // MARK: Ordered commands
 
-    private func group(of request: Int) -> Int { cluster.groups[requests[request].key % cluster.groups.count] }
-
     private mutating func enqueue(_ request: Int, _ now: Double) {
-        let group = group(of: request)
+        let group = requests[request].group
         queues[group].waiting.append(request)
         if queues[group].batch.isEmpty { propose(in: group, now) }
     }
@@ -294,26 +384,23 @@ struct LoadedPlay {
         guard let first = batch.first else { return }
         let writes = batch.contains { requests[$0].read == nil }
         requests[first].isRecorded = writes
-        schedule(.accepted, at: writes ? durable(first, 0, at: now) : now, request: first)
-        for place in 1 ..< n {
-            schedule(.proposed, at: pass(first, place, isBack: false, at: now), place: place, request: first)
-        }
+        for place in 0 ..< n { pass(.proposed, first, place, at: now) }
     }
 
-    private mutating func accepted(_ first: Int, _ now: Double) {
-        requests[first].answers += 1
-        guard requests[first].answers == n / 2 + 1 else { return }
-        let group = group(of: first)
+    private mutating func accepted(_ first: Int, by place: Int, _ now: Double) {
+        requests[first].answered |= 1 << place
+        guard requests[first].answered.nonzeroBitCount == requests[first].needed else { return }
+        let group = requests[first].group
         for request in queues[group].batch {
             if requests[request].read == nil {
                 hold(requests[request].number, request, 0)
             } else {
                 requests[request].number = held[requests[request].key * n]
             }
-            schedule(.done, at: now + hop.draw(&draws), request: request)
+            answer(request, now)
         }
         propose(in: group, now)
     }
 
-    private func nanoseconds(_ time: Double) -> Int64 { Int64(time * 1e6) }
+    private func instant(_ time: Double) -> Instant { Instant(nanoseconds: Int64(time * 1e6)) }
 }

@@ -1,41 +1,45 @@
 // What the model of a run has to know: of the cluster, and of those who use it.
 
-import CoterieLatency
 import CoteriePrimitives
+import CoterieRing
 
-/// A cluster as messages see it. Times are in milliseconds.
+/// A cluster as messages see it.
 public struct ModelledCluster: Sendable {
-    public var nodes: Int
-    /// Of each group of keys, as numbers below `nodes`; writes go to the first. All have as many.
+    /// The zone of each node.
+    public var zones: [String]
+    /// Of each group of keys, as indexes of nodes, the preferred one first. All have as many.
     public var owners: [[Int]]
     /// To which group each key belongs.
     public var groups: [Int]
-    /// What every message between nodes is delayed by.
-    public var way: LatencyDistribution
-    /// From one process to another without that delay, until it is handled.
-    public var hop: LatencyDistribution
-    /// Until what a node has stored is durable.
-    public var fsync: LatencyDistribution
-    /// How late timers are: those that end a delay, and those that make a request when it is due.
-    public var wake: LatencyDistribution
+    /// Each part of the trials moves the keys to other groups, so that the result does not depend on where the hottest key lies.
+    public var shufflesKeys = false
+    /// The zone of all clients. Nil: each request comes from the zone of a random node.
+    public var clientZone: String?
+    public var times: ClusterTimes
 
-    public init(
-        nodes: Int, owners: [[Int]], groups: [Int], way: LatencyDistribution, hop: LatencyDistribution,
-        fsync: LatencyDistribution, wake: LatencyDistribution
-    ) {
-        (self.nodes, self.owners, self.groups) = (nodes, owners, groups)
-        (self.way, self.hop, self.fsync, self.wake) = (way, hop, fsync, wake)
+    public init(zones: [String], owners: [[Int]], groups: [Int], times: ClusterTimes) {
+        (self.zones, self.owners, self.groups, self.times) = (zones, owners, groups, times)
     }
 
-    /// The same for keys that are inserted later.
-    func owners(of key: Int) -> [Int] { owners[groups[key % groups.count]] }
+    /// The groups are the layout's partitions, with `n` owners each.
+    public init(_ layout: Layout, n: Int, groups: [Int], times: ClusterTimes) {
+        let numbers = layout.members.map(\.number)
+        let owners = layout.partitions.map {
+            layout.preferenceList(for: Group(partition: $0, n: UInt8(n))).primaries.compactMap(numbers.firstIndex)
+        }
+        self.init(zones: layout.members.map(\.zone), owners: owners, groups: groups, times: times)
+    }
+
+    var nodes: Int { zones.count }
+    var replicas: Int { owners[0].count }
 
     var problem: String? {
-        if let problem = way.problem ?? hop.problem ?? fsync.problem ?? wake.problem { return problem }
+        if let problem = times.problem { return problem }
         guard let n = owners.first?.count, n > 0, owners.allSatisfy({ $0.count == n }) else {
             return "every group has as many owners, at least one"
         }
-        guard owners.joined().allSatisfy((0 ..< nodes).contains) else { return "an owner is none of \(nodes) nodes" }
+        guard owners.joined().allSatisfy(zones.indices.contains) else { return "an owner is none of \(nodes) nodes" }
+        if let clientZone, !zones.contains(clientZone) { return "no node is in the clients' zone \(clientZone)" }
         return !groups.isEmpty && groups.allSatisfy(owners.indices.contains) ? nil : "a key has no group"
     }
 }

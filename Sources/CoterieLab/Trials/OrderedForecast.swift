@@ -9,7 +9,7 @@ public struct OrderedForecast: Sendable, Encodable {
         /// A failed condition, or an ordered read.
         public let refusal: QuorumForecast.Latencies
 
-        init(_ route: OrderedTrials.Route) { (write, refusal) = (.init(route.writes), .init(route.refusals)) }
+        init(writes: LatencyCounts, refusals: LatencyCounts) { (write, refusal) = (.init(writes), .init(refusals)) }
     }
 
     public let n: Int
@@ -17,6 +17,15 @@ public struct OrderedForecast: Sendable, Encodable {
     public let forwarded: Route
 
     public init(_ trials: OrderedTrials) {
-        (n, atHolder, forwarded) = (trials.n, Route(trials.atHolder), Route(trials.forwarded))
+        n = trials.n
+        atHolder = Route(writes: trials.atHolder.writes, refusals: trials.atHolder.refusals)
+        forwarded = Route(writes: trials.forwarded.writes, refusals: trials.forwarded.refusals)
+    }
+
+    /// From two plays of ordered commands.
+    public init(atHolder: LoadedTrials, forwarded: LoadedTrials) {
+        n = atHolder.plan.cluster.replicas
+        self.atHolder = Route(writes: atHolder.writes, refusals: atHolder.reads)
+        self.forwarded = Route(writes: forwarded.writes, refusals: forwarded.reads)
     }
 }

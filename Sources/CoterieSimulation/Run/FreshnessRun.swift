@@ -22,8 +22,20 @@ public struct FreshnessRun: Sendable {
     public var delays: [Int64]
     /// N, and as many nodes: each is an owner of every key.
     public var n = 3
-    public var r = 1
-    public var w = 1
+    public var r = Quorum.one
+    public var w = Quorum.one
+    /// Of each node; empty: all in one.
+    public var zones: [String] = []
+    /// What a message between zones takes more.
+    public var zoneDelay = TimeSpan.zero
+    /// As `TransportSettings.patience`.
+    public var patience = TimeSpan.zero
+    /// The nodes' settings.
+    public static let settings = {
+        var settings = ReplicationSettings()
+        (settings.exchangeInterval, settings.scrubInterval) = (.seconds(3_600), .zero)
+        return settings
+    }()
     /// How long after the acknowledgement is read.
     public var times: [TimeSpan]
     /// Reads for each time.
@@ -49,7 +61,8 @@ public struct FreshnessRun: Sendable {
         return points
     }
 
-    private static let trialsOfWorld = 500
+    /// So many trials run on one cluster.
+    public static let trialsOfWorld = 500
 
     private func run(_ numbers: Range<Int>, seed: UInt64, into points: inout [Point]) throws(LayoutError) {
         let world = try World(plan(numbers, seed: seed))
@@ -71,14 +84,20 @@ public struct FreshnessRun: Sendable {
         var plan = RunPlan(seed: seed)
         (plan.nodes, plan.replicas, plan.partitions) = (n, n, 1)
         plan.network.drawnDelays = delays
-        plan.network.patience = .zero
+        (plan.network.patience, plan.zones, plan.replication) = (patience, zones, Self.settings)
         plan.workload = .nobody
         plan.faults.atMost = 0
         // What the model leaves out takes next to nothing.
         plan.disk.access = DelayPlan(least: 1_000, spread: 0)
         plan.disk.fsync = DelayPlan(least: 1_000, spread: 0)
-        plan.replication.exchangeInterval = .seconds(3_600)
         plan.bounds.safety = .seconds(3_600)
+        for one in zones.indices {
+            for other in 0 ..< one where zones[other] != zones[one] {
+                let ends = [one, other].map { ProcessName.member(MemberNumber(UInt32($0 + 1))) }
+                let link = StepAction.slowLink(ends[0], ends[1], delay: zoneDelay, bytesPerSecond: 0, during: nil)
+                plan.timeline.append(Step(link, at: Place(line: 1, column: 1)))
+            }
+        }
         var draws = SeededGenerator(seed: seed)
         for number in numbers {
             let key = ScenarioKey(key: "\(number)")
@@ -87,12 +106,12 @@ public struct FreshnessRun: Sendable {
                 var request = DirectedRequest(verb, key, session: "trial", door: door)
                 let isWrite = request.isWrite
                 request.quorums = WorkloadPlan.Quorums(
-                    r: isWrite ? nil : .count(quorum), w: isWrite ? .count(quorum) : nil)
+                    r: isWrite ? nil : quorum, w: isWrite ? quorum : nil)
                 request.timeout = .seconds(10)
                 plan.timeline.append(
                     Step(
                         .request(request), at: Place(line: 1, column: 1),
-                        time: .after(isWrite ? pause : times[number % times.count])))
+                        time: .after(isWrite ? pause + zoneDelay * 2 : times[number % times.count])))
             }
         }
         return plan

@@ -12,6 +12,9 @@ import CoterieTransport
 
 /// Keeps the nodes' tables of faults in agreement with what a timeline does.
 actor NetworkFaultBook {
+    /// What holds on the link from one node to another, whatever else is done to it and healed.
+    typealias Standing = @Sendable (_ from: Member, _ to: Member) -> LinkFault?
+
     /// One direction and what is done to it.
     fileprivate struct Entry {
         let from: ProcessName
@@ -21,12 +24,11 @@ actor NetworkFaultBook {
 
     private let faults: ClusterFaults
     private let seed: UInt64
-    /// What holds on every link between nodes, whatever else is done to it and healed.
-    private let standing: LinkFault?
+    private let standing: Standing
     private var active: [Int: [Entry]] = [:]
     private var nextNumber = 1
 
-    init(faults: ClusterFaults, seed: UInt64, standing: LinkFault? = nil) {
+    init(faults: ClusterFaults, seed: UInt64, standing: @escaping Standing) {
         self.faults = faults
         self.seed = seed
         self.standing = standing
@@ -100,9 +102,9 @@ actor NetworkFaultBook {
 
     private func table(of member: MemberNumber) -> FaultTable {
         var table = FaultTable(seed: seed)
-        if let standing {
+        if let own = faults.cluster.members.first(where: { $0.number == member }) {
             for other in faults.cluster.members where other.number != member {
-                table[FaultyLinkName(.to, .member(other.name))] = standing
+                if let fault = standing(own, other) { table[FaultyLinkName(.to, .member(other.name))] = fault }
             }
         }
         for number in active.keys.sorted() {

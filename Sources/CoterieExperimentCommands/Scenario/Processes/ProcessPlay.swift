@@ -50,7 +50,7 @@ final class ProcessPlay: Sendable {
 
     init(
         scenario: Scenario, plan: WorkloadPlan, cluster: LocalCluster, layout: Layout, clients: BlackBoxClients,
-        recorder: HistoryRecorder, seed: UInt64, standing: LinkFault? = nil
+        recorder: HistoryRecorder, seed: UInt64, standing: @escaping NetworkFaultBook.Standing = { _, _ in nil }
     ) {
         self.scenario = scenario
         self.cluster = cluster

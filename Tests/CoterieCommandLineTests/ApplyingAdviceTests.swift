@@ -1,0 +1,31 @@
+// A bucket type's default quorums are set by hand and by advice, and requests follow them.
+
+import Foundation
+import Testing
+
+@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built")) struct ApplyingAdviceTests {
+    private func run(_ words: String, in scratch: Scratch) async throws -> Ran {
+        try await Binary.run(words.split(separator: " ").map(String.init), in: scratch)
+    }
+
+    @Test func adviceShowsTheClustersDefaultAndReplacesIt() async throws {
+        try await Scratch.withCluster { scratch in
+            let refused = try await run("type set default r=most", in: scratch)
+            #expect(refused.status == 64 && refused.errors.contains("bucket property r"), "\(refused)")
+            #expect(try await run("type set default r=local_quorum w=1", in: scratch).status == 0)
+            #expect(try await run("put b k v --w all", in: scratch).status == 0)
+            let read = try await run("get b k --node n1 --receipt", in: scratch)
+            #expect((read.output + read.errors).contains("default has 3 of the owners"), "\(read)")
+
+            let advice = try await run("lab advise --apply --p99-read 1ms --trials 500", in: scratch)
+            #expect(advice.status == 0, "\(advice)")
+            #expect(advice.output.contains("current default of the bucket type default: n=3 r=local_quorum w=1"))
+            #expect(advice.output.contains("applied:   coterie type set default r=1 w=3 sloppy_quorum=false"))
+            let shown = try await run("type show default", in: scratch).output
+            #expect(["  r 1\n", "  w 3\n", "  sloppy_quorum false\n"].allSatisfy(shown.contains), "\(shown)")
+
+            let other = try await run("lab advise --apply --n 1 --trials 500", in: scratch)
+            #expect(other.status == 1 && other.errors.contains("default has n=3, which cannot change"), "\(other)")
+        }
+    }
+}
