@@ -102,7 +102,8 @@ public struct ReportPage: Sendable {
                 "Missed for", "Answered",
             ] + (hasLost ? ["Keys with a lost write"] : [])
         return HTML.section(
-            "Results", "All requests of the workload, and no others.", [HTML.table(titles, rows), staleness(results)])
+            "Results", "The first table has only the workload's requests.",
+            [HTML.table(titles, rows), staleness(results)])
     }
 
     /// Both figures of staleness side by side, each with the model's.
