@@ -2,6 +2,7 @@
 
 import CoteriePrimitives
 import CoterieProtobuf
+import NIOCore
 
 extension BucketType: ProtobufConvertible {
     package init(proto: ProtoBucketType) throws(ProtobufError) {
@@ -33,6 +34,7 @@ extension BucketType: ProtobufConvertible {
 
 extension BucketProperties: ProtobufConvertible {
     package init(proto: ProtoProperties) throws(ProtobufError) {
+        let more: ProtoMoreProperties = try ByteBuffer(proto: proto.more).decoded()
         try self.init(
             r: proto.hasR ? Quorum(code: proto.r, field: 1) : nil,
             w: proto.hasW ? Quorum(code: proto.w, field: 2) : nil,
@@ -47,12 +49,12 @@ extension BucketProperties: ProtobufConvertible {
             timeout: proto.hasTimeoutNanoseconds
                 ? TimeSpan(nanoseconds: Int64(clamping: proto.timeoutNanoseconds)) : nil,
             ordered: OrderedMode(number: proto.ordered),
-            ttl: proto.hasTtlNanoseconds ? TTL(code: proto.ttlNanoseconds) : nil,
-            feed: proto.hasFeedNanoseconds
-                ? FeedRetention(TimeSpan(nanoseconds: Int64(clamping: proto.feedNanoseconds))) : nil)
-        feed?.rounds = proto.feedRounds
-        feed?.firstRound = proto.feedFirstRound
-        for (bit, quorum) in Self.quorums.enumerated() where proto.localQuorums >> bit & 1 == 1 {
+            ttl: more.hasTtlNanoseconds ? TTL(code: more.ttlNanoseconds) : nil,
+            feed: more.hasFeedNanoseconds
+                ? FeedRetention(TimeSpan(nanoseconds: Int64(clamping: more.feedNanoseconds))) : nil)
+        feed?.rounds = more.feedRounds
+        feed?.firstRound = more.feedFirstRound
+        for (bit, quorum) in Self.quorums.enumerated() where more.localQuorums >> bit & 1 == 1 {
             self[keyPath: quorum] = .localQuorum
         }
         guard ordered != nil || proto.ordered == 0 else { throw .valueOutOfRange(field: 12) }
@@ -69,20 +71,23 @@ extension BucketProperties: ProtobufConvertible {
         if let pw { proto.pw = code(pw) }
         if let dw { proto.dw = code(dw) }
         if let nodeConfirms { proto.nodeConfirms = code(nodeConfirms) }
-        for (bit, quorum) in Self.quorums.enumerated() where self[keyPath: quorum] == .localQuorum {
-            proto.localQuorums |= 1 << bit
-        }
         if let basicQuorum { proto.basicQuorum = basicQuorum }
         if let notfoundOK { proto.notfoundOk = notfoundOK }
         if let sloppy { proto.sloppy = sloppy }
         if let returnBody { proto.returnBody = returnBody }
         if let timeout { proto.timeoutNanoseconds = UInt64(clamping: timeout.nanoseconds) }
         if let ordered { proto.ordered = ordered.number }
-        if let ttl { proto.ttlNanoseconds = ttl.code }
-        if let feed {
-            proto.feedNanoseconds = UInt64(clamping: feed.span.nanoseconds)
-            (proto.feedRounds, proto.feedFirstRound) = (feed.rounds, feed.firstRound)
+        var (more, bytes) = (ProtoMoreProperties(), ByteBuffer())
+        for (bit, quorum) in Self.quorums.enumerated() where self[keyPath: quorum] == .localQuorum {
+            more.localQuorums |= 1 << bit
         }
+        if let ttl { more.ttlNanoseconds = ttl.code }
+        if let feed {
+            more.feedNanoseconds = UInt64(clamping: feed.span.nanoseconds)
+            (more.feedRounds, more.feedFirstRound) = (feed.rounds, feed.firstRound)
+        }
+        bytes.writeMessage(more)
+        proto.more = bytes.proto
     }
 }
 

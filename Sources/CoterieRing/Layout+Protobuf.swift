@@ -109,8 +109,7 @@ extension Layout {
         }
         for index in known.bucketTypes.indices {
             known.bucketTypes[index].properties.ordered = 0
-            known.bucketTypes[index].properties.localQuorums = 0
-            known.bucketTypes[index].properties.clearTtlNanoseconds()
+            known.bucketTypes[index].properties.more.removeAll()
         }
         return known.digest == clientDigest
     }

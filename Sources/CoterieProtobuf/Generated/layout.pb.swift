@@ -17,6 +17,11 @@
 /// The codec is generated from this file (`make protobuf`). Unsigned numbers are declared with 64 bits, because a
 /// generated decoder truncates a uint32 without an error.
 
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
 import SwiftProtobuf
 
 // If the compiler emits an error on this type, it is because this file
@@ -248,7 +253,24 @@ package nonisolated struct ProtoBucketType: Sendable {
 
   package var n: UInt64 = 0
 
-  package var kind: ProtoKind = .unspecified
+  package var what: ProtoBucketType.OneOf_What? = nil
+
+  package var kind: ProtoKind {
+    get {
+      if case .kind(let v)? = what {return v}
+      return .unspecified
+    }
+    set {what = .kind(newValue)}
+  }
+
+  /// format 2: the name of any other replicated type
+  package var kindName: String {
+    get {
+      if case .kindName(let v)? = what {return v}
+      return String()
+    }
+    set {what = .kindName(newValue)}
+  }
 
   package var properties: ProtoProperties {
     get {_properties ?? ProtoProperties()}
@@ -259,10 +281,14 @@ package nonisolated struct ProtoBucketType: Sendable {
   /// Clears the value of `properties`. Subsequent reads from it will return its default value.
   package mutating func clearProperties() {self._properties = nil}
 
-  /// format 2, instead of kind: the name of any other replicated type
-  package var kindName: String = String()
-
   package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_What: Equatable, Sendable {
+    case kind(ProtoKind)
+    /// format 2: the name of any other replicated type
+    case kindName(String)
+
+  }
 
   package init() {}
 
@@ -378,25 +404,8 @@ package nonisolated struct ProtoProperties: Sendable {
   /// 1: all, 2: default, 3: off; 0 says nothing
   package var ordered: UInt64 = 0
 
-  package var localQuorums: UInt64 = 0
-
-  package var ttlNanoseconds: UInt64 {
-    get {_ttlNanoseconds ?? 0}
-    set {_ttlNanoseconds = newValue}
-  }
-  package var hasTtlNanoseconds: Bool {self._ttlNanoseconds != nil}
-  package mutating func clearTtlNanoseconds() {self._ttlNanoseconds = nil}
-
-  package var feedNanoseconds: UInt64 {
-    get {_feedNanoseconds ?? 0}
-    set {_feedNanoseconds = newValue}
-  }
-  package var hasFeedNanoseconds: Bool {self._feedNanoseconds != nil}
-  package mutating func clearFeedNanoseconds() {self._feedNanoseconds = nil}
-
-  package var feedRounds: UInt64 = 0
-
-  package var feedFirstRound: UInt64 = 0
+  /// Message MoreProperties. With one more field here, the generated BucketType would need shared storage on the heap.
+  package var more: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -413,6 +422,44 @@ package nonisolated struct ProtoProperties: Sendable {
   fileprivate var _sloppy: Bool? = nil
   fileprivate var _returnBody: Bool? = nil
   fileprivate var _timeoutNanoseconds: UInt64? = nil
+}
+
+package nonisolated struct ProtoMoreProperties: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Bit i - 1 says that field i of Properties, which holds the word quorum, means local_quorum. Older clients refuse a further word.
+  package var localQuorums: UInt64 = 0
+
+  /// 0: never
+  package var ttlNanoseconds: UInt64 {
+    get {_ttlNanoseconds ?? 0}
+    set {_ttlNanoseconds = newValue}
+  }
+  /// Returns true if `ttlNanoseconds` has been explicitly set.
+  package var hasTtlNanoseconds: Bool {self._ttlNanoseconds != nil}
+  /// Clears the value of `ttlNanoseconds`. Subsequent reads from it will return its default value.
+  package mutating func clearTtlNanoseconds() {self._ttlNanoseconds = nil}
+
+  /// 0: off
+  package var feedNanoseconds: UInt64 {
+    get {_feedNanoseconds ?? 0}
+    set {_feedNanoseconds = newValue}
+  }
+  /// Returns true if `feedNanoseconds` has been explicitly set.
+  package var hasFeedNanoseconds: Bool {self._feedNanoseconds != nil}
+  /// Clears the value of `feedNanoseconds`. Subsequent reads from it will return its default value.
+  package mutating func clearFeedNanoseconds() {self._feedNanoseconds = nil}
+
+  package var feedRounds: UInt64 = 0
+
+  package var feedFirstRound: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
   fileprivate var _ttlNanoseconds: UInt64? = nil
   fileprivate var _feedNanoseconds: UInt64? = nil
 }
@@ -644,9 +691,23 @@ nonisolated extension ProtoBucketType: SwiftProtobuf.Message, SwiftProtobuf._Mes
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.n) }()
-      case 3: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
+      case 3: try {
+        var v: ProtoKind?
+        try decoder.decodeSingularEnumField(value: &v)
+        if let v = v {
+          if self.what != nil {try decoder.handleConflictingOneOf()}
+          self.what = .kind(v)
+        }
+      }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._properties) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.kindName) }()
+      case 5: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.what != nil {try decoder.handleConflictingOneOf()}
+          self.what = .kindName(v)
+        }
+      }()
       default: break
       }
     }
@@ -663,24 +724,23 @@ nonisolated extension ProtoBucketType: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.n != 0 {
       try visitor.visitSingularUInt64Field(value: self.n, fieldNumber: 2)
     }
-    if self.kind != .unspecified {
-      try visitor.visitSingularEnumField(value: self.kind, fieldNumber: 3)
-    }
+    try { if case .kind(let v)? = self.what {
+      try visitor.visitSingularEnumField(value: v, fieldNumber: 3)
+    } }()
     try { if let v = self._properties {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
-    if !self.kindName.isEmpty {
-      try visitor.visitSingularStringField(value: self.kindName, fieldNumber: 5)
-    }
+    try { if case .kindName(let v)? = self.what {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoBucketType, rhs: ProtoBucketType) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.n != rhs.n {return false}
-    if lhs.kind != rhs.kind {return false}
+    if lhs.what != rhs.what {return false}
     if lhs._properties != rhs._properties {return false}
-    if lhs.kindName != rhs.kindName {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -688,7 +748,7 @@ nonisolated extension ProtoBucketType: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Properties"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{3}node_confirms\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{1}sloppy\0\u{3}return_body\0\u{3}timeout_nanoseconds\0\u{1}ordered\0\u{3}local_quorums\0\u{3}ttl_nanoseconds\0\u{3}feed_nanoseconds\0\u{3}feed_rounds\0\u{3}feed_first_round\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{3}node_confirms\0\u{3}basic_quorum\0\u{3}notfound_ok\0\u{1}sloppy\0\u{3}return_body\0\u{3}timeout_nanoseconds\0\u{1}ordered\0\u{1}more\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -708,11 +768,7 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 10: try { try decoder.decodeSingularBoolField(value: &self._returnBody) }()
       case 11: try { try decoder.decodeSingularUInt64Field(value: &self._timeoutNanoseconds) }()
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self.ordered) }()
-      case 13: try { try decoder.decodeSingularUInt64Field(value: &self.localQuorums) }()
-      case 14: try { try decoder.decodeSingularUInt64Field(value: &self._ttlNanoseconds) }()
-      case 15: try { try decoder.decodeSingularUInt64Field(value: &self._feedNanoseconds) }()
-      case 16: try { try decoder.decodeSingularUInt64Field(value: &self.feedRounds) }()
-      case 17: try { try decoder.decodeSingularUInt64Field(value: &self.feedFirstRound) }()
+      case 13: try { try decoder.decodeSingularBytesField(value: &self.more) }()
       default: break
       }
     }
@@ -759,20 +815,8 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.ordered != 0 {
       try visitor.visitSingularUInt64Field(value: self.ordered, fieldNumber: 12)
     }
-    if self.localQuorums != 0 {
-      try visitor.visitSingularUInt64Field(value: self.localQuorums, fieldNumber: 13)
-    }
-    try { if let v = self._ttlNanoseconds {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 14)
-    } }()
-    try { if let v = self._feedNanoseconds {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 15)
-    } }()
-    if self.feedRounds != 0 {
-      try visitor.visitSingularUInt64Field(value: self.feedRounds, fieldNumber: 16)
-    }
-    if self.feedFirstRound != 0 {
-      try visitor.visitSingularUInt64Field(value: self.feedFirstRound, fieldNumber: 17)
+    if !self.more.isEmpty {
+      try visitor.visitSingularBytesField(value: self.more, fieldNumber: 13)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -790,6 +834,56 @@ nonisolated extension ProtoProperties: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs._returnBody != rhs._returnBody {return false}
     if lhs._timeoutNanoseconds != rhs._timeoutNanoseconds {return false}
     if lhs.ordered != rhs.ordered {return false}
+    if lhs.more != rhs.more {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoMoreProperties: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MoreProperties"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}local_quorums\0\u{3}ttl_nanoseconds\0\u{3}feed_nanoseconds\0\u{3}feed_rounds\0\u{3}feed_first_round\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.localQuorums) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._ttlNanoseconds) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self._feedNanoseconds) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.feedRounds) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.feedFirstRound) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.localQuorums != 0 {
+      try visitor.visitSingularUInt64Field(value: self.localQuorums, fieldNumber: 1)
+    }
+    try { if let v = self._ttlNanoseconds {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._feedNanoseconds {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
+    } }()
+    if self.feedRounds != 0 {
+      try visitor.visitSingularUInt64Field(value: self.feedRounds, fieldNumber: 4)
+    }
+    if self.feedFirstRound != 0 {
+      try visitor.visitSingularUInt64Field(value: self.feedFirstRound, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoMoreProperties, rhs: ProtoMoreProperties) -> Bool {
     if lhs.localQuorums != rhs.localQuorums {return false}
     if lhs._ttlNanoseconds != rhs._ttlNanoseconds {return false}
     if lhs._feedNanoseconds != rhs._feedNanoseconds {return false}
