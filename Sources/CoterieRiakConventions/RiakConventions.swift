@@ -8,6 +8,9 @@ import NIOCore
 
 /// Conventions that both of Riak's protocols keep.
 package enum RiakConventions {
+    package static let nodeConfirmsIsNotLocal =
+        "node_confirms counts nodes of all zones: local_quorum is only for r and w"
+
     /// The bucket type of counters whose requests name none. Riak kept them among other values, which no type here does.
     package static let typeOfOldCounters = "counters"
 

@@ -80,9 +80,11 @@ public struct BucketProperties: Hashable, Sendable {
         let atLeastZero: [(String, Quorum?)] = [("pr", pr), ("pw", pw), ("dw", dw), ("node_confirms", nodeConfirms)]
         for (least, properties) in [(1, atLeastOne), (0, atLeastZero)] {
             for (name, value) in properties {
-                guard let value, !(least ... n).contains(value.resolved(n: n)) else { continue }
+                guard let value, !(least ... n).contains(value.resolved(n: n)) || value == .localQuorum && least == 0
+                else { continue }
+                let words = least == 0 ? "one, quorum, all" : "one, quorum, local_quorum, all"
                 return InvalidProperty(
-                    name: name, value: value.description, allowed: "one, quorum, all or a number from \(least) to \(n)")
+                    name: name, value: value.description, allowed: "\(words) or a number from \(least) to \(n)")
             }
         }
         if let timeout, !LayoutLimits.timeout.contains(timeout) {

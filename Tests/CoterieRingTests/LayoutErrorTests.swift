@@ -95,8 +95,12 @@ import Testing
             text(types: [BucketType(name: "wide", n: 3, kind: .lww)])
                 == "the bucket type \"wide\" has n=3; allowed is 1 to 2, the cluster's replicas")
         let cases: [(BucketProperties, String)] = [
-            (BucketProperties(r: .count(3)), "r=3; allowed is one, quorum, all or a number from 1 to 2"),
-            (BucketProperties(w: .count(0)), "w=0; allowed is one, quorum, all or a number from 1 to 2"),
+            (BucketProperties(r: .count(3)), "r=3; allowed is one, quorum, local_quorum, all or a number from 1 to 2"),
+            (BucketProperties(w: .count(0)), "w=0; allowed is one, quorum, local_quorum, all or a number from 1 to 2"),
+            (
+                BucketProperties(pw: .localQuorum),
+                "pw=local_quorum; allowed is one, quorum, all or a number from 0 to 2"
+            ),
             (BucketProperties(pw: .count(3)), "pw=3; allowed is one, quorum, all or a number from 0 to 2"),
             (BucketProperties(dw: .count(-1)), "dw=-1; allowed is one, quorum, all or a number from 0 to 2"),
             (BucketProperties(timeout: .zero), "timeout=0ms; allowed is 1ms to 3600000ms"),

@@ -63,7 +63,7 @@ import Testing
     @Test(arguments: [
         ("workload: {request: 5}\n", "s.yaml:4:12: \"request\" is not known in workload; did you mean \"requests\"?"),
         ("workload: {requests: 5, duration: 5s}\n", "s.yaml:4:35: duration: give either requests or a duration"),
-        ("workload: {r: some}\n", "s.yaml:4:15: r: \"some\" is no quorum: allowed are one, quorum, all"),
+        ("workload: {r: some}\n", "s.yaml:4:15: r: \"some\" is no quorum: allowed are one, quorum, local_quorum, all"),
         ("workload: {w: 4}\n", "s.yaml:4:15: w: 4 is more than the 3 replicas of each key"),
         ("workload: {r: 0}\n", "s.yaml:4:15: r: at least one replica must answer"),
         ("workload: {r: 1, quorums: [{w: 2}]}\n", "s.yaml:4:27: quorums: give either quorums or r, w, … themselves"),

@@ -385,7 +385,7 @@ final class OwnerWrites: NodePart {
     private func avoidsDisk(_ coordination: Coordination, _ now: Now, _ effects: inout Effects) -> Bool {
         let disk = replica.disk
         guard !disk.takesMore || disk.readsAreStalled else { return false }
-        let othersWillDo = coordination.owners(where: view.isWell) >= coordination.plan.options.asked.most
+        let othersWillDo = coordination.ownersSuffice(where: view.isWell)
         if coordination.target.isClient, othersWillDo {
             forwarder.start(coordination, now, &effects)
             return true

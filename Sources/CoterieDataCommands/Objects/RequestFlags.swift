@@ -18,7 +18,9 @@ package struct RequestFlags: ParsableArguments {
 
     package var type: String { givenType ?? "default" }
 
-    @Option(help: ArgumentHelp("Replicas that must answer a read: a number, one, quorum or all.", valueName: "quorum"))
+    @Option(
+        help: ArgumentHelp(
+            "Replicas that must answer a read: a number, one, quorum, local_quorum or all.", valueName: "quorum"))
     var r: QuorumFlag?
 
     @Option(help: ArgumentHelp("Replicas that must acknowledge a write.", valueName: "quorum"))

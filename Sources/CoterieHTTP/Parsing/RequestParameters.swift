@@ -40,7 +40,9 @@ struct RequestParameters: Sendable {
             options.w = options.w ?? rw
         }
         RiakConventions.replaceZeroQuorums(in: &options)
-        options.nodeConfirms = try Self.quorum(query, "node_confirms")?.resolved(n: n)
+        let nodeConfirms = try Self.quorum(query, "node_confirms")
+        guard nodeConfirms != .localQuorum else { throw .bad(RiakConventions.nodeConfirmsIsNotLocal) }
+        options.nodeConfirms = nodeConfirms?.resolved(n: n)
         options.basicQuorum = try Self.boolean(query, "basic_quorum")
         options.notfoundOK = try Self.boolean(query, "notfound_ok")
         options.sloppy = try Self.boolean(query, "sloppy_quorum")

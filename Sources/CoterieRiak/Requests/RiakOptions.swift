@@ -120,6 +120,7 @@ struct RiakOptions: Sendable {
 
     func resolved(for type: BucketType) throws(RiakError) -> RequestOptions {
         if let refusal { throw .bad(refusal) }
+        guard nodeConfirms != .localQuorum else { throw .bad(RiakConventions.nodeConfirmsIsNotLocal) }
         var options = given
         options.nodeConfirms = nodeConfirms?.resolved(n: type.n)
         RiakConventions.replaceZeroQuorums(in: &options)

@@ -164,7 +164,7 @@ private struct Fields {
         try value(key) { text throws(RejectedText) in
             guard let quorum = Quorum(parsing: text) else {
                 throw RejectedText(
-                    "is no quorum: allowed are one, quorum, all, and a number from 0 to "
+                    "is no quorum: allowed are one, quorum, local_quorum, all, and a number from 0 to "
                         + "\(LayoutLimits.replicas.upperBound)")
             }
             return quorum

@@ -96,7 +96,7 @@ struct Fields {
         try value(name) { text throws(RejectedText) in
             guard let quorum = Quorum(parsing: text) else {
                 throw RejectedText(
-                    "is no quorum: allowed are one, quorum, all, and a number from 0 to "
+                    "is no quorum: allowed are one, quorum, local_quorum, all, and a number from 0 to "
                         + "\(LayoutLimits.replicas.upperBound)")
             }
             return quorum
