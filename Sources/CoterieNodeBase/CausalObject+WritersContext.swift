@@ -3,11 +3,13 @@
 import CoterieCausality
 
 extension CausalObject {
-    /// The context for the client's next write. It covers all that was replaced. Of the live siblings it covers only this write, and what
-    /// the client's own context covered.
+    /// The context for the client's next write. Of the live siblings it covers only this write, and what the client's own context covered.
     ///
     /// A version vector cannot skip an event below another of the same replica. In that case this write is left out too, so that no unseen
     /// sibling is covered.
+    ///
+    /// Each entry ends at an event of this key. The event just below an unseen sibling may be another key's, and a replica that got it in
+    /// a context would take it for handled (rule 4).
     package func context(forWriterOf run: DotRun?, whoObserved observed: VersionVector) -> VersionVector {
         if siblings.count <= 1, !siblings.anySatisfy({ run?.contains($0.dot) != true }) {
             return context.merged(with: observed)
@@ -15,9 +17,11 @@ extension CausalObject {
         var seen = observed
         for (replica, last) in context.entries {
             var unseen = liveDot(of: replica, after: observed[replica])
-            if let run, let dot = unseen, run.contains(dot) { unseen = liveDot(of: replica, after: run.last.counter) }
-            let counter = unseen.map { $0.counter - 1 } ?? last
-            if counter > 0 { seen.observe(Dot(replica, counter)) }
+            if let run, run.replica == replica, unseen.map({ $0 >= run.first }) ?? true {
+                seen.observe(run.last)
+                unseen = liveDot(of: replica, after: max(run.last.counter, observed[replica]))
+            }
+            if unseen == nil { seen.observe(Dot(replica, last)) }
         }
         return seen
     }
