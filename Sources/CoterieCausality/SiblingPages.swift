@@ -16,6 +16,7 @@ import NIOCore
     let last: Dot
     let kinds: UInt8
     let payloadBytes: Int
+    let mayHaveTTLMarks: Bool
 
     init(_ siblings: [Sibling], _ labels: [Label]) {
         precondition(siblings.count == labels.count, "\(labels.count) labels of \(siblings.count) siblings")
@@ -23,6 +24,7 @@ import NIOCore
         last = siblings[count - 1].dot
         kinds = labels.reduce(0) { $0 | $1.kinds }
         payloadBytes = siblings.payloadBytes
+        mayHaveTTLMarks = labels.contains(.ttlMark)
     }
 }
 
@@ -33,6 +35,7 @@ import NIOCore
     @usableFromInline let labelling: any Labelling.Type
     @usableFromInline let kinds: UInt8
     let payloadBytes: Int
+    let mayHaveTTLMarks: Bool
     /// How many siblings lie before each page.
     private let starts: [Int]
 
@@ -47,6 +50,7 @@ import NIOCore
         }
         (self.pages, self.labelling, self.starts) = (pages, labelling, starts)
         (self.count, self.kinds, payloadBytes) = (count, kinds, bytes)
+        mayHaveTTLMarks = pages.contains { $0.mayHaveTTLMarks }
     }
 
     /// O(siblings).
@@ -221,6 +225,6 @@ import NIOCore
 
 extension Sibling {
     package func label(by labelling: any Labelling.Type) -> Label {
-        payload.withUnsafeReadableBytes { labelling.label(of: $0) }
+        payload.withUnsafeReadableBytes { Self.isTTLMark($0) ? .ttlMark : labelling.label(of: $0) }
     }
 }

@@ -123,6 +123,7 @@ final class Admission: NodePart {
         }
         let (type, rule) = (layout.bucketTypes[place], view.rules[place])
         let traits = try rule.check(request.operation)
+        if let ttl = request.options.ttl { try rule.check(ttl) }
         if let procedure = request.options.procedure { try check(procedure, of: request, rule) }
         let options = try ResolvedOptions.resolve(
             request, traits: traits, type: type, properties: view.properties.effective(for: request.key, of: type),

@@ -1,6 +1,7 @@
 // One request that this node coordinates, from its arrival to its answer and the repair that follows.
 
 import CoterieCausality
+import CoterieControl
 import CoterieNodeBase
 import CoteriePrimitives
 import CoterieReplica
@@ -159,11 +160,12 @@ final class Coordination {
     func owners(where fits: (MemberNumber) -> Bool) -> Int { plan.owners.indices.count { fits(plan.owners[$0]) } }
 
     /// What the replica is to mint.
-    var intent: WriteIntent {
+    func intent(_ view: ClusterView) -> WriteIntent {
         var intent = WriteIntent(
             request.operation, of: key, in: plan.group, rule, actsOn: preparation.actsOn,
             hasReadMajority: preparation.hasReadMajority, hasFetched: preparation.hasFetched)
         intent.procedure = request.options.procedure
+        if rule.takesTTL { intent.ttl = view.ttl(of: request) }
         return intent
     }
 }
@@ -211,15 +213,4 @@ struct Forwarding: Equatable {
     var mayHaveArrived = false
     /// Set when the connection went down with the answer outstanding: until when the same incarnation may come back.
     var lostUntil: Instant?
-}
-
-extension Operation {
-    /// Whether a quorum read comes first: to check a condition, or because a delete brought no context.
-    var needsRead: Bool {
-        switch self {
-        case .get, .update: false
-        case .put(_, _, let condition): condition != nil
-        case .delete(let context, let condition): context == nil || condition != nil
-        }
-    }
 }

@@ -74,7 +74,9 @@ final class Parking: NodePart {
 
     /// Members tell their time as soon as they connect, so a node that starts in a healthy cluster refuses nothing for its clock.
     private func waitForClock(_ coordination: Coordination, _ now: Now) -> Instant? {
-        guard peers.lacksClock(for: coordination.rule) else { return nil }
+        guard
+            peers.lacksClock(for: coordination.rule) || !view.isClockAgreed && view.ttl(of: coordination.request) != nil
+        else { return nil }
         let isStarting = view.clocks.age(at: now.monotonic) < settings.reconnectGrace * 2
         let isExpected = view.otherMembers.contains {
             view.clocks.lead(of: $0) == nil && (view.isReachable($0) || isStarting && view.mayComeBack($0))

@@ -210,11 +210,12 @@ final class RequestTable: NodePart {
     }
 
     /// The result of a write whose answer brings an object.
-    func stored(showing object: CausalObject, to coordination: Coordination) -> ClientResult {
+    func stored(showing object: CausalObject, to coordination: Coordination, _ now: Now) -> ClientResult {
         // This process's listeners share the object's pages.
         let projection = coordination.target.requestID == nil ? nil : coordination.request.options.projection
-        let part = replica.store.project(object, of: coordination.key, projection)
-        return .stored(context: object.context, object: part ?? coordination.rule.shown(object))
+        let live = coordination.rule.unexpired(object, at: now.wall)
+        let part = replica.store.project(live, of: coordination.key, projection)
+        return .stored(context: object.context, object: part ?? coordination.rule.shown(live, at: now.wall))
     }
 
     /// Answers with a failure that rests on no owner's answer, and ends the request.

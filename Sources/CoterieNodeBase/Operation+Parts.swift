@@ -24,6 +24,15 @@ extension Operation {
         }
     }
 
+    /// Whether a quorum read comes first: to check a condition, or because a delete brought no context.
+    package var needsRead: Bool {
+        switch self {
+        case .get, .update: false
+        case .put(_, _, let condition): condition != nil
+        case .delete(let context, let condition): context == nil || condition != nil
+        }
+    }
+
     /// The bytes that a write brings.
     package var valueBytes: Int {
         switch self {

@@ -143,14 +143,6 @@ package enum TypeRule: Sendable {
         }
     }
 
-    /// See `ReplicatedType.end(of:)`.
-    package func end(of object: CausalObject) -> WallTime? {
-        switch self {
-        case .siblings, .lastWriterWins: nil
-        case .typed(let type): type.end(of: object)
-        }
-    }
-
     /// Nil unless keys can have pages, which is also when they take procedures.
     package var leavingPages: (any LeavingPages.Type)? {
         switch self {
@@ -175,13 +167,9 @@ package enum TypeRule: Sendable {
         }
     }
 
-    /// Whether the key exists for a client at that time.
-    package func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
-        if case .typed(let type) = self { type.isThere(object, at: time) } else { !object.siblings.isEmpty }
-    }
-
     /// The object as a client sees it. The context also covers hidden values, so a write with that context replaces them.
-    package func shown(_ object: CausalObject) -> CausalObject {
+    package func shown(_ object: CausalObject, at now: WallTime) -> CausalObject {
+        let object = unexpired(object, at: now)
         if let folding = outageFolding { return folding.shown(object) }
         guard case .lastWriterWins = self, object.siblings.count > 1 else { return object }
         var shown = object
@@ -197,6 +185,7 @@ package enum TypeRule: Sendable {
         switch (self, operation) {
         case (_, .get), (.siblings, .put), (.siblings, .delete), (.lastWriterWins, .put), (.lastWriterWins, .delete):
             return nil
+        case (_, .update(let bytes, _, _)) where isRemoval(bytes): return try traits(of: bytes)
         case (.siblings, .update), (.lastWriterWins, .update):
             throw Failure(
                 .wrongType, "a key of the type \(name) holds values: it takes put and delete, and no operations")
@@ -225,12 +214,6 @@ package enum TypeRule: Sendable {
         return (try? traits(of: bytes).needsOwner) ?? false
     }
 
-    /// Whether the write's result depends on whether the key has expired.
-    package func judgesExpiry(_ operation: Operation) -> Bool {
-        guard case .update(let bytes, _, _) = operation else { return false }
-        return (try? traits(of: bytes).ignoresExpiry) != true
-    }
-
     /// Whether a write must win over those that were acknowledged before it began (`OperationTraits.overwrites`).
     package func overwrites(_ operation: Operation) -> Bool {
         switch (self, operation) {
@@ -246,12 +229,17 @@ package enum TypeRule: Sendable {
         switch self {
         case .lastWriterWins: LastWriterWins.outranked(by: observed, in: object)
         case .typed(let type) where type.name == ReplicatedRegister.name:
-            ReplicatedRegister.outranked(by: observed, in: object)
+            ReplicatedRegister.outranked(by: observed, in: object.withoutTTLMarks)
         case .siblings, .typed: []
         }
     }
 
-    private func traits(of operation: ByteBuffer) throws(Failure) -> OperationTraits {
+    func traits(of operation: ByteBuffer) throws(Failure) -> OperationTraits {
+        if isRemoval(operation) {
+            var traits = OperationTraits(mayRepeat: false, needsOwner: true)
+            traits.ordering = .ordered
+            return traits
+        }
         guard case .typed(let type) = self else { return OperationTraits(mayRepeat: false, needsOwner: false) }
         do throws(TypeFault) {
             return try type.traits(of: operation)

@@ -49,7 +49,7 @@ struct BatchBuilder {
                 }
                 try view.checkAge(of: id)
             }
-            if request.operation.isWrite, view.needsClock(for: request.operation, over: before, command.rule) {
+            if view.needsClock(for: request.operation, over: before, command.rule) {
                 return .elsewhere(ClusterView.unconfirmedClock)
             }
             let (result, change) = perform(command, over: before, now, &effects)
@@ -105,7 +105,7 @@ struct BatchBuilder {
     {
         let request = command.request
         do throws(Failure) {
-            let shown = command.rule.shown(object)
+            let shown = command.rule.shown(object, at: now.wall)
             guard request.operation.isWrite, let operation = try request.operation.resolved(against: shown) else {
                 try check(request.options.floor, of: object)
                 return (.object(shown), .unchanged)
@@ -118,9 +118,10 @@ struct BatchBuilder {
                         return counter > 0 ? Dot($0.replica, counter) : nil
                     })
             }
-            let intent = WriteIntent(
+            var intent = WriteIntent(
                 operation, of: request.key, in: context.group, command.rule, actsOn: actsOn, hasReadMajority: true,
                 hasFetched: true)
+            intent.ttl = context.view.ttl(of: request)
             let change = try copies.draft(intent, over: object, first: copies.nextDot, now, &effects)
             var after = object
             if case .changed(let changed, _, _) = change { after = changed }

@@ -8,6 +8,7 @@ import CoterieCausality
 import CoterieControl
 import CoterieNodeBase
 import CoteriePrimitives
+import CoterieRing
 import CoterieStorage
 import CoterieTypes
 import CoterieWire
@@ -28,6 +29,8 @@ package struct WriteIntent {
     package var procedure: Procedure?
     /// Of an ordered update: the change that a procedure has decided.
     package var change: TypeChange?
+    /// See `ClusterView.ttl(of:)`.
+    package var ttl: TTL?
 
     package init(
         _ operation: Operation, of key: ObjectKey, in group: Group, _ rule: TypeRule, actsOn: VersionVector?,
@@ -199,6 +202,12 @@ package final class Minting: NodePart {
     package func fold(_ change: TypeChange, over local: CausalObject, _ type: AnyReplicatedType, _ kept: KeptKey)
         throws(StorageFailure) -> AppliedWrite?
     {
+        var change = change
+        // The new entries expire with those that they replace.
+        let ttl = KeyTTL(of: local)
+        if let end = ttl.end {
+            ttl.mark(&change, on: local, until: nil, at: WallTime(milliseconds: end.milliseconds - 1)) { true }
+        }
         guard let event = try? change.event(on: local, first: store.minter.next(in: kept.group), observed: nil) else {
             return nil
         }
@@ -267,7 +276,16 @@ package final class Minting: NodePart {
         let rule = intent.rule
         switch intent.operation {
         case .get: preconditionFailure("a get mints nothing")
-        case .put(let content, let context, _): put(content, observing: context ?? VersionVector(), &draft, rule, now)
+        case .put(var content, let context, _):
+            content.expires = intent.ttl?.deadline(from: now.wall)
+            put(content, observing: context ?? VersionVector(), &draft, rule, now)
+        case .update(let operation, _, _) where rule.isRemoval(operation):
+            let expired = view.isClockAgreed ? rule.expired(in: local, at: now.wall) : []
+            draft.isRepeat = expired.isEmpty
+            if draft.isRepeat { return nil }
+            draft.object.drop(expired)
+            draft.object.write(dot: draft.run.first, payload: nil, observed: VersionVector())
+            rule.settle(&draft.object)
         case .delete(let context, _):
             let context = context ?? VersionVector()
             if let other = try checkDelete(observing: context, over: local, intent) { return other }
@@ -298,7 +316,9 @@ package final class Minting: NodePart {
                 case .halts(let fault): return try outcome(of: fault)
                 }
             }
-            if let other = try update(operation, or: change, &draft, over: local, occasion, rule) { return other }
+            if let other = try update(operation, or: change, &draft, over: local, occasion, rule, intent.ttl) {
+                return other
+            }
             if draft.isRepeat { return nil }
             try view.checkAge(of: id)
         }
@@ -327,6 +347,9 @@ package final class Minting: NodePart {
             draft.object.siblings.visit { if !context.covers($0.dot) { unseen += 1 } }
             draft.discarded = max(0, unseen - rule.hidden(in: draft.object))
             observed.merge(draft.object.context)
+        } else if view.isClockAgreed {
+            // Nothing extends the TTL of a value, and an expired one must not count towards the limits.
+            draft.object.drop(rule.expired(in: draft.object, at: now.wall))
         }
         let payload = content.stamped(on: draft.object, occasion, isRanked: isRanked)
         draft.object.write(dot: draft.run.first, payload: payload, observed: observed)
@@ -334,11 +357,11 @@ package final class Minting: NodePart {
 
     private func update(
         _ operation: ByteBuffer, or change: TypeChange?, _ draft: inout Draft, over local: CausalObject,
-        _ occasion: Occasion, _ rule: TypeRule
+        _ occasion: Occasion, _ rule: TypeRule, _ ttl: TTL?
     ) throws(Failure) -> WriteOutcome? {
         guard case .typed(let type) = rule else { preconditionFailure("an update of a key of the type \(rule.name)") }
         do throws(TypeFault) {
-            let change = if let change { change } else { try type.apply(operation, to: local, occasion) }
+            let change = if let change { change } else { try decide(operation, over: local, occasion, type, ttl) }
             guard let event = try change.event(on: local, first: draft.run.first, observed: occasion.observed) else {
                 counters.repeatedUpdates += 1
                 draft.isRepeat = true
@@ -354,6 +377,19 @@ package final class Minting: NodePart {
         } catch {
             return try outcome(of: error)
         }
+    }
+
+    /// What an operation does to the entries that have not expired, and to the key's TTL.
+    private func decide(
+        _ operation: ByteBuffer, over local: CausalObject, _ occasion: Occasion, _ type: AnyReplicatedType, _ ttl: TTL?
+    ) throws(TypeFault) -> TypeChange {
+        guard type.takesTTL else { return try type.apply(operation, to: local, occasion) }
+        let marks = KeyTTL(of: local)
+        let live = marks.unexpired(local, at: occasion.now)
+        var change = try type.apply(operation, to: live, occasion)
+        let until = ttl.map { $0.deadline(from: occasion.now) ?? KeyTTL.never }
+        marks.mark(&change, on: local, until: until, at: occasion.now) { live.isExcerpt || type.isThere(live) }
+        return change
     }
 
     /// A delete must not take a part of a fold (`Outage`). Returns what it comes to instead, if it cannot be minted here now.
@@ -508,7 +544,16 @@ extension ClusterView {
     package static let unconfirmedClock = Failure(
         .notInSync, "the key has a TTL, and a majority of the members has not confirmed this node's clock")
 
-    /// Whether the write would have to judge this object's TTL by a clock that no majority has confirmed. A `SET` judges none.
+    /// The TTL that a client's request brings, or else that of its bucket.
+    package func ttl(of request: borrowing ClientRequest) -> TTL? {
+        if let ttl = request.options.ttl { return ttl }
+        let ttl =
+            properties.ttl(for: request.key)
+            ?? layout.typeIndex(of: request.key).flatMap { layout.bucketTypes[$0].properties.ttl }
+        return ttl == .never ? nil : ttl
+    }
+
+    /// Whether the request would have to judge this object's TTL by a clock that no majority has confirmed. A `SET` judges none.
     package func needsClock(for operation: Operation, over object: CausalObject, _ rule: TypeRule) -> Bool {
         !isClockAgreed && rule.end(of: object) != nil && rule.judgesExpiry(operation)
     }

@@ -49,6 +49,8 @@ package struct PropertiesJSON: Sendable {
         members["returnbody"] = all.returnBody.map { .bool($0) }
         members["timeout"] = all.timeout.map { .integer(Int($0.milliseconds)) }
         members["ordered"] = all.ordered.map { .string($0.rawValue) }
+        members["ttl"] = all.ttl.map { .string($0.description) }
+        members["feed"] = all.feed.map { .string($0.description) }
         if let bucket { members["name"] = JSONValue(bytes: bucket) }
         return members
     }
@@ -61,7 +63,7 @@ package struct PropertiesJSON: Sendable {
     // MARK: In
 
     private static let settable =
-        "r, w, pr, pw, dw, node_confirms, basic_quorum, notfound_ok, sloppy_quorum, returnbody, timeout, ordered"
+        "r, w, pr, pw, dw, node_confirms, basic_quorum, notfound_ok, sloppy_quorum, returnbody, timeout, ordered, ttl, feed"
 
     /// Sets what `members` says over `overrides`; `"default"` or null takes an override away. For `ordered` only null
     /// does, since `"default"` is one of its values.
@@ -83,6 +85,8 @@ package struct PropertiesJSON: Sendable {
             case "returnbody": changed.returnBody = try boolean(name, value)
             case "timeout": changed.timeout = try timeout(name, value)
             case "ordered": changed.ordered = try orderedMode(name, value)
+            case "ttl": changed.ttl = try ttl(name, value)
+            case "feed": changed.feed = try feed(name, value)
             default: try checkFixed(name, value)
             }
         }
@@ -130,6 +134,29 @@ package struct PropertiesJSON: Sendable {
         return mode
     }
 
+    /// A number counts seconds, as in Riak's protocol.
+    private func ttl(_ name: String, _ value: JSONValue) throws(Refusal) -> TTL? {
+        if isDefault(value) { return nil }
+        let ttl: TTL? =
+            switch value {
+            case .string(let text): TTL(parsing: text)
+            case .integer(let seconds): seconds == 0 ? .never : .seconds(seconds)
+            default: nil
+            }
+        guard let ttl, ttl.isAllowed else { throw wrong(name, value, TTL.allowed) }
+        if ttl != .never, let why = type.kind.whyNoTTL { throw .bad("bucket property \(name) cannot be set: \(why)") }
+        return ttl
+    }
+
+    private func feed(_ name: String, _ value: JSONValue) throws(Refusal) -> FeedRetention? {
+        if isDefault(value) { return nil }
+        guard bucket != nil else { throw .bad("bucket property \(name) is set for one bucket, not for a bucket type") }
+        guard case .string(let text) = value, let feed = FeedRetention(parsing: text) else {
+            throw wrong(name, value, FeedRetention.allowed)
+        }
+        return feed
+    }
+
     /// What is fixed with the type, and what says nothing here.
     private func checkFixed(_ name: String, _ value: JSONValue) throws(Refusal) {
         switch name {
@@ -152,7 +179,7 @@ package struct PropertiesJSON: Sendable {
             throw .bad("bucket property \(name) cannot be set: there is one function, which all buckets have")
         case "search", "repl", "write_once", "consistent": try mustSay(nothing: .bool(false), name, value)
         case "dvv_enabled", "active": try mustSay(nothing: .bool(true), name, value)
-        case "backend", "search_index", "ttl":
+        case "backend", "search_index":
             throw .bad("bucket property \(name) is not supported; those that can be set are \(Self.settable)")
         // When Riak prunes its clocks; nothing is pruned here.
         case "old_vclock", "young_vclock", "small_vclock", "big_vclock": break

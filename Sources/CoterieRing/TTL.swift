@@ -23,10 +23,12 @@ public enum TTL: Hashable, Sendable, CustomStringConvertible {
     /// What may be written, for messages.
     public static let allowed = "a duration from 1ms to 36500d, such as 30s, 30m, 12h or 7d, or never"
 
+    private static let longest = TimeSpan.seconds(36_500 * 86_400)
+
     /// Whether the duration lies within `allowed`.
     public var isAllowed: Bool {
         guard case .after(let span) = self else { return true }
-        return (TimeSpan.milliseconds(1) ... .seconds(36_500 * 86_400)).contains(span)
+        return (TimeSpan.milliseconds(1) ... Self.longest).contains(span)
     }
 
     /// Nil for anything but what is `allowed`.
@@ -50,4 +52,29 @@ public enum TTL: Hashable, Sendable, CustomStringConvertible {
     }
 
     package init(code: UInt64) { self = code == 0 ? .never : .after(TimeSpan(nanoseconds: Int64(clamping: code))) }
+}
+
+extension TTL {
+    /// What is left of a deadline. One that has passed gives the shortest TTL.
+    package init(until deadline: WallTime, at now: WallTime) {
+        let left = deadline.milliseconds.subtractingReportingOverflow(now.milliseconds)
+        self = .after(.milliseconds(min(max(1, left.overflow ? 1 : left.partialValue), Self.longest.milliseconds)))
+    }
+
+    /// Nil for `never`.
+    package func deadline(from now: WallTime) -> WallTime? {
+        guard case .after(let span) = self else { return nil }
+        return WallTime(milliseconds: now.milliseconds + span.milliseconds)
+    }
+}
+
+extension TypeKind {
+    /// Why the built-in type takes no `TTL`; nil if it does.
+    package var whyNoTTL: String? {
+        switch self {
+        case .redis: "a key of the type redis takes no ttl: use Redis' commands, such as SET … EX and EXPIRE"
+        case .bcounter: "a key of the type bcounter takes no ttl, because it cannot be deleted"
+        default: nil
+        }
+    }
 }

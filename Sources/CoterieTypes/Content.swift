@@ -66,6 +66,11 @@ public struct Content: Hashable, Sendable {
         get { boxed?[0].links ?? [] }
         _modify { yield &details.links }
     }
+    /// When it expires. The owner that mints its dot sets this from the write's TTL.
+    public package(set) var expires: WallTime? {
+        get { boxed?[0].expires }
+        set { if newValue != expires { details.expires = newValue } }
+    }
     /// When it was written, by the hybrid clock of the owner that minted its dot. Nil until then.
     public var written: HybridTime?
 
@@ -79,6 +84,7 @@ public struct Content: Hashable, Sendable {
         var metadata: [NamedValue] = []
         var indexes: [NamedValue] = []
         var links: [Link] = []
+        var expires: WallTime?
     }
 
     /// One; nil exactly where all are as by default.
@@ -160,8 +166,9 @@ extension Content {
 
     private func encodeFields(into out: inout ByteBuffer, behind version: UInt8?, written: HybridTime?) {
         let length = value.readableBytes
-        out.write(atMost: 11 + varintSize(UInt64(length)) + length) {
+        out.write(atMost: 20 + varintSize(UInt64(length)) + length) {
             if let version { $0.byte(version) }
+            if let expires { $0.present(10, fixed64: UInt64(bitPattern: expires.milliseconds)) }
             encodeBare(into: &$0, written: written)
         }
         if !isBare { encodeDetails(into: &out) }
@@ -246,8 +253,20 @@ extension Content {
             case 8:
                 let fields = try reader.strings(upTo: 3)
                 links.append(Link(bucket: fields[0], key: fields[1], tag: fields[2]))
+            case 10: expires = WallTime(milliseconds: Int64(bitPattern: try reader.fixed64()))
             default: try reader.skip()
             }
+        }
+    }
+
+    /// When a payload expires. Field 10 stands first, or behind the rank, so that it is found without a search.
+    @inline(__always)
+    package static func expires(in payload: ByteBuffer) -> WallTime? {
+        payload.withUnsafeReadableBytes { bytes in
+            let place = bytes.count > 1 && bytes[1] == rankTag ? 10 : 1
+            guard bytes.count >= place + 9, bytes[place] == 10 << 3 | 1 else { return nil }
+            return WallTime(
+                milliseconds: Int64(littleEndian: bytes.loadUnaligned(fromByteOffset: place + 1, as: Int64.self)))
         }
     }
 

@@ -210,6 +210,8 @@ public struct Receipt: Hashable, Sendable {
     public var position: UInt64?
     /// Of a request with `local_quorum`; nil for any other.
     public var zone: Zone?
+    /// Of a read of a replicated type: when the key expires. A value has its own `Content.expires`.
+    public var expires: WallTime?
 
     /// The zone in which a `local_quorum` was counted.
     public struct Zone: Hashable, Sendable {

@@ -118,7 +118,7 @@ extension Failure {
 
 extension Receipt {
     fileprivate var mostBytes: Int {
-        16 * 20 + ByteWriter.mostDotSize + 20 * responders.count + (zone.map { 60 + $0.name.utf8.count } ?? 0)
+        17 * 20 + ByteWriter.mostDotSize + 20 * responders.count + (zone.map { 60 + $0.name.utf8.count } ?? 0)
     }
 
     fileprivate func encode(into out: inout ByteWriter) {
@@ -139,6 +139,7 @@ extension Receipt {
         out.field(15, varint: isRanked ? 1 : 0)
         if let position { out.present(16, varint: position) }
         if let zone { out.present(17) { zone.encode(into: &$0) } }
+        if let expires { out.present(18, zigzag: expires.milliseconds) }
     }
 
     /// Adds the field to those that it has: a message that stands twice is merged, as protobuf has it.
@@ -167,6 +168,7 @@ extension Receipt {
         case 15: isRanked = try reader.varint() != 0
         case 16: position = try reader.varint()
         case 17: zone = try reader.message(Zone.init(decoding:))
+        case 18: expires = try reader.wallTime()
         default: try reader.skip()
         }
     }

@@ -196,7 +196,7 @@ struct ConventionsTests {
         #expect(try put { out in for tag in tags { out.writeVarint(tag) } }.code == 0)
     }
 
-    @Test(arguments: [(22, "backend"), (24, "repl"), (25, "search_index"), (30, "ttl")])
+    @Test(arguments: [(22, "backend"), (24, "repl"), (25, "search_index")])
     func aPropertyWithoutEffectIsRefused(field: Int, name: String) throws {
         let refused = try client.ask(.setBucket) { out in
             out.text(1, "b")

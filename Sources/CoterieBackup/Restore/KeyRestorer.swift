@@ -5,6 +5,7 @@
 
 import CoterieCausality
 import CoterieClient
+import CoterieCommandSupport
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRedisTypes
@@ -23,6 +24,18 @@ struct KeyRestorer: Sendable {
     /// Nil: the target has none of the keys.
     let existing: ExistingKeys?
     let savedAt: WallTime
+    /// Of the key that is being written. A bucket's default must not give a TTL to what had none.
+    private var ttl = TTL.never
+
+    init(client: CoterieClient, existing: ExistingKeys?, savedAt: WallTime) {
+        (self.client, self.existing, self.savedAt) = (client, existing, savedAt)
+    }
+
+    private func expiring(at deadline: WallTime?) -> KeyRestorer {
+        var copy = self
+        copy.ttl = deadline.map { TTL(until: $0, at: .present) } ?? .never
+        return copy
+    }
 
     /// False if the target's own value was kept.
     func restore(_ key: ObjectKey, _ saved: SavedValue, _ kind: TypeKind) async throws -> Bool {
@@ -30,7 +43,7 @@ struct KeyRestorer: Sendable {
         let isThere =
             kind.holdsContents ? !found.siblings.isEmpty : try TypeRegistry.standard[kind.rawValue].isThere(found)
         if isThere, existing == .keep { return false }
-        let object: CausalObject
+        var object: CausalObject
         switch saved {
         case .collection(let value): return try await replace(key, with: value)
         case .object(let saved): object = saved
@@ -40,18 +53,27 @@ struct KeyRestorer: Sendable {
                 key, with: RedisUnion.value(of: RedisUnion.withoutExpiredAdditions(object, at: savedAt)))
         }
         if kind.holdsContents {
-            try await put(Recreation.contents(of: object, kind), key, over: found.context)
+            let contents = try Recreation.contents(of: object, kind).filter { $0.expires.map { $0 > .present } ?? true }
+            if contents.isEmpty, isThere { try await delete(key) }
+            try await put(contents, key, over: found.context)
             return true
         }
-        var steps = try Recreation.steps(for: object, kind)
+        let marks = KeyTTL(of: object)
+        object = marks.unexpired(object, at: .present)
+        var steps = object.siblings.isEmpty ? [] : try Recreation.steps(for: object, kind)
         if isThere, kind == .bcounter {
             steps = try Recreation.steps(
                 fromStock: BoundedCounter.value(of: found).amount, to: BoundedCounter.value(of: object).amount)
         } else if isThere {
-            try await patiently { _ in _ = try await perform(.delete(context: nil, condition: nil), key) }
+            try await delete(key)
         }
-        for step in steps { try await perform(step, key) }
+        let deadline = marks.deadline.flatMap { $0 > .present ? $0 : nil }
+        for step in steps { try await expiring(at: deadline).perform(step, key) }
         return true
+    }
+
+    private func delete(_ key: ObjectKey) async throws {
+        try await patiently { _ in _ = try await perform(.delete(context: nil, condition: nil), key) }
     }
 
     private func replace(_ key: ObjectKey, with value: RedisValue) async throws -> Bool {
@@ -68,7 +90,8 @@ struct KeyRestorer: Sendable {
         try await patiently { isRetry in
             var context: VersionVector? = isRetry ? try await read(key).context : context
             for content in contents {
-                _ = try await perform(.put(content, context: context.take(), condition: nil), key)
+                _ = try await expiring(at: content.expires).perform(
+                    .put(content, context: context.take(), condition: nil), key)
             }
         }
     }
@@ -102,6 +125,7 @@ struct KeyRestorer: Sendable {
         var options = RequestOptions()
         if operation.isWrite { options.w = .quorum } else { options.r = .quorum }
         (options.ordered, options.operationID, options.sloppy) = (.default, id, false)
+        options.ttl = ttl
         return try await client.perform(ClientRequest(key: key, operation: operation, options: options)).result
     }
 }

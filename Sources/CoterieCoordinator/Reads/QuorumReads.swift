@@ -15,6 +15,7 @@ import CoterieNodeBase
 import CoteriePrimitives
 import CoterieReplica
 import CoterieRing
+import CoterieTypes
 import CoterieWire
 import DequeModule
 
@@ -259,6 +260,12 @@ final class QuorumReads: NodePart {
             }
             switch machine.quorum.verdict {
             case .enough where floorIsMet:
+                // A count cannot leave out what has expired.
+                if machine.isProjected, let end = CollectionPart.end(ofCount: machine.merged),
+                    end <= now.wall || !view.isClockAgreed
+                {
+                    return readWhole(coordination, now, &effects)
+                }
                 machine.decide()
                 if purpose == .write { return handOver(coordination, machine, purpose) }
                 answer(coordination, machine, now, &effects)
@@ -298,15 +305,20 @@ final class QuorumReads: NodePart {
     }
 
     func answer(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now, _ effects: inout Effects) {
+        if view.needsClock(for: .get, over: machine.merged, coordination.rule) {
+            return fail(coordination, machine, ClusterView.unconfirmedClock, now, &effects)
+        }
         if machine.quorum.fallbacks > 0 { counters.fallbackReads += 1 }
         if machine.buildsOnLastRead { counters.repeatedReads += 1 }
         if machine.hasDelta { counters.deltaReads += 1 }
         if machine.isProjected { counters.projectedReads += 1 }
         if machine.isConfirmed { counters.confirmedReads += 1 }
         if machine.projection == nil, !machine.owners.contains(me) { keepAsLastRead(machine, of: coordination.key) }
-        var object = coordination.rule.shown(machine.merged)
+        var object = coordination.rule.shown(machine.merged, at: now.wall)
         if !machine.isProjected { object = coordination.omittingUnwantedValues(of: object) }
-        requests.answer(coordination, .object(object), receipt(coordination, machine, now), &effects)
+        var receipt = receipt(coordination, machine, now)
+        receipt.expires = coordination.rule.deadline(of: machine.merged, at: now.wall)
+        requests.answer(coordination, .object(object), receipt, &effects)
     }
 
     func fail(

@@ -259,7 +259,7 @@ final class Forwarder: NodePart {
         let target = counted.first { !view.isReachable($0) } ?? counted[0]
         do throws(Failure) {
             guard replica.service == .serving else { throw Failure(.notInSync, "this fallback does not serve now") }
-            switch try replica.writer.write(coordination.intent, over: found, for: target, now, &effects) {
+            switch try replica.writer.write(coordination.intent(view), over: found, for: target, now, &effects) {
             case .applied(let write):
                 counters.fallbackWrites += 1
                 writes.spread(coordination, write, keptFor: target, now, &effects)

@@ -66,9 +66,11 @@ final class OrderedRequests: NodePart {
             },
             written: reply.receipt.written, now)
         (receipt.epoch, receipt.position) = (layout.epoch, reply.receipt.position)
+        receipt.expires = coordination.rule.deadline(of: object, at: now.wall)
         let result: ClientResult =
             switch reply.result {
-            case .stored where coordination.plan.options.returnBody: requests.stored(showing: object, to: coordination)
+            case .stored where coordination.plan.options.returnBody:
+                requests.stored(showing: object, to: coordination, now)
             case .object(let found): .object(shown(found, to: coordination))
             case .stored, .failed: reply.result
             }

@@ -139,7 +139,7 @@ final class OwnerWrites: NodePart {
             return
         }
         do throws(Failure) {
-            switch try replica.writer.write(coordination.intent, over: local, now, &effects) {
+            switch try replica.writer.write(coordination.intent(view), over: local, now, &effects) {
             case .applied(let write):
                 if coordination.request.options.returnsPrevious {
                     let previous = coordination.rule.previous(
@@ -250,9 +250,10 @@ final class OwnerWrites: NodePart {
     private func writeIfConditionHolds(
         _ coordination: Coordination, _ machine: ReadMachine, _ now: Now, _ effects: inout Effects
     ) {
-        let found = coordination.rule.shown(machine.merged)
+        let found = coordination.rule.shown(machine.merged, at: now.wall)
         let isOfMajority = coordination.request.operation.needsRead
         do throws(Failure) {
+            if isOfMajority, needsClock(coordination, over: machine.merged) { throw ClusterView.unconfirmedClock }
             guard let operation = try coordination.request.operation.resolved(against: found) else {
                 // There is nothing to delete, and the answer is what the client may know of the key.
                 reads.answer(coordination, machine, now, &effects)

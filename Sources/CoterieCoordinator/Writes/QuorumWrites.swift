@@ -270,7 +270,7 @@ final class QuorumWrites: NodePart {
                 "the layout changed before the owners had confirmed what a fallback wrote", now, &effects)
         case .enough:
             if machine.countedOn != 0 { peers.notePace(of: machine, asked: coordination.asked ?? now.monotonic, now) }
-            finish(coordination, machine, result(of: coordination, machine), now, &effects)
+            finish(coordination, machine, result(of: coordination, machine, now), now, &effects)
         case .failed where machine.awaitsWhole: break
         case .failed where machine.hasPutOffHints:
             for owner in machine.takePutOff() { askFallback(for: owner, machine, coordination, now, &effects) }
@@ -314,10 +314,11 @@ final class QuorumWrites: NodePart {
         requests.end(coordination)
     }
 
-    private func result(of coordination: Coordination, _ machine: WriteMachine) -> ClientResult {
+    private func result(of coordination: Coordination, _ machine: WriteMachine, _ now: Now) -> ClientResult {
         guard coordination.plan.options.returnBody else {
             return .stored(context: machine.contextForClient, object: nil)
         }
-        return requests.stored(showing: coordination.preparation.previous?.object ?? machine.object, to: coordination)
+        return requests.stored(
+            showing: coordination.preparation.previous?.object ?? machine.object, to: coordination, now)
     }
 }

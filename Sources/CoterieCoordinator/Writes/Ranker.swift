@@ -54,6 +54,8 @@ final class Ranker: NodePart {
             !coordination.plan.options.isOrdered
         else { return false }
         return coordination.plan.options.returnBody || coordination.rule.overwrites(coordination.request.operation)
+            // A TTL is an assignment to the key: it must replace the earlier one, and cover what was acknowledged.
+            || coordination.request.options.ttl != nil && coordination.rule.isTyped
     }
 
     /// Whether this node is to ask for contexts now. A write that reads first learns them from that read.

@@ -38,6 +38,7 @@ struct SiblingReport: Encodable {
     let contentEncoding: String?
     /// When it was written, by the clock of the owner that took it.
     let lastModified: String?
+    let expires: String?
     let metadata: [Pair]
     let indexes: [Pair]
     let value: String?
@@ -49,6 +50,7 @@ struct SiblingReport: Encodable {
         charset = content.charset.isEmpty ? nil : content.charset
         contentEncoding = content.contentEncoding.isEmpty ? nil : content.contentEncoding
         lastModified = content.written.map { WallClockText.of($0.wall) }
+        expires = content.expires.map(WallClockText.of)
         metadata = content.metadata.map { Pair(name: $0.name, value: $0.value) }
         indexes = content.indexes.map { Pair(name: $0.name, value: $0.value) }
         value = String(validating: content.value.readableBytesView, as: UTF8.self)
@@ -80,12 +82,15 @@ struct ReceiptReport: Encodable {
     let answers: [AnswerReport]
     let ordered: Bool?
     let position: String?
+    /// Of a read of a replicated type with a TTL.
+    let expires: String?
     let microseconds: Int64
 
     init(_ receipt: Receipt, isWrite: Bool?, names: MemberNames) {
         let asked = receipt.asked
         coordinator = names.name(receipt.coordinator)
         epoch = receipt.epoch.rawValue
+        expires = receipt.expires.map(WallClockText.of)
         n = asked.n
         if isWrite == true {
             w = asked.quorum

@@ -43,6 +43,7 @@ struct DeleteCommand: AsyncParsableCommand {
 
     private func perform(_ session: DataSession) async throws {
         let handle = session.client.bucket(bucket, type: flags.type)
+        guard flags.ttl == nil else { throw CommandFailure(.usage, "--ttl: a delete takes none, it deletes at once") }
         var options = flags.options
         options.returnBody = returnBody
         let stored = try await handle.delete(

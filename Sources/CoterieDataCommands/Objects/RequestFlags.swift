@@ -61,6 +61,16 @@ package struct RequestFlags: ParsableArguments {
         })
     var ordered: OrderedMode?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "How long what is written lives: 30s, 30m, 7d or never (default: as the bucket says).", valueName: "time"),
+        transform: { text in
+            guard let ttl = TTL(parsing: text) else { throw ValidationError("give \(TTL.allowed)") }
+            return ttl
+        })
+    var ttl: TTL?
+
     @Flag(name: .long, help: "Show the quorum requested and met, and which nodes answered.")
     var receipt = false
 
@@ -90,6 +100,7 @@ package struct RequestFlags: ParsableArguments {
         options.timeout = timeout?.span
         options.sloppy = sloppy
         options.ordered = ordered
+        options.ttl = ttl
         return options
     }
 }

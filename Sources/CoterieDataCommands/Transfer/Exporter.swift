@@ -26,8 +26,8 @@ struct Exporter {
                 }
                 waiting += 1
                 reads.addTask { [self] in
-                    guard let data = try await read(key) else { return "" }
-                    let record = records.record(of: Entry(key: key, data: data))
+                    guard let entry = try await read(key) else { return "" }
+                    let record = records.record(of: entry)
                     return format == .csv ? table.line(of: record) : JSONLines.line(of: record)
                 }
             }
@@ -35,11 +35,11 @@ struct Exporter {
         }
     }
 
-    private func read(_ key: ByteBuffer) async throws -> KeyData? {
+    private func read(_ key: ByteBuffer) async throws -> Entry? {
         do {
-            let data = try await source.data(of: key)
-            progress.count(data == nil ? .gone : .written, at: .key(key))
-            return data
+            let entry = try await source.entry(of: key)
+            progress.count(entry == nil ? .gone : .written, at: .key(key))
+            return entry
         } catch let fault as RowFault {
             progress.count(.failed(fault), at: .key(key))
             return nil

@@ -17,6 +17,23 @@ enum KeyData: Hashable, Sendable {
 struct Entry: Hashable, Sendable {
     let key: ByteBuffer
     let data: KeyData
+    /// Of a replicated type. Values and Redis keys hold their own deadlines.
+    var expires: WallTime?
+}
+
+extension Record {
+    /// Its field `expiresAtMs`.
+    var deadline: WallTime? {
+        get throws(RowFault) {
+            guard let end = try self[ContentRecord.expiry]?.unquoted(ContentRecord.expiry), end != .null else {
+                return nil
+            }
+            guard let milliseconds = end.integer else {
+                throw RowFault("\(ContentRecord.expiry) is a whole number of milliseconds since 1970, not \(end.shown)")
+            }
+            return WallTime(milliseconds: Int64(milliseconds))
+        }
+    }
 }
 
 /// Why one row or key is left out. The others go on.

@@ -134,6 +134,13 @@ extension ReplicaReport {
         let shown = Self.shown(of: object, type)
         liveCount = object.siblings.count
         live = object.siblings.prefix(Self.maxLive).map { sibling in
+            if sibling.isTTLMark {
+                let deadline = KeyTTL(of: object.keeping([sibling])).deadline
+                return Live(
+                    event: EventName(sibling.dot, layout),
+                    says: deadline.map { "expires at \(HTTPDate.iso8601($0))" } ?? "never expires",
+                    bytes: sibling.payload.readableBytes, written: nil, isShown: true)
+            }
             let summary = PayloadSummary(of: sibling, type: type)
             return Live(
                 event: EventName(sibling.dot, layout), says: summary.text ?? says(sibling, type),
@@ -148,7 +155,7 @@ extension ReplicaReport {
     private static func shown(of object: CausalObject, _ type: AnyReplicatedType) -> Dot? {
         switch type.name {
         case LastWriterWins.name: LastWriterWins.latest(in: object)?.dot
-        case ReplicatedRegister.name: ReplicatedRegister.latest(in: object)?.dot
+        case ReplicatedRegister.name: ReplicatedRegister.latest(in: object.withoutTTLMarks)?.dot
         default: nil
         }
     }

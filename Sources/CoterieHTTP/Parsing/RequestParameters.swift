@@ -47,6 +47,13 @@ struct RequestParameters: Sendable {
         options.notfoundOK = try Self.boolean(query, "notfound_ok")
         options.sloppy = try Self.boolean(query, "sloppy_quorum")
         if let text = query["ordered"] { options.ordered = try OrderedMode(parameter: text) }
+        if let text = query["ttl"], text != "default" {
+            guard !isDelete else { throw .bad("a delete takes no ttl: it deletes at once") }
+            options.ttl = TTL(parsing: text)
+            guard options.ttl != nil else {
+                throw .bad("ttl query parameter must be \(TTL.allowed), not \"\(Self.shown(text))\"")
+            }
+        }
         returnBody = try Self.boolean(query, "returnbody")
         options.returnBody = returnBody ?? false
         wantsFreshness = try Self.boolean(query, "freshness") ?? false

@@ -73,6 +73,8 @@ extension HTTPField.Name {
     static let ifNotModified = known("X-Riak-If-Not-Modified")
     static let link = known("Link")
     static let receipt = known("X-Coterie-Receipt")
+    static let expiry = known("X-Coterie-Expires")
+    static let lastEventID = known("Last-Event-ID")
     static let minContext = known("X-Coterie-Min-Context")
     static let operationID = known("X-Coterie-Operation-Id")
     static let errorCode = known("X-Coterie-Error")

@@ -54,6 +54,7 @@ struct ObjectJSON: Encodable {
         let contentEncoding: String?
         /// When it was written, by the clock of the owner that took it.
         let lastModified: String?
+        let expires: String?
         let metadata: [Pair]
         let indexes: [Pair]
         let links: [LinkJSON]
@@ -67,6 +68,7 @@ struct ObjectJSON: Encodable {
             charset = content.charset.isEmpty ? nil : content.charset
             contentEncoding = content.contentEncoding.isEmpty ? nil : content.contentEncoding
             lastModified = stored.modified.map(HTTPDate.iso8601)
+            expires = content.expires.map(HTTPDate.iso8601)
             metadata = content.metadata.map { Pair(name: $0.name, value: $0.value) }
             indexes = content.indexes.map { Pair(name: $0.name, value: $0.value) }
             links = content.links.map { LinkJSON(bucket: $0.bucket, key: $0.key, tag: $0.tag) }

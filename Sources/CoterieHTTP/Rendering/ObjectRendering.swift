@@ -89,6 +89,7 @@ struct ObjectRendering: Sendable {
         headers[.contentType] =
             content.charset.isEmpty ? type : "\(type); charset=\(MediaType.quotedIfNeeded(content.charset))"
         if !content.contentEncoding.isEmpty { headers[.contentEncoding] = content.contentEncoding }
+        headers[.expiry] = content.expires.map(HTTPDate.iso8601)
         for line in LinkHeader.lines(content.links, in: path) {
             headers.append(HTTPField(name: .link, value: line))
         }

@@ -8,7 +8,8 @@ enum CrossOrigin {
     static func allow(_ origin: String, _ answer: inout Answer) {
         answer.headers[.accessControlAllowOrigin] = origin
         answer.headers[.accessControlExposeHeaders] =
-            "ETag, Location, X-Riak-Vclock, X-Coterie-Receipt, X-Coterie-Error, X-Coterie-Outcome, X-Coterie-Admin-Port"
+            "ETag, Location, X-Riak-Vclock, X-Coterie-Receipt, X-Coterie-Error, X-Coterie-Outcome, X-Coterie-Admin-Port, "
+            + "X-Coterie-Expires"
         let vary = answer.headers[.vary]
         answer.headers[.vary] = vary.map { "\($0), Origin" } ?? "Origin"
     }

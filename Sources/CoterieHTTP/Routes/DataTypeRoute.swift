@@ -83,7 +83,10 @@ extension Routes {
         let answer: Result<Answer, Problem>
         do throws(Problem) {
             switch reply.result {
-            case .object(let object): answer = .success(try await show(object, objectKey, options.timeout))
+            case .object(let object):
+                var shown = try await show(object, objectKey, options.timeout)
+                shown.headers[.expiry] = reply.receipt.expires.map(HTTPDate.iso8601)
+                answer = .success(shown)
             case .failed(let failure): throw Problem(failure, receipt: reply.receipt, kind: .read)
             case .stored: throw Self.wrongReply("a read")
             }

@@ -171,7 +171,7 @@ final class ListingSource: RepairPart {
             walk.items.append(ListedPage.Item(name: key.bucket))
             (walk.position, walk.keys) = (ObjectKey.end(of: ObjectKey.bucketPrefix(type: type, bucket: key.bucket)), [])
         case .terms(_, let range):
-            let terms = (omits(.hidingTerms) ? object : rule.shown(object)).siblings.flatMap {
+            let terms = (omits(.hidingTerms) ? object : rule.shown(object, at: walk.asked.wall)).siblings.flatMap {
                 range.terms(of: $0.payload, key: key.key)
             }
             for term in range.ordered(terms) where walk.lists(term, of: range, at: place) {

@@ -103,7 +103,8 @@ final class Expiry: RepairPart {
             guard view.owns(kept.group) else { continue }
             let rule = view.rule(of: kept.key)
             switch store.load(kept.group, kept.key, &effects) {
-            case .object(let object) where rule.end(of: object) != nil:
+            // A write that has extended the TTL has queued the key anew.
+            case .object(let object) where rule.end(of: object).map({ $0 <= now.wall || !rule.takesTTL }) == true:
                 prepaid.spend(bytes: object.payloadBytes, or: &context.budget)
             case .pending: prepaid.spend(bytes: 0, or: &context.budget)
             case .object, .absent, .corrupt: continue

@@ -188,6 +188,7 @@ final class Folder: RepairPart {
         _ object: CausalObject, _ type: AnyReplicatedType, _ kept: KeptKey, isHandedBack: Bool, _ effects: inout Effects
     ) -> Outcome {
         let group = kept.group
+        guard KeyTTL(of: object).isUniform(at: time) else { return .waits }
         // No ordinary fold is settled while an owner is away. To find that out in a large object at each tick would keep requests waiting.
         let absent = layout.holders(of: group).filter { $0 != me && !view.isReachable($0) }
         let isHeldUp = store.isLarge(object) && !absent.isEmpty
@@ -204,7 +205,7 @@ final class Folder: RepairPart {
                 !store.minter.isAhead(object.context, in: group),
                 let isSettled = settled(kept, without: absent)?.test,
                 let change = try? type.outageFolding?.fold(
-                    object,
+                    object.withoutTTLMarks,
                     during: Outage(
                         minter: store.minter.identity, absent: absent, nextOrdered: nextOrdered(in: group),
                         isSettled: isSettled))
@@ -286,7 +287,7 @@ final class Folder: RepairPart {
             }
             return .folded(write.object)
         } catch {
-            effects.append(.note(.writesRefused(error)))
+            replica.disk.putOff(after: error, &effects)
             return .waits
         }
     }

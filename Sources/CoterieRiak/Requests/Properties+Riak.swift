@@ -12,6 +12,7 @@ enum RiakProperties {
         case flag
         case quorum
         case text
+        case seconds
     }
 
     private static let fields: [(number: Int, name: String, kind: Kind)] = [
@@ -21,7 +22,7 @@ enum RiakProperties {
         (19, "rw", .quorum), (20, "basic_quorum", .flag), (21, "notfound_ok", .flag), (22, "backend", .text),
         (23, "search", .flag), (24, "repl", .flag), (25, "search_index", .text),
         (26, "datatype", .text), (27, "consistent", .flag), (28, "write_once", .flag), (29, "hll_precision", .number),
-        (30, "ttl", .number),
+        (30, "ttl", .seconds),
         // Coterie's own fields begin at 100.
         (100, "ordered", .text),
     ]
@@ -51,6 +52,9 @@ enum RiakProperties {
                 guard let quorum = Quorum(parsing: text) else { continue }
                 out.writePresent(field.number, varint: UInt64(SymbolicQuorum.code(of: quorum)))
             case (.text, .string(let text)): out.writePresent(field.number, string: text)
+            case (.seconds, .string(let text)):
+                guard case .after(let span)? = TTL(parsing: text) else { continue }
+                out.writePresent(field.number, varint: UInt64((span.milliseconds + 999) / 1_000))
             default: continue
             }
         }
@@ -70,7 +74,7 @@ enum RiakProperties {
             }
             guard let field = fields.first(where: { $0.number == reader.field }) else { return false }
             switch field.kind {
-            case .number: members[field.name] = .integer(try reader.integer())
+            case .number, .seconds: members[field.name] = .integer(try reader.integer())
             case .flag: members[field.name] = .bool(try reader.bool())
             case .text: members[field.name] = .string(try reader.string())
             case .quorum:

@@ -83,6 +83,7 @@ extension ClusterFile {
         add("sloppy", \.sloppy)
         add("returnBody", \.returnBody)
         add("ordered", \.ordered?.rawValue)
+        add("ttl", \.ttl)
         if let timeout = type.properties.timeout { fields.append(("timeout", Node(SettingText.text(of: timeout)))) }
         return mapping(fields, .flow)
     }

@@ -15,7 +15,7 @@ struct ClusterSection {
     private static let nodeKeys = ["name", "number", "peer", "http", "zone", "weight"]
     private static let typeKeys = [
         "name", "n", "type", "r", "w", "pr", "pw", "dw", "nodeConfirms", "basicQuorum", "notfoundOk", "sloppy",
-        "returnBody", "timeout", "ordered",
+        "returnBody", "timeout", "ordered", "ttl",
     ]
 
     /// The definition in `node`, checked as a whole: a layout can be made of it.
@@ -71,10 +71,14 @@ struct ClusterSection {
             pw: try fields.quorum("pw"), dw: try fields.quorum("dw"), nodeConfirms: try fields.quorum("nodeConfirms"),
             basicQuorum: try fields.flag("basicQuorum"), notfoundOK: try fields.flag("notfoundOk"),
             sloppy: try fields.flag("sloppy"), returnBody: try fields.flag("returnBody"),
-            timeout: try fields.span("timeout"), ordered: try fields.orderedMode("ordered"))
+            timeout: try fields.span("timeout"), ordered: try fields.orderedMode("ordered"), ttl: try fields.ttl("ttl"))
+        let kind = try fields.kind("type", of: types) ?? .siblings
+        if case .after? = overrides.ttl, let why = kind.whyNoTTL {
+            throw source.wrong(why, at: node, setting: "\(path).ttl")
+        }
         return BucketType(
             name: try fields.required("name"), n: try fields.count("n", 1 ... replicas) ?? replicas,
-            kind: try fields.kind("type", of: types) ?? .siblings,
+            kind: kind,
             properties: BucketProperties.standard.merging(overrides: overrides))
     }
 
@@ -168,6 +172,13 @@ private struct Fields {
                         + "\(LayoutLimits.replicas.upperBound)")
             }
             return quorum
+        }
+    }
+
+    func ttl(_ key: String) throws(SettingsError) -> TTL? {
+        try value(key) { text throws(RejectedText) in
+            guard let ttl = TTL(parsing: text) else { throw RejectedText("is not allowed: give \(TTL.allowed)") }
+            return ttl
         }
     }
 

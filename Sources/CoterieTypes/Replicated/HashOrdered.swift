@@ -26,23 +26,29 @@ package protocol HashOrdered: Sendable {
 }
 
 extension HashOrdered {
-    package static func hash(of entry: Sibling) -> UInt32 { entry.payload.withUnsafeReadableBytes { hash(of: $0) } }
+    package static func hash(of entry: Sibling) -> UInt32 { hash(ofEntry: entry.payload) }
+
+    private static func hash(ofEntry payload: ByteBuffer) -> UInt32 {
+        payload.withUnsafeReadableBytes { Sibling.isTTLMark($0) ? HashRanges.ofTTLMarks : hash(of: $0) }
+    }
 
     /// The hashes of all that an event touches; nil if the event does not tell.
     package static func hashes(touchedBy event: CausalEvent) -> HashRanges? {
         guard event.joined.isEmpty, event.droppedHashes.count == event.dropped.count else { return nil }
-        let written = event.payloads.map { $0.withUnsafeReadableBytes { hash(of: $0) } }
+        let written = event.payloads.map(hash(ofEntry:))
         return HashRanges(hashes: event.droppedHashes + written)
     }
 
     /// The whole context, and the entries of the part. Never store it.
     package static func projection(of object: CausalObject, onto part: CollectionPart) -> CausalObject {
         switch part {
-        case .entries(let hashes): return object.keeping(object.siblings.filter { hashes.contains(hash(of: $0)) })
+        case .entries(let hashes):
+            return object.keeping(object.siblings.filter { $0.isTTLMark || hashes.contains(hash(of: $0)) })
         case .count:
             guard let dot = object.context.lastDots.first(where: { _ in true }) else { return object }
             var payload = ByteBuffer(bytes: [CollectionPart.countMark])
             payload.writeInteger(UInt64(object.remainder?.elements ?? count(of: object)))
+            if let end = KeyTTL(of: object).end { payload.writeInteger(end.milliseconds) }
             return object.keeping([Sibling(dot: dot, payload: payload)])
         }
     }
@@ -65,8 +71,22 @@ package enum CollectionPart: Hashable, Sendable {
     /// No stored payload begins so.
     fileprivate static let countMark: UInt8 = 0xff
 
-    /// What has to be loaded.
-    package var hashes: HashRanges { if case .entries(let hashes) = self { hashes } else { HashRanges(hashes: []) } }
+    /// What has to be loaded. Any entry may have expired, so that includes the TTL.
+    package var hashes: HashRanges {
+        if case .entries(let hashes) = self {
+            hashes.includingTTLMarks
+        } else {
+            HashRanges(hashes: []).includingTTLMarks
+        }
+    }
+
+    /// From when on the answer to a read of `count` includes entries that have expired.
+    package static func end(ofCount answer: CausalObject) -> WallTime? {
+        guard var payload = answer.siblings.first?.payload,
+            let (mark, _, end) = payload.readMultipleIntegers(as: (UInt8, UInt64, Int64).self), mark == countMark
+        else { return nil }
+        return WallTime(milliseconds: end)
+    }
 }
 
 extension ReplicatedSet: HashOrdered {
@@ -78,7 +98,9 @@ extension ReplicatedSet: HashOrdered {
         (try? SetOperation(decoding: operation, as: "")).map { $0.adds + $0.removes }
     }
 
-    package static func count(of object: CausalObject) -> Int { NameTable(object.siblings.lazy.map(\.payload)).count }
+    package static func count(of object: CausalObject) -> Int {
+        NameTable(object.withoutTTLMarks.siblings.lazy.map(\.payload)).count
+    }
 }
 
 extension GrowOnlySet: HashOrdered {
@@ -103,6 +125,6 @@ extension MapOf: HashOrdered {
     }
 
     package static func count(of object: CausalObject) -> Int {
-        (try? MapLeaves(Fields.self, of: object).fieldCount()) ?? 0
+        (try? MapLeaves(Fields.self, of: object.withoutTTLMarks).fieldCount()) ?? 0
     }
 }

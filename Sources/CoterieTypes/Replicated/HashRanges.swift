@@ -18,6 +18,13 @@ package struct HashRanges: Hashable, Sendable {
 
     package static let all = HashRanges(ranges: [0 ..< end])
 
+    /// The hash under which the marks of a `KeyTTL` are stored.
+    static let ofTTLMarks: UInt32 = 0
+
+    var includingTTLMarks: HashRanges {
+        contains(Self.ofTTLMarks) ? self : HashRanges(ranges: [Self.ofTTLMarks ..< Self.ofTTLMarks + 1] + ranges)
+    }
+
     private init(ranges: [Range<UInt32>]) { self.ranges = ranges }
 
     package init(hashes: [UInt32]) {

@@ -15,6 +15,8 @@ public final class AnyReplicatedType: Sendable {
     public let folds: Bool
     /// See `ReplicatedType.ending`.
     public let ending: ByteBuffer?
+    /// Whether keys can have a `KeyTTL`. A type with an `ending` has TTLs of its own.
+    package let takesTTL: Bool
     package let labelling: any Labelling.Type
     package let projecting: (any Projecting.Type)?
     package let hashOrdered: (any HashOrdered.Type)?
@@ -61,6 +63,7 @@ public final class AnyReplicatedType: Sendable {
     ) {
         name = type.name
         allowsDelete = type.allowsDelete
+        takesTTL = type.allowsDelete && type.ending == nil
         settles = type.settles
         folds = type.folds
         labelling = type
@@ -92,13 +95,17 @@ public final class AnyReplicatedType: Sendable {
         judging = { T.isWorthFolding($0, by: $1, entries: $2) }
     }
 
+    /// The type's own entries.
+    @inline(__always)
+    private func own(_ object: CausalObject) -> CausalObject { takesTTL ? object.withoutTTLMarks : object }
+
     /// How an encoded operation may travel; throws where the bytes are no operation of the type.
     public func traits(of operation: ByteBuffer) throws(TypeFault) -> OperationTraits { try inspecting(operation) }
 
     /// What an encoded operation does to the object at its minter.
     public func apply(
         _ operation: ByteBuffer, to object: CausalObject, _ occasion: Occasion
-    ) throws(TypeFault) -> TypeChange { try applying(operation, object, occasion) }
+    ) throws(TypeFault) -> TypeChange { try applying(operation, own(object), occasion) }
 
     /// The event of an encoded operation, with dots from `first` on; nil of one that was applied before.
     public func event(
@@ -113,25 +120,29 @@ public final class AnyReplicatedType: Sendable {
     /// The encoded value.
     public func value(of object: CausalObject) throws(TypeFault) -> ByteBuffer {
         var out = ByteBuffer(capacity: 64)
-        try reading(object, &out)
+        try reading(own(object), &out)
         return out
     }
 
     /// Tells whether there was one.
     func appendValue(ifThere object: CausalObject, to out: inout ByteBuffer) throws(TypeFault) -> Bool {
-        guard isThere(object) else { return false }
+        guard finding(object) else { return false }
         try reading(object, &out)
         return true
     }
 
     /// See `ReplicatedType.settle`.
     @discardableResult
-    public func settle(_ object: inout CausalObject) -> Int { settling(&object) }
+    public func settle(_ object: inout CausalObject) -> Int {
+        takesTTL && settles ? object.hidingTTLMarks(settling) : settling(&object)
+    }
 
     /// See `SettlingInParts`.
     @discardableResult
     package func settle(_ object: inout CausalObject, since settled: CausalObject) -> Int {
-        inParts?.settle(&object, since: settled) ?? settling(&object)
+        guard let inParts else { return settle(&object) }
+        guard takesTTL else { return inParts.settle(&object, since: settled) }
+        return object.hidingTTLMarks { inParts.settle(&$0, since: settled.withoutTTLMarks) }
     }
 
     /// See `ReplicatedType.maySettle`.
@@ -139,34 +150,40 @@ public final class AnyReplicatedType: Sendable {
 
     /// See `ReplicatedType.fold`.
     public func fold(_ object: CausalObject, _ occasion: FoldOccasion) throws(TypeFault) -> TypeChange? {
-        try folding(object, occasion)
+        try folding(own(object), occasion)
     }
 
     /// See `ReplicatedType.seesFolds`.
-    public func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool { seeing(observed, object) }
+    public func seesFolds(_ observed: VersionVector, of object: CausalObject) -> Bool { seeing(observed, own(object)) }
 
     /// See `ReplicatedType.checkRemoval`.
     package func checkRemoval(
         _ observed: VersionVector?, by member: MemberNumber, of object: CausalObject
-    ) throws(TypeFault) { try checking(observed, member, object) }
+    ) throws(TypeFault) { try checking(observed, member, own(object)) }
 
     /// See `ReplicatedType.isWorthFolding`. An exclusion must be dropped however small the object is.
     public func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
-        folds && (judging(object, minter, entries) || outageFolding?.hasExclusion(object) == true)
+        guard folds else { return false }
+        let object = own(object)
+        return judging(object, minter, entries) || outageFolding?.hasExclusion(object) == true
     }
 
     /// See `ReplicatedType.isThere`.
-    public func isThere(_ object: CausalObject) -> Bool { finding(object) }
+    public func isThere(_ object: CausalObject) -> Bool { finding(own(object)) }
 
     /// See `ReplicatedType.isThere(_:at:)`.
-    public func isThere(_ object: CausalObject, at time: WallTime) -> Bool { findingAt(object, time) }
+    public func isThere(_ object: CausalObject, at time: WallTime) -> Bool {
+        findingAt(takesTTL ? KeyTTL(of: object).unexpired(object, at: time) : object, time)
+    }
 
     /// See `ReplicatedType.end(of:)`.
-    public func end(of object: CausalObject) -> WallTime? { ending == nil ? nil : findingEnd(object) }
+    public func end(of object: CausalObject) -> WallTime? {
+        takesTTL ? KeyTTL(of: object).end : ending == nil ? nil : findingEnd(object)
+    }
 
     /// See `ReplicatedType.isHandedBack`.
     public func isHandedBack(_ object: CausalObject, to isMeant: (MemberNumber) -> Bool) -> Bool {
-        folds && handingBack(object, isMeant)
+        folds && handingBack(own(object), isMeant)
     }
 }
 

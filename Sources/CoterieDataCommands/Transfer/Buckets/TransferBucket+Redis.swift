@@ -2,6 +2,7 @@
 
 import CoterieCausality
 import CoterieClient
+import CoterieCommandSupport
 import CoteriePrimitives
 import CoterieRedisTransfer
 import CoterieRedisTypes

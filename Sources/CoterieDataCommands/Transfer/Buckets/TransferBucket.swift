@@ -10,7 +10,6 @@ import CoterieRedisTypes
 import CoterieRing
 import CoterieServer
 import CoterieWire
-import Foundation
 import NIOCore
 
 /// Its methods throw a `RowFault` where one key is at fault, and else what stops the transfer.
@@ -27,7 +26,7 @@ struct TransferBucket: Sendable {
     let client: CoterieClient
     let bucket: Bucket
     let kind: TypeKind
-    let options: RequestOptions
+    private(set) var options: RequestOptions
 
     /// Reads one key, which teaches the client the layout, and fails early on a wrong name, quorum or login.
     init(_ name: String, type: String, _ flags: RequestFlags, _ session: DataSession) async throws {
@@ -72,12 +71,15 @@ struct TransferBucket: Sendable {
     }
 
     /// Nil where the key has no value.
-    func data(of key: ByteBuffer) async throws -> KeyData? {
+    func entry(of key: ByteBuffer) async throws -> Entry? {
         try await retrying { _ in
-            if kind == .redis { return try await redisValue(of: key).map(KeyData.redis) }
+            if kind == .redis { return try await redisValue(of: key).map { Entry(key: key, data: .redis($0)) } }
             switch try await bucket.read(key, options: options) {
-            case .contents(let found): return found.isEmpty ? nil : .contents(found.values)
-            case .typed(let found): return found.isThere ? .typed(try TypeJSON.value(found.value, of: found.type)) : nil
+            case .contents(let found): return found.isEmpty ? nil : Entry(key: key, data: .contents(found.values))
+            case .typed(let found):
+                guard found.isThere else { return nil }
+                let value = try TypeJSON.value(found.value, of: found.type)
+                return Entry(key: key, data: .typed(value), expires: found.receipt.expires)
             }
         }
     }
@@ -88,18 +90,29 @@ struct TransferBucket: Sendable {
             switch entry.data {
             case .contents(let contents): try await put(contents, at: entry.key, isFresh: isFresh && isFirst)
             case .redis(let value): (try await assign(value, to: entry.key), false)
-            case .typed(let value): (try await change(entry.key, to: value), false)
+            case .typed(let value): (try await expiring(at: entry.expires).change(entry.key, to: value), false)
             }
         }
     }
 
+    /// The same bucket, whose writes have that deadline unless `--ttl` says otherwise.
+    private func expiring(at deadline: WallTime?) -> TransferBucket {
+        var copy = self
+        copy.options.ttl = options.ttl ?? deadline.map { TTL(until: $0, at: .present) }
+        return copy
+    }
+
     private func put(_ contents: [Content], at key: ByteBuffer, isFresh: Bool) async throws -> Replacement {
         let found = isFresh || kind == .lww ? nil : try await bucket.get(key, options: options)
-        if let found, found.values.count == contents.count, Set(found.values.map(\.undated)) == Set(contents) {
+        if let found, options.ttl == nil, found.values.count == contents.count,
+            Set(found.values.map(\.undated)) == Set(contents)
+        {
             return (.unchanged, true)
         }
         // With one context for all, each replaces what was found, and none the others.
-        for content in contents { try await bucket.put(key, content, context: found?.context, options: options) }
+        for content in contents {
+            try await bucket.put(key, content, context: found?.context, options: expiring(at: content.expires).options)
+        }
         return (.written, found?.isEmpty == false)
     }
 
@@ -132,8 +145,4 @@ extension Content {
         content.written = nil
         return content
     }
-}
-
-extension WallTime {
-    static var present: WallTime { WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1_000)) }
 }

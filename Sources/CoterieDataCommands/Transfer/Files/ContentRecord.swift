@@ -6,7 +6,9 @@ import NIOCore
 
 enum ContentRecord {
     /// The fields beside `value`.
-    static let details = ["contentType", "charset", "contentEncoding", "metadata", "indexes", "links"]
+    static let details = ["contentType", "charset", "contentEncoding", "metadata", "indexes", "links", expiry]
+    /// As a Redis key has it.
+    static let expiry = "expiresAtMs"
     private static let ofPair = ["name", "value"]
     private static let ofLink = ["bucket", "key", "tag"]
 
@@ -17,6 +19,7 @@ enum ContentRecord {
         record["metadata"] = list(content.metadata.map { [$0.name, $0.value] }, ofPair)
         record["indexes"] = list(content.indexes.map { [$0.name, $0.value] }, ofPair)
         record["links"] = list(content.links.map { [$0.bucket, $0.key, $0.tag] }, ofLink)
+        record[expiry] = content.expires.map { .integer(Int($0.milliseconds)) }
         return record
     }
 
@@ -26,12 +29,14 @@ enum ContentRecord {
             throw RowFault(#"the value is text or {"base64": "…"}, not \#(value.shown)\#(RecordCodec.documentAdvice)"#)
         }
         let usualType = value.base64 == nil ? String.contentType : Content.defaultContentType
-        return Content(
+        var content = Content(
             try value.bytes("the value"), contentType: try record.text("contentType") ?? usualType,
             charset: try record.text("charset") ?? "", contentEncoding: try record.text("contentEncoding") ?? "",
             metadata: try items("metadata", in: record, ofPair).map { NamedValue($0[0], $0[1]) },
             indexes: try items("indexes", in: record, ofPair).map { NamedValue($0[0], $0[1]) },
             links: try items("links", in: record, ofLink).map { Link(bucket: $0[0], key: $0[1], tag: $0[2]) })
+        content.expires = try record.deadline
+        return content
     }
 
     /// Objects with these names; nil for none.

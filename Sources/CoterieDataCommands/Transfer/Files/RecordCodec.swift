@@ -14,7 +14,9 @@ struct RecordCodec: Sendable {
 
     init(kind: TypeKind) {
         self.kind = kind
-        let more = kind.holdsContents ? ContentRecord.details + ["siblings"] : kind == .redis ? RedisRecord.details : []
+        let more =
+            kind.holdsContents
+            ? ContentRecord.details + ["siblings"] : kind == .redis ? RedisRecord.details : [ContentRecord.expiry]
         fields = ["key", "value"] + more
     }
 
@@ -26,13 +28,16 @@ struct RecordCodec: Sendable {
             case .redis(let value): RedisJSON.exported(value)
             case .typed(let value): ["value": value]
             }
+        if let expires = entry.expires { record[ContentRecord.expiry] = .integer(Int(expires.milliseconds)) }
         record["key"] = JSONValue(bytes: entry.key)
         return record
     }
 
     func entry(of record: Record) throws(RowFault) -> Entry {
         try record.expectOnly(fields, advice: Self.documentAdvice)
-        return Entry(key: try record.required("key").bytes("the key"), data: try data(of: record))
+        var entry = Entry(key: try record.required("key").bytes("the key"), data: try data(of: record))
+        if case .typed = entry.data { entry.expires = try record.deadline }
+        return entry
     }
 
     private func data(of record: Record) throws(RowFault) -> KeyData {

@@ -9,17 +9,11 @@ import NIOCore
 
 enum RedisRecord {
     /// The fields beside `value`.
-    static let details = ["redisType", "expiresAtMs"]
+    static let details = ["redisType", ContentRecord.expiry]
 
     static func value(of record: Record) throws(RowFault) -> RedisValue {
         let content = try content(try record.required("value"), type: try record.text("redisType") ?? "string")
-        guard let end = try record["expiresAtMs"]?.unquoted("expiresAtMs"), end != .null else {
-            return RedisValue(content)
-        }
-        guard let milliseconds = end.integer else {
-            throw RowFault("expiresAtMs is a whole number of milliseconds since 1970, not \(end.shown)")
-        }
-        return RedisValue(content, until: WallTime(milliseconds: Int64(milliseconds)))
+        return RedisValue(content, until: try record.deadline)
     }
 
     private static func content(_ value: JSONValue, type: String) throws(RowFault) -> RedisValue.Content {
