@@ -29,6 +29,7 @@
 # make redis-libraries   redis-py, Flask-Limiter, Django, RQ and Celery; a queue while nodes are killed (LIBRARIES_FLAGS=--help)
 # make secure-hosts three hosts with TLS and passwords, and those clients (network namespaces need root)
 # make backup       five nodes under load are saved, destroyed and restored into three (BACKUP_FLAGS="--calm --keys 1000000")
+# make feed         a watcher is restarted while nodes die and join, and ends with the bucket (FEED_FLAGS="--keys 1000000")
 # make alerts       a real Prometheus scrapes three nodes, and an alert fires when two die
 # make check-package   the Debian package, unpacked outside the checkout, runs the demo
 # make upgrade      data written by commit 6e9d7128 goes through docs/operating/upgrade.md (builds it, or OLD_COTERIE=path)
@@ -278,6 +279,10 @@ secure-hosts: release
 backup: release
 	@$(NEED) python3
 	@$(SCRIPTS)/unprivileged python3 Tests/Operations/backup.py $(COTERIE) $(BACKUP_FLAGS)
+
+feed: release
+	@$(NEED) python3
+	@$(SCRIPTS)/unprivileged python3 Tests/Operations/feed.py $(COTERIE) $(FEED_FLAGS)
 
 alerts: release
 	@$(NEED) python3 redis-tools prometheus

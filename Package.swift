@@ -31,7 +31,7 @@ let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", packa
 let footing: Set = ["Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage"]
 /// These change often and are slow to optimise, so only a build that is made once does it (`make test ONCE=yes`).
 let simulated: Set = [
-    "NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Replication", "Simulation",
+    "NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Feed", "Replication", "Simulation",
 ]
 let isBuiltOnce = Context.environment["COTERIE_OPTIMISE_FOR_TESTS"] != nil
 /// `make fuzz` has our own modules instrumented for libFuzzer, and not the libraries.
@@ -135,7 +135,7 @@ let package = Package(
             "Wire", uses: ["Primitives", "Protobuf", "Causality", "Types", "Ring"], [nioCore],
             exclude: ["control.proto", "coterie.proto"]),
         module("Storage", uses: ["Primitives", "C_CZlib"], [nioCore, deque]),
-        // A node: five machines on a common vocabulary, and the router between them.
+        // A node: six machines on a common vocabulary, and the router between them.
         module(
             "NodeBase", uses: ["Primitives", "Causality", "Types", "Ring", "Membership", "Wire", "Storage"],
             [nioCore, containers, deque]),
@@ -158,11 +158,15 @@ let package = Package(
             uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
             [nioCore, deque]),
         module(
+            "Feed",
+            uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Storage", "NodeBase", "Control", "Replica"],
+            [nioCore]),
+        module(
             "Replication",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage", "NodeBase",
                 "Control",
-                "Replica", "Coordinator", "Ordering", "Repair", "RedisCommands",
+                "Replica", "Coordinator", "Ordering", "Repair", "Feed", "RedisCommands",
             ], [nioCore]),
         module(
             "ClientMachine", uses: ["Primitives", "Causality", "Types", "Ring", "Wire"],

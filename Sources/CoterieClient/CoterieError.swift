@@ -35,6 +35,8 @@ public struct CoterieError: Error, Hashable, Sendable, CustomStringConvertible {
         public static let unauthenticated = Code(.unauthenticated)
         /// The user's grants do not allow the request.
         public static let forbidden = Code(.forbidden)
+        /// A change feed cannot be resumed from this cursor: begin again with a snapshot.
+        public static let cursorTooOld = Code(.cursorTooOld)
         // The cluster cannot now.
         public static let insufficientReplicas = Code(.insufficientReplicas)
         public static let timeout = Code(.timeout)

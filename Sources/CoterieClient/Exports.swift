@@ -18,6 +18,8 @@
 @_exported import CoterieTypes
 @_exported import struct CoterieWire.AskedQuorum
 @_exported import enum CoterieWire.Condition
+@_exported import struct CoterieWire.FeedCursor
+@_exported import enum CoterieWire.FeedStart
 @_exported import struct CoterieWire.Limits
 @_exported import struct CoterieWire.Login
 @_exported import struct CoterieWire.Receipt

@@ -102,7 +102,7 @@ extension ErrorCode {
             true
         case .badRequest, .unknownBucketType, .nMismatch, .badQuorum, .keyTooLarge, .valueTooLarge, .contextTooLarge,
             .preconditionFailed, .tooManySiblings, .badOperation, .wrongType, .operationRefused, .operationTooOld,
-            .timeout, .unauthenticated, .forbidden:
+            .timeout, .unauthenticated, .forbidden, .cursorTooOld:
             false
         }
     }

@@ -25,20 +25,33 @@ final class BucketOverrides: NodePart {
     }
 
     /// An operator's change is durable here, and on its way to all peers, before it is acknowledged.
-    func set(_ change: PropertiesChange, for token: ReplyToken, _ now: Now, _ effects: inout Effects) {
+    /// - Parameter token: nil if nobody waits.
+    func set(_ change: PropertiesChange, for token: ReplyToken?, _ now: Now, _ effects: inout Effects) {
+        var properties = change.properties ?? BucketProperties()
+        properties.feed = properties.feed?.following(
+            view.properties.feed(of: change.bucket), in: view.rounds.current, interval: settings.roundInterval)
         let seen = view.properties[change.bucket].map { HybridTime(rawValue: $0.time) }
         let update = PropertiesUpdate(
-            bucket: change.bucket, properties: change.properties ?? BucketProperties(),
+            bucket: change.bucket, properties: properties,
             time: HybridTime.next(at: now.wall, after: seen).rawValue, author: me)
         let before = view.properties
         guard learn(update, &effects) else {
             view.properties = before
-            return refuse(token, Failure(.readOnly, "the properties could not be stored"), &effects)
+            if let token { refuse(token, Failure(.readOnly, "the properties could not be stored"), &effects) }
+            return
         }
-        log.whenDurable(.change(token))
+        if let token { log.whenDurable(.change(token)) } else { log.store.whenDurable(nil) }
         for member in view.otherMembers where view.isConnected(member) {
             effects.append(.send(.properties(update), to: member))
         }
+    }
+
+    /// A bucket has its first watcher.
+    func switchFeedOn(of bucket: ByteBuffer, _ now: Now, _ effects: inout Effects) {
+        var properties = view.properties[bucket]?.properties ?? BucketProperties()
+        guard properties.feed == nil else { return }
+        properties.feed = .standard
+        set(PropertiesChange(bucket: bucket, properties: properties), for: nil, now, &effects)
     }
 
     /// A type that is created again begins without the overrides of the dropped one. Every member makes the same updates, so none is sent.

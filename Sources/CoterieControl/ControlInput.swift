@@ -25,6 +25,8 @@ package enum ControlInput {
 
     // An operator's requests.
     case setProperties(ReplyToken, PropertiesChange)
+    /// The key's bucket has its first watcher.
+    case feedWanted(ObjectKey)
     case propose(ReplyToken, Layout)
     case recover(ReplyToken, lost: [MemberNumber])
     case stage(ReplyToken, StagingChange)

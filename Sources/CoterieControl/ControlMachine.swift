@@ -87,6 +87,7 @@ package final class ControlMachine: NodePart {
             .recover(let token, _) where view.isStopping, .stage(let token, _) where view.isStopping:
             refuse(token, Self.stopping, &effects)
         case .setProperties(let token, let change): properties.set(change, for: token, now, &effects)
+        case .feedWanted(let key): properties.switchFeedOn(of: key.prefixes.bucket, now, &effects)
         case .propose(let token, let layout): voter.propose(layout, for: token, now, &effects)
         case .recover(let token, let lost): recovery.recover(without: lost, for: token, now, &effects)
         case .stage(let token, let change): staging.stage(change, for: token, now, &effects)

@@ -30,6 +30,7 @@ extension Message {
         case .ordering(let ordering): (ordering.epoch, .request)
         case .request(let request): (request.epoch, .request)
         case .listPage(let page): (page.epoch, .request)
+        case .feedQuery(let query): (query.epoch, .request)
         // A successor may be the first to learn the version that makes it one.
         case .scan(let scan): (scan.epoch, scan.attempt == 0 ? .question : .request)
         case .pull(let pull): (pull.epoch, .question)
@@ -41,6 +42,7 @@ extension Message {
         case .contextReply(let reply): (reply.epoch, .reply)
         case .response(let response): (response.reply.receipt.epoch, .reply)
         case .listedPage(let listed): (listed.epoch, .reply)
+        case .feedReply(let reply): (reply.epoch, .reply)
         case .offer(let offer): (offer.epoch, .backgroundReply)
         case .comparison(let comparison): (comparison.epoch, .backgroundReply)
         case .introduceReply(let reply): (reply.epoch, .backgroundReply)

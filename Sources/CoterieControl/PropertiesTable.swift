@@ -14,6 +14,9 @@ package struct PropertiesTable {
     /// A second index of the overrides of whole types, by `typePrefix`. Every key contains that prefix, but not that of the empty bucket.
     private var byType: [ByteBuffer: BucketProperties] = [:]
 
+    /// How often the length of some feed has changed. While it is 0, no bucket has a feed.
+    package private(set) var feedChanges = 0
+
     init() {}
 
     /// Restores the metadata record. Unreadable entries are skipped, and the peers send them again.
@@ -56,6 +59,7 @@ package struct PropertiesTable {
     }
 
     private mutating func keep(_ update: PropertiesUpdate) {
+        if update.properties.feed?.rounds ?? 0 != feed(of: update.bucket)?.rounds ?? 0 { feedChanges += 1 }
         byBucket[update.bucket] = update
         // A prefix from a peer may be malformed.
         let first = ObjectKey(encoded: ObjectKey(in: update.bucket, key: ByteBuffer()).bytes)
@@ -67,6 +71,16 @@ package struct PropertiesTable {
         if byBucket.isEmpty { return type.properties }
         return effective(key.prefixes, of: type)
     }
+
+    /// The TTL of `effective`, unless it is the type's own. Every write asks.
+    package func ttl(for key: ObjectKey) -> TTL? {
+        if byBucket.isEmpty { return nil }
+        let prefixes = key.prefixes
+        return byBucket[prefixes.bucket]?.properties.ttl ?? byType[prefixes.type]?.ttl
+    }
+
+    /// The change feed of a bucket (`ObjectKey.bucketPrefix`); nil if nobody has set it or watched.
+    package func feed(of bucket: ByteBuffer) -> FeedRetention? { byBucket[bucket]?.properties.feed }
 
     package func effective(bucket: ByteBuffer, of type: BucketType) -> BucketProperties {
         effective((ObjectKey.typePrefix(ByteBuffer(string: type.name)), bucket), of: type)

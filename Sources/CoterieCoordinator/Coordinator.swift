@@ -181,7 +181,7 @@ package final class Coordinator: NodePart {
     private func expire(
         _ kept: KeptKey, isUrgent: Bool, by procedure: ByteBuffer? = nil, _ now: Now, _ effects: inout Effects
     ) {
-        guard view.owns(kept.group), case .typed(let type) = view.rule(of: kept.key), let operation = type.ending
+        guard view.owns(kept.group), let operation = view.rule(of: kept.key).removal
         else { return isUrgent ? () : events.append(.expiryEnded) }
         var request = ClientRequest(key: kept.key, operation: .update(operation, context: nil, id: nil))
         if isUrgent || omits(.orderedExpiry) { request.options.ordered = .off }
@@ -287,7 +287,7 @@ package final class Coordinator: NodePart {
             } else {
                 ownerWrites.loaded(coordination, local, now, &effects)
             }
-        case .control, .repair, .ordering: preconditionFailure("\(token) is no token of the coordinator")
+        case .control, .repair, .ordering, .feed: preconditionFailure("\(token) is no token of the coordinator")
         }
     }
 

@@ -6,7 +6,8 @@ package enum DataCommands {
     package static let group = CommandGroup(
         name: "Data",
         subcommands: [
-            PutCommand.self, GetCommand.self, DeleteCommand.self, KeysCommand.self, CounterCommand.self,
+            PutCommand.self, GetCommand.self, DeleteCommand.self, KeysCommand.self, WatchCommand.self,
+            CounterCommand.self,
             SetCommand.self,
             MapCommand.self, FlagCommand.self, RegisterCommand.self, MaxCommand.self, MinCommand.self,
             GrowOnlySetCommand.self, DistinctCountCommand.self, BoundedCounterCommand.self, BucketCommand.self,

@@ -152,7 +152,8 @@ public struct HTTPListener: Sendable {
             responder: RouteResponder(
                 routes: Routes(
                     gateway: gateway, drawName: drawName, sites: TrustedSites(settings, listenHost: bind.host),
-                    served: served, servesCart: settings.servesCartPage, users: users),
+                    served: served, servesCart: settings.servesCartPage, users: users,
+                    isStopping: { [registry] in registry.isStopping }),
                 control: control,
                 settings: settings, registry: registry,
                 budget: ByteBudget(limit: settings.maxBodyBytes, within: held), tracer: tracer),

@@ -33,6 +33,9 @@ public struct Counters: Equatable, Sendable {
     public var stalledProcedures = 0
     /// Commands that were begun in order to remove pages that a key has given up.
     public var pageCollections = 0
+    /// Polls of change feeds that this node has carried, and records that it has read for anyone's.
+    public var feedPolls = 0
+    public var feedReads = 0
     /// Takeovers of groups that this node has begun. `adoptedBatches`, `droppedBatches`: the unapplied batches that they found.
     public var groupTakeovers = 0
     public var adoptedBatches = 0
@@ -145,7 +148,7 @@ public struct Counters: Equatable, Sendable {
             ("ordered_commands", orderedCommands), ("ordered_batches", orderedBatches),
             ("withdrawn_batches", withdrawnBatches), ("group_takeovers", groupTakeovers),
             ("retested_batches", retestedBatches), ("stalled_procedures", stalledProcedures),
-            ("page_collections", pageCollections),
+            ("page_collections", pageCollections), ("feed_polls", feedPolls), ("feed_reads", feedReads),
             ("adopted_batches", adoptedBatches), ("dropped_batches", droppedBatches),
             ("batched_writes", batchedWrites), ("store_batches", storeBatches), ("unknown", unknown),
             ("events_taken", eventsTaken), ("events_lacking", eventsLacking), ("events_differing", eventsDiffering),

@@ -25,4 +25,5 @@ package enum WaitToken: Equatable {
     case write(UInt64)
     /// A group of the ordering machine, and the number of its vote; 0 for a load.
     case ordering(Group, UInt64)
+    case feed(UInt64)
 }

@@ -107,6 +107,8 @@ public enum TimerName: UInt8, Hashable, Sendable, CaseIterable {
     case adverts
     /// Ordered commands time out, steps are sent again, and takeovers begin.
     case ordering
+    /// Polls of change feeds ask again, or end.
+    case feed
 }
 
 /// A change of properties by an operator.

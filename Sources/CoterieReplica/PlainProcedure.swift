@@ -5,6 +5,7 @@ import CoterieCausality
 import CoterieControl
 import CoterieNodeBase
 import CoteriePrimitives
+import CoterieRing
 import CoterieTypes
 import CoterieWire
 import NIOCore
@@ -48,6 +49,7 @@ extension ClusterView {
     package func terms(of key: ObjectKey, in group: Group, _ occasion: Occasion) -> SpaceTerms {
         var terms = SpaceTerms(home: key, partition: group.partition, occasion: occasion, within: node.limits)
         (terms.isClockAgreed, terms.round) = (isClockAgreed, rounds.current)
+        terms.isWatched = properties.feedChanges > 0 && properties.feed(of: key.prefixes.bucket)?.isOn == true
         return terms
     }
 }

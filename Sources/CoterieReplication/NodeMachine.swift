@@ -1,6 +1,6 @@
 // A node as a pure state machine, the same in production and in the simulator: inputs in, effects out.
 //
-// The node decides nothing. It routes each input to one of five machines, and each machine's events to the machines that they concern
+// The node decides nothing. It routes each input to one of six machines, and each machine's events to the machines that they concern
 // (docs/internals/architecture.md). Events are routed depth first: all that follows from one event is done before the next one.
 
 import CoteriePrimitives
@@ -13,6 +13,7 @@ import CoterieWire
 
 @_exported import CoterieControl
 @_exported import CoterieCoordinator
+@_exported import CoterieFeed
 @_exported import CoterieNodeBase
 @_exported import CoterieOrdering
 @_exported import CoterieRepair
@@ -26,6 +27,7 @@ public final class NodeMachine {
     let coordinator: Coordinator
     let ordering: OrderingMachine
     let repair: RepairMachine
+    private let feed: FeedMachine
     private let phase: Int
     /// Messages of this node to itself. They are delivered at the end of the tick.
     private var toItself: [Message] = []
@@ -48,6 +50,7 @@ public final class NodeMachine {
         coordinator = Coordinator(view, replica)
         ordering = OrderingMachine(view, replica)
         repair = RepairMachine(view, replica)
+        feed = FeedMachine(view, replica)
         phase = configuration.phase
     }
 
@@ -56,6 +59,10 @@ public final class NodeMachine {
         let now = control.bounded(now)
         if coordinator.hasUnsentWrites, !input.isRequest { coordinator.handle(.sendWrites, now, &effects) }
         switch input {
+        case .client(let token, let request) where request.isPoll:
+            tell(feed: .poll(request, .listener(token), timeLeft: nil), now, &effects)
+        case .connection(.request(let poll), let connection) where poll.request.isPoll:
+            tell(feed: .poll(poll.request, .connection(connection, poll.id), timeLeft: poll.timeLeft), now, &effects)
         case .client(let token, let request): tell(coordinator: .request(token, request), now, &effects)
         case .connection(.request(let request), let connection):
             tell(coordinator: .clientRequest(request, from: connection), now, &effects)
@@ -132,6 +139,21 @@ public final class NodeMachine {
         for event in events { route(event, now, &effects) }
     }
 
+    private func tell(feed input: FeedInput, _ now: Now, _ effects: inout Effects) {
+        feed.handle(input, now, &effects)
+        let events = feed.events.take()
+        routeReplicaEvents(now, &effects)
+        for event in events {
+            switch event {
+            case .toItself(let message): toItself.append(message)
+            case .answerOwed(let member): tell(control: .answerOwed(by: member), now, &effects)
+            case .feedWanted(let request, let target, let timeLeft):
+                tell(control: .feedWanted(request.key), now, &effects)
+                tell(feed: .firstPoll(request, target, timeLeft: timeLeft), now, &effects)
+            }
+        }
+    }
+
     @inline(__always)
     private func routeControlEvents(_ now: Now, _ effects: inout Effects) {
         if !control.events.isEmpty { for event in control.events.take() { route(event, now, &effects) } }
@@ -191,6 +213,8 @@ public final class NodeMachine {
             tell(coordinator: .message(message, from: member), now, &effects)
         case .scan, .scanReply, .adverts, .pull, .offer, .compare, .comparison, .listPage, .listedPage:
             tell(repair: .message(message, from: member), now, &effects)
+        case .feedQuery(let query): tell(feed: .query(query, from: member), now, &effects)
+        case .feedReply(let reply): tell(feed: .reply(reply, from: member), now, &effects)
         case .gossip, .layoutRequest, .layoutReply, .prepare, .promised, .accept, .accepted, .properties, .stagedUpdate,
             .introduce, .introduceReply, .joinRequest,
             .roundReport, .handoverDone, .transitionReport:
@@ -206,6 +230,8 @@ public final class NodeMachine {
             tell(repair: .unsent(message, to: member), now, &effects)
         case .store, .storeBatch, .fetch, .fetchBatch, .contextQuery, .request:
             tell(coordinator: .unsent(message, to: member), now, &effects)
+        case .feedQuery: tell(feed: .lost(member), now, &effects)
+        case .feedReply: break  // The poll asks another owner.
         case .ordering: break  // Holders repeat their steps.
         case .fetchReply(let reply): tell(replica: .unsent(reply, to: member), now, &effects)
         case .gossip, .roundReport: tell(control: .unsent(message, to: member), now, &effects)
@@ -227,6 +253,7 @@ public final class NodeMachine {
         tell(coordinator: .disconnected(member), now, &effects)
         tell(ordering: .review, now, &effects)
         tell(repair: .disconnected(member), now, &effects)
+        tell(feed: .lost(member), now, &effects)
     }
 
     // MARK: Events
@@ -269,6 +296,7 @@ public final class NodeMachine {
             tell(ordering: .loaded(group, key, result), now, &effects)
         case .durable(.ordering(let group, let vote), let failure):
             tell(ordering: .durable(group, vote: vote, failure), now, &effects)
+        case .loaded(.feed(let id), _, _, let result, _): tell(feed: .loaded(id, result), now, &effects)
         case .loaded(let token, _, let key, let result, _):
             tell(coordinator: .loaded(token, key, result), now, &effects)
         case .durable(.control(let id), let failure): tell(control: .durable(id, failure), now, &effects)
@@ -347,6 +375,7 @@ public final class NodeMachine {
             receive(message, from: member, now, &effects)
         }
         tell(repair: .resumeUnderLayout, now, &effects)
+        tell(feed: .layoutAdopted, now, &effects)
         tell(control: .decideNextLayout, now, &effects)
     }
 
@@ -374,6 +403,7 @@ public final class NodeMachine {
         guard !view.isStopping else { return }
         tell(control: .stop, now, &effects)
         tell(coordinator: .stop, now, &effects)
+        tell(feed: .stop, now, &effects)
         effects.append(.setTimer(.stop, at: now.monotonic + view.node.settings.stopTimeout))
     }
 
@@ -384,6 +414,7 @@ public final class NodeMachine {
         case .membership, .chain, .transition: tell(control: .timer(timer), now, &effects)
         case .scrub, .reclaim, .hints, .background, .handover, .adverts: tell(repair: .timer(timer), now, &effects)
         case .ordering: tell(ordering: .timer, now, &effects)
+        case .feed: tell(feed: .timer, now, &effects)
         case .stop: tell(replica: .stop, now, &effects)
         case .exchange:
             guard !view.hasStopped else { return }
@@ -393,6 +424,7 @@ public final class NodeMachine {
             tell(replica: .tick, now, &effects)
             tell(ordering: .review, now, &effects)
             tell(repair: .tick, now, &effects)
+            tell(feed: .tick, now, &effects)
         case .retry:
             isRetryTimerSet = false
             guard !view.hasStopped else { return }

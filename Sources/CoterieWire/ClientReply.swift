@@ -125,6 +125,8 @@ public enum ErrorCode: UInt16, Hashable, Sendable, CaseIterable, CustomStringCon
     case unauthenticated = 14
     /// The user's grants do not allow the request.
     case forbidden = 15
+    /// A change feed cannot be resumed from the cursor.
+    case cursorTooOld = 16
     // The cluster cannot now.
     case insufficientReplicas = 20
     case timeout = 21
@@ -160,6 +162,7 @@ public enum ErrorCode: UInt16, Hashable, Sendable, CaseIterable, CustomStringCon
         case .badOperation: "bad_operation"
         case .wrongType: "wrong_type"
         case .operationRefused: "operation_refused"
+        case .cursorTooOld: "cursor_too_old"
         case .operationTooOld: "operation_too_old"
         case .unauthenticated: "unauthenticated"
         case .forbidden: "forbidden"

@@ -265,7 +265,8 @@ extension Condition {
 
 extension RequestOptions {
     fileprivate var mostBytes: Int {
-        23 * 20 + (floor.map(ByteWriter.size) ?? 0) + (projection?.mostBytes ?? 0) + (procedure?.mostBytes ?? 0)
+        24 * 20 + (poll?.readableBytes ?? 0) + (floor.map(ByteWriter.size) ?? 0) + (projection?.mostBytes ?? 0)
+            + (procedure?.mostBytes ?? 0)
     }
 
     fileprivate func encode(into out: inout ByteWriter) {
@@ -279,6 +280,7 @@ extension RequestOptions {
             out.optional(7, nodeConfirms)
             out.field(16, varint: ordered?.number ?? 0)
             if let operationID { out.present(17) { operationID.encode(into: &$0) } }
+            if let poll { out.present(28, bytes: poll) }
             if let ttl { out.present(29, varint: ttl.code) }
         }
         if let timeout { out.present(8, zigzag: timeout.nanoseconds) }
@@ -327,6 +329,7 @@ extension RequestOptions {
                     throw .malformedValue(field: 21)
                 }
                 procedure = Procedure(procedure?.body ?? ByteBuffer(), rights: rights)
+            case 28: poll = try reader.slice()
             case 29: ttl = TTL(code: try reader.varint())
             case 30: allowance = try reader.integer()
             default: try reader.skip()

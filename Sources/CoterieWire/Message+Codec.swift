@@ -77,6 +77,8 @@ extension Message {
         case .listedPage(let page): out.writeFrame(.listedPage) { page.encode(into: &$0) }
         case .broadcastRequest(let request): out.writeFrame(.broadcastRequest) { request.encode(into: &$0) }
         case .broadcastReply(let reply): out.writeFrame(.broadcastReply) { reply.encode(into: &$0) }
+        case .feedQuery(let query): out.writeFrame(.feedQuery) { query.encode(into: &$0) }
+        case .feedReply(let reply): out.writeFrame(.feedReply) { reply.encode(into: &$0) }
         }
     }
 
@@ -126,6 +128,8 @@ extension Message {
             case .listedPage: return .listedPage(try ListedPage(decoding: reader))
             case .broadcastRequest: return .broadcastRequest(try BroadcastRequest(decoding: reader))
             case .broadcastReply: return .broadcastReply(try BroadcastReply(decoding: reader))
+            case .feedQuery: return .feedQuery(try FeedMessage(decoding: reader))
+            case .feedReply: return .feedReply(try FeedMessage(decoding: reader))
             }
         } catch {
             throw WireError(kind: kind, problem: error)

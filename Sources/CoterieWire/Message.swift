@@ -64,6 +64,9 @@ public indirect enum Message: Hashable, Sendable {
     // Members among each other, for their listeners.
     case broadcastRequest(BroadcastRequest)
     case broadcastReply(BroadcastReply)
+    // The node of a watcher to owners, and back.
+    case feedQuery(FeedMessage)
+    case feedReply(FeedMessage)
 }
 
 /// Who is speaking.

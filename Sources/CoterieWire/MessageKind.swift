@@ -42,6 +42,8 @@ public enum MessageKind: UInt8, Hashable, Sendable, CaseIterable {
     case listedPage = 61
     case broadcastRequest = 62
     case broadcastReply = 63
+    case feedQuery = 64
+    case feedReply = 65
 }
 
 extension Message {
@@ -87,6 +89,8 @@ extension Message {
         case .listedPage: .listedPage
         case .broadcastRequest: .broadcastRequest
         case .broadcastReply: .broadcastReply
+        case .feedQuery: .feedQuery
+        case .feedReply: .feedReply
         }
     }
 }

@@ -4,6 +4,7 @@ import CoterieCausality
 import CoteriePrimitives
 import CoterieRing
 import CoterieTypes
+import NIOCore
 
 /// What a request may choose; nil leaves it to the bucket.
 public struct RequestOptions: Hashable, Sendable {
@@ -57,6 +58,11 @@ public struct RequestOptions: Hashable, Sendable {
         get { counts.first?.ttl }
         set { if newValue != ttl { change { $0.ttl = newValue } } }
     }
+    /// An encoded `FeedStart`: the get is a poll of a change feed.
+    package var poll: ByteBuffer? {
+        get { counts.first?.poll }
+        set { if newValue != poll { change { $0.poll = newValue } } }
+    }
     /// What is to be run in place of the operation. With a get it only reads. Its answer is `ClientReply.answer`.
     package var procedure: Procedure? {
         get { procedures.first }
@@ -98,6 +104,7 @@ public struct RequestOptions: Hashable, Sendable {
         @usableFromInline var ordered: OrderedMode?
         @usableFromInline var operationID: OperationID?
         @usableFromInline var ttl: TTL?
+        @usableFromInline var poll: ByteBuffer?
     }
 
     public init() {}

@@ -136,7 +136,10 @@ import Testing
         #expect(try await visits.value == 7)
     }
 
-    @Test(arguments: [("Sources/CoterieClient/Documentation.docc/CoterieClient.md", 9), ("docs/clients/swift.md", 6)])
+    @Test(arguments: [
+        ("Sources/CoterieClient/Documentation.docc/CoterieClient.md", 9), ("docs/clients/swift.md", 6),
+        ("docs/clients/changes.md", 1),
+    ])
     func everyExampleIsOneThatWasRun(_ page: String, _ least: Int) throws {
         let here = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         let article = here.appending(path: "../../\(page)")
@@ -144,7 +147,7 @@ import Testing
         let run = try [
             "DocumentationTests.swift", "BucketTests.swift", "ServiceTests.swift",
             "../CoterieCommandLineTests/OrderedClientTests.swift",
-            "../CoterieCommandLineTests/SecureClusterTests.swift",
+            "../CoterieCommandLineTests/SecureClusterTests.swift", "../CoterieCommandLineTests/WatchTests.swift",
         ]
         .map { try String(contentsOf: here.appending(path: $0), encoding: .utf8) }.joined()
         let blocks = text.components(separatedBy: "```swift\n").dropFirst()

@@ -27,6 +27,11 @@ struct CartPageTests {
 
     @Test func aMapComesTogetherWithoutLosingAnything() async throws {
         try await withPage { page in
+            // A side whose feed is live no longer asks by itself.
+            let follows = await becomes(2) {
+                try await page.browser.evaluate("return document.querySelectorAll('[data-feed=live]').length") as? Int
+            }
+            #expect(follows)
             try await page.put("milk", .left)
             try await page.shows(["milk"], .left)
             try await page.shows(["milk"], .right)

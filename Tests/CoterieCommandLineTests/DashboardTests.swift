@@ -56,6 +56,9 @@ struct DashboardTests {
 
             try await page.browser.click("#heal")
             try await page.shows("3 replicas agree: 2 siblings", in: "#comparison")
+            try await page.shows("Changes of keys", in: "#changes")
+            try await page.run("put carts alice2 \(markup)")
+            try await page.shows("alice2 \"\(markup)\"", in: "#changes")
             try await page.run("local fault partition n2 n1,n3")
             try await page.holds("[...document.querySelectorAll('#switches :checked')].map(s => s.value) == 'n2'")
         }

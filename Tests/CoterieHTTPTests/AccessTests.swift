@@ -46,7 +46,7 @@ import Testing
         "/buckets/B/keys/K": "rw", "/riak/B/K": "rw",
         "/types/T/buckets/B/keys": "rw", "/types/T/buckets": "r", "/types/T/buckets/B/keys/K/preflist": "l",
         "/types/T/buckets/B/index/NAME/TERM": "r", "/types/T/buckets/B/datatypes/K": "rw",
-        "/types/T/buckets/B/datatypes": "rw",
+        "/types/T/buckets/B/datatypes": "rw", "/types/T/buckets/B/changes": "rr",
         "/buckets/B/counters/K": "rw", "/types/T/buckets/B/props": "ra", "/types/T/props": "ra", "/admin/status": "m",
         "/admin/ring": "l",
         "/admin/layout": "l", "/admin/explain": "r", "/admin/staged": "ma", "/admin/plan": "m", "/admin/commit": "aa",

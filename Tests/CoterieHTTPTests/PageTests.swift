@@ -54,7 +54,7 @@ import Testing
         let rows = page.split(separator: "\n").filter { $0.hasPrefix("| ") && $0.contains("`/") }
         let named = rows.flatMap { $0.split(separator: "`").filter { $0.hasPrefix("/") }.map(String.init) }
         let known = Resource.known.split(separator: ", ").map(String.init)
-        let own = ["/cart", "/ui", "/live", "/ready", "/metrics"]
+        let own = ["/cart", "/ui", "/live", "/ready", "/metrics", "/types/T/buckets/B/changes"]
         #expect(Set(named) == Set(known.filter { !$0.hasPrefix("/admin") && !own.contains($0) }))
         for path in named { _ = try Resource(try Target(parsing: path).segments) }
     }

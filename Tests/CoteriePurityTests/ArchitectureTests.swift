@@ -35,7 +35,7 @@ import Testing
 
     @Test func eachPartIsATypeOfItsMachinesModule() throws {
         let table = try rows(under: "Machine")
-        #expect(table.count == 5)
+        #expect(table.count == 6)
         for row in table {
             let machine = try #require(codeWords(in: row[0]).first)
             let module = "Coterie" + machine.replacingOccurrences(of: "Machine", with: "")

@@ -12,9 +12,10 @@ struct Breach: Hashable, CustomStringConvertible {
 
 /// The rules.
 enum Rules {
-    /// The five machines of a node, their vocabulary and their router.
-    static let nodeModules = ["NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Replication"].map
-    {
+    /// The six machines of a node, their vocabulary and their router.
+    static let nodeModules = [
+        "NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Feed", "Replication",
+    ].map {
         "Coterie\($0)"
     }
 

@@ -149,7 +149,7 @@ struct RandomMessages {
     }
 
     mutating func receipt() -> Receipt {
-        Receipt(
+        var receipt = Receipt(
             coordinator: member(), epoch: epoch(),
             asked: AskedQuorum(n: count(), quorum: count(), primary: count(), durable: count(), nodeConfirms: count()),
             met: count(), metPrimary: count(), metDurable: count(),
@@ -159,6 +159,9 @@ struct RandomMessages {
                     answer: Responder.Answer(rawValue: UInt8(1 + $0.generator.below(5))) ?? .failed)
             }, duration: span(), written: maybe { $0.dot() }, round: number(), isRanked: flag(),
             position: maybe { $0.number() })
+        receipt.zone = maybe { Receipt.Zone(name: $0.text(), owners: $0.count(), met: $0.count()) }
+        receipt.expires = maybe { WallTime(milliseconds: Int64($0.count())) }
+        return receipt
     }
 
     mutating func result() -> ClientResult {
@@ -241,6 +244,9 @@ struct RandomMessages {
             return .broadcastRequest(BroadcastRequest(correlationID: number(), broadcast: broadcast))
         case .broadcastReply:
             return .broadcastReply(BroadcastReply(correlationID: number(), answers: list { $0.bytes() }))
+        case .feedQuery, .feedReply:
+            let message = FeedMessage(correlationID: number(), epoch: Epoch(number()), body: bytes())
+            return kind == .feedQuery ? .feedQuery(message) : .feedReply(message)
         case .prepare, .promised, .accept, .accepted, .joinRequest, .stagedUpdate: return nextOfChain(kind)
         }
     }

@@ -320,6 +320,8 @@ enum Samples {
             ("ordering", .ordering(ordering)),
             ("broadcast", .broadcastRequest(BroadcastRequest(correlationID: 300, broadcast: broadcast))),
             ("broadcast-reply", .broadcastReply(BroadcastReply(correlationID: 300, answers: broadcastAnswers))),
+            ("feed-query", .feedQuery(FeedMessage(correlationID: 300, epoch: e, body: key.bytes))),
+            ("feed-reply", .feedReply(FeedMessage(correlationID: 300, epoch: e, body: ByteBuffer()))),
             ("scan", .scan(Scan(exchange: 1, epoch: e, group: group, start: ByteBuffer(), maxBytes: 65_536))),
             ("scan-from", .scan(Scan(exchange: 1, epoch: e, group: group, start: key.bytes, maxBytes: 1))),
             (

@@ -88,6 +88,8 @@ extension MessageKind {
         case .listedPage: ProtoListedPage.self
         case .broadcastRequest: ProtoBroadcastRequest.self
         case .broadcastReply: ProtoBroadcastReply.self
+        case .feedQuery: ProtoFeedQuery.self
+        case .feedReply: ProtoFeedReply.self
         }
     }
 }

@@ -107,7 +107,7 @@ extension CoterieError {
         case .unreachable: return .unreachable
         case .insufficientReplicas, .timeout, .notInSync, .overloaded, .shuttingDown, .ownerLost, .rightsUnreachable:
             return .quorumNotMet
-        case .preconditionFailed, .operationRefused, .operationTooOld: return .preconditionFailed
+        case .preconditionFailed, .operationRefused, .operationTooOld, .cursorTooOld: return .preconditionFailed
         case .badRequest, .unknownBucketType, .nMismatch, .badQuorum, .keyTooLarge, .valueTooLarge, .badOperation,
             .wrongType:
             return .usage

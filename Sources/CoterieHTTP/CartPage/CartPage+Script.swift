@@ -200,13 +200,32 @@ extension CartPage {
             return call(this.member, "PUT", path("keys") + "?w=2", [...items].sort().join("\n"), headers);
           }
 
+          // The feed says when the cart has changed. It needs a majority of the owners, so a side without one goes on asking.
+          follow() {
+            this.unfollow?.();
+            this.root.dataset.feed = "waiting";
+            const name = $("name").value || "alice";
+            const url = base(this.member) + "/types/" + rules[$("rule").value] + "/buckets/carts/changes?prefix=";
+            this.unfollow = followChanges(url + encodeURIComponent(name), {}, {
+              changes: changes => { if (changes.some(change => change.key === name)) this.refresh(); },
+              live: isLive => {
+                this.root.dataset.feed = isLive ? "live" : "waiting";
+                this.refresh();
+              },
+            });
+          }
+
+          get isLive() { return this.root.dataset.feed === "live" && !$("parted").checked; }
+
           async read() {
+            // What the feed reports, a majority has.
+            const quorum = this.isLive ? "?r=quorum" : "?r=1";
             if (typed()) {
-              const found = JSON.parse((await call(this.member, "GET", path("datatypes") + "?r=1")).text);
+              const found = JSON.parse((await call(this.member, "GET", path("datatypes") + quorum)).text);
               return { context: found.context || null,
                 siblings: [itemsIn(found.value || {}).map(({ name, amount }) => ({ item: name, count: amount }))] };
             }
-            const answer = await call(this.member, "GET", path("keys") + "?r=1", undefined,
+            const answer = await call(this.member, "GET", path("keys") + quorum, undefined,
               { Accept: "application/vnd.coterie.object+json" });
             if (answer.status === 404) return { context: null, siblings: [] };
             const found = JSON.parse(answer.text);
@@ -351,14 +370,19 @@ extension CartPage {
             showWire();
             await refresh();
           };
-          $("name").onchange = refresh;
-          $("rule").onchange = refresh;
+          const follow = () => {
+            for (const side of sides) side.follow();
+            return refresh();
+          };
+          $("name").onchange = follow;
+          $("rule").onchange = follow;
           showWire();
-          await refresh();
+          await follow();
           document.body.dataset.ready = "yes";
           while (true) {
             await new Promise(done => setTimeout(done, 700));
-            await Promise.all([refresh(), followFaults()]);
+            const due = side => side.isLive && side.root.dataset.state === "ok" ? side.showMerges() : side.refresh();
+            await Promise.all([...sides.map(due), followFaults()]);
           }
         }
         begin().catch(error => document.body.append(element("p", "The page cannot go on: " + error.message,

@@ -33,6 +33,7 @@ enum CartPage {
         \(body)
         <script>
         \(script)
+        \(FeedScript.script)
         </script>
         </body>
         </html>

@@ -88,6 +88,7 @@ extension Dashboard {
           ring.keyPartition = null;
           show($("found"));
           for (const field of ["type", "bucket", "key"]) if (named.has(field)) $(field).value = named.get(field);
+          followKeyChanges();
           return refreshKey();
         }
 

@@ -94,6 +94,7 @@ extension Dashboard {
         function askForLogin(problem) {
           session += 1;
           [authorization, isWatching, keyQuery] = [null, false, null];
+          followKeyChanges();
           for (const member of cluster.members) member.lose(null);
           for (const id of ["found", "verdict"]) show($(id));
           show($("loginProblem"), problem);

@@ -62,6 +62,7 @@ extension Dashboard {
                 <button class="primary">Look up</button>
               </form>
               <div id="found"></div>
+              <div id="changes"></div>
             </section>
           </div>
         </main>

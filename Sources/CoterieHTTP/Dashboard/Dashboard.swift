@@ -21,7 +21,7 @@ enum Dashboard {
     /// Each part uses only those before it.
     private static let script = [
         elementsScript, requestsScript, clusterScript, ringScript, overviewScript, nodesScript, keyScript,
-        faultsScript, mainScript,
+        FeedScript.script, changesScript, faultsScript, mainScript,
     ].joined(separator: "\n\n")
 
     /// The empty icon keeps the browser from asking for `/favicon.ico`.

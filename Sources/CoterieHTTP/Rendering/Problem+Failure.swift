@@ -35,6 +35,7 @@ extension ErrorCode {
         case .unauthenticated: .unauthorized
         case .forbidden: .forbidden
         case .unknownBucketType: .notFound
+        case .cursorTooOld: .gone
         case .valueTooLarge: .contentTooLarge
         case .preconditionFailed: .preconditionFailed
         case .tooManySiblings, .operationRefused, .operationTooOld: .conflict

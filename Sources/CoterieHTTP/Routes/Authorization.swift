@@ -70,7 +70,7 @@ extension Resource {
         case .ping, .live, .ready, .dashboard: return .greet
         // The key of /admin/explain, and a generated one, is not known yet.
         case .root, .cart, .adminLayout, .adminRing, .adminExplain, .preferenceList: return .connect
-        case .keys(let path), .datatypes(let path): return .browse(scope(path))
+        case .keys(let path), .datatypes(let path), .changes(let path): return .browse(scope(path))
         case .oldestBucket(let path) where method == .post: return .browse(scope(path))
         case .object(let path, let name), .datatype(let path, let name), .oldCounter(let path, let name):
             let key = ObjectKey(type: path.type, bucket: path.bucket, key: name)

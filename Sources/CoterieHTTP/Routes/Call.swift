@@ -67,6 +67,8 @@ struct Routes: Sendable {
     var servesCart = false
     /// Nil on a node without credentials.
     var users: AccountsKeeper?
+    /// Whether the listener is stopping, and waits for the answers in progress.
+    var isStopping: @Sendable () -> Bool = { false }
     /// Of the one call that this value answers.
     var session = AccessSession()
 
@@ -205,6 +207,7 @@ struct Routes: Sendable {
         case .keys(let path):
             return reads ? try await listKeys(path, target.query) : try await store(call, path, nil, target.query)
         case .buckets(let type): return try await listBuckets(type, target.query)
+        case .changes(let path): return try await watch(call, path, target.query)
         case .index(let path): return try await askIndex(path, target.query)
         case .oldestBucket(let path) where call.method == .post:
             return try await store(call, path, nil, target.query)

@@ -48,6 +48,8 @@ enum Resource: Hashable, Sendable {
     /// `/types/T/buckets` and `/buckets`: a list.
     case buckets(ByteBuffer)
     case index(IndexPath)
+    /// The change feed.
+    case changes(BucketPath)
     /// A key of a replicated type.
     case datatype(BucketPath, key: ByteBuffer)
     /// `…/datatypes`: update under a generated key.
@@ -79,7 +81,7 @@ enum Resource: Hashable, Sendable {
         "/types/T/buckets/B/keys/K, /buckets/B/keys/K, /riak/B/K, /types/T/buckets/B/keys, /types/T/buckets, "
         + "/types/T/buckets/B/keys/K/preflist, "
         + "/types/T/buckets/B/index/NAME/TERM, /types/T/buckets/B/datatypes/K, /types/T/buckets/B/datatypes, /buckets/B/counters/K, "
-        + "/types/T/buckets/B/props, /types/T/props, /ping, /stats, /cart, /admin/status, /admin/ring, /admin/layout, "
+        + "/types/T/buckets/B/changes, /types/T/buckets/B/props, /types/T/props, /ping, /stats, /cart, /admin/status, /admin/ring, /admin/layout, "
         + "/admin/explain, /admin/staged, /admin/plan, /admin/commit, /admin/abort, /admin/types, "
         + "/admin/recover, /admin/lost, /admin/background, /admin/users, /admin/requests, /admin/records, "
         + "/admin/catalog, /live, /ready, /metrics, /ui"
@@ -146,7 +148,7 @@ enum Resource: Hashable, Sendable {
         }
     }
 
-    /// What follows a bucket: `keys`, `keys/K`, `keys/K/preflist`, `datatypes`, `datatypes/K`, `index/NAME/TERM` or `props`.
+    /// What follows a bucket: `keys`, `keys/K`, `keys/K/preflist`, `datatypes`, `datatypes/K`, `index/NAME/TERM`, `changes` or `props`.
     private static func within(
         _ bucket: BucketPath, _ words: [String], at index: Int, name: (Int, String) throws(Problem) -> ByteBuffer
     ) throws(Problem) -> Resource {
@@ -156,6 +158,7 @@ enum Resource: Hashable, Sendable {
         if words.count == index + 3, words[index] == "keys", words[index + 2] == "preflist" {
             return .preferenceList(bucket, key: try name(index + 1, "key"))
         }
+        if words.count == index + 1, words[index] == "changes" { return .changes(bucket) }
         if words.count == index + 1, words[index] == "datatypes" { return .datatypes(bucket) }
         if words.count == index + 2, words[index] == "datatypes" {
             return .datatype(bucket, key: try name(index + 1, "key"))
@@ -194,6 +197,7 @@ enum Resource: Hashable, Sendable {
         case .object: [.get, .head, .put, .post, .delete]
         case .keys: [.get, .head, .post]
         case .datatypes: [.post]
+        case .changes: [.get, .post]
         case .buckets, .index, .preferenceList: [.get, .head]
         case .datatype: [.get, .head, .post, .delete]
         case .oldCounter: [.get, .head, .post]

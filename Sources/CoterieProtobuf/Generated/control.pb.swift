@@ -49,6 +49,7 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
   case errorOperationTooOld // = 13
   case errorUnauthenticated // = 14
   case errorForbidden // = 15
+  case errorCursorTooOld // = 16
   case errorInsufficientReplicas // = 20
   case errorTimeout // = 21
   case errorOverloaded // = 22
@@ -88,6 +89,7 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     case 13: self = .errorOperationTooOld
     case 14: self = .errorUnauthenticated
     case 15: self = .errorForbidden
+    case 16: self = .errorCursorTooOld
     case 20: self = .errorInsufficientReplicas
     case 21: self = .errorTimeout
     case 22: self = .errorOverloaded
@@ -125,6 +127,7 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     case .errorOperationTooOld: return 13
     case .errorUnauthenticated: return 14
     case .errorForbidden: return 15
+    case .errorCursorTooOld: return 16
     case .errorInsufficientReplicas: return 20
     case .errorTimeout: return 21
     case .errorOverloaded: return 22
@@ -162,6 +165,7 @@ package nonisolated enum ProtoErrorCode: SwiftProtobuf.Enum, Swift.CaseIterable 
     .errorOperationTooOld,
     .errorUnauthenticated,
     .errorForbidden,
+    .errorCursorTooOld,
     .errorInsufficientReplicas,
     .errorTimeout,
     .errorOverloaded,
@@ -1486,7 +1490,7 @@ package nonisolated struct ProtoListPage: Sendable {
 fileprivate nonisolated let _protobuf_package = "coterie.v1"
 
 nonisolated extension ProtoErrorCode: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ERROR_UNSPECIFIED\0\u{1}ERROR_BAD_REQUEST\0\u{1}ERROR_UNKNOWN_BUCKET_TYPE\0\u{1}ERROR_N_MISMATCH\0\u{1}ERROR_BAD_QUORUM\0\u{1}ERROR_KEY_TOO_LARGE\0\u{1}ERROR_VALUE_TOO_LARGE\0\u{1}ERROR_CONTEXT_TOO_LARGE\0\u{1}ERROR_PRECONDITION_FAILED\0\u{1}ERROR_TOO_MANY_SIBLINGS\0\u{1}ERROR_BAD_OPERATION\0\u{1}ERROR_WRONG_TYPE\0\u{1}ERROR_OPERATION_REFUSED\0\u{1}ERROR_OPERATION_TOO_OLD\0\u{1}ERROR_UNAUTHENTICATED\0\u{1}ERROR_FORBIDDEN\0\u{2}\u{5}ERROR_INSUFFICIENT_REPLICAS\0\u{1}ERROR_TIMEOUT\0\u{1}ERROR_OVERLOADED\0\u{1}ERROR_NOT_IN_SYNC\0\u{1}ERROR_WRONG_EPOCH\0\u{1}ERROR_NOT_OWNER\0\u{1}ERROR_SHUTTING_DOWN\0\u{1}ERROR_OWNER_LOST\0\u{1}ERROR_RIGHTS_UNREACHABLE\0\u{2}\u{c}ERROR_READ_ONLY\0\u{1}ERROR_DISK_FULL\0\u{1}ERROR_CORRUPT\0\u{1}ERROR_IO_ERROR\0\u{2}\u{11}ERROR_CAUSALITY_FAULT\0\u{1}ERROR_INTERNAL_ERROR\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ERROR_UNSPECIFIED\0\u{1}ERROR_BAD_REQUEST\0\u{1}ERROR_UNKNOWN_BUCKET_TYPE\0\u{1}ERROR_N_MISMATCH\0\u{1}ERROR_BAD_QUORUM\0\u{1}ERROR_KEY_TOO_LARGE\0\u{1}ERROR_VALUE_TOO_LARGE\0\u{1}ERROR_CONTEXT_TOO_LARGE\0\u{1}ERROR_PRECONDITION_FAILED\0\u{1}ERROR_TOO_MANY_SIBLINGS\0\u{1}ERROR_BAD_OPERATION\0\u{1}ERROR_WRONG_TYPE\0\u{1}ERROR_OPERATION_REFUSED\0\u{1}ERROR_OPERATION_TOO_OLD\0\u{1}ERROR_UNAUTHENTICATED\0\u{1}ERROR_FORBIDDEN\0\u{1}ERROR_CURSOR_TOO_OLD\0\u{2}\u{4}ERROR_INSUFFICIENT_REPLICAS\0\u{1}ERROR_TIMEOUT\0\u{1}ERROR_OVERLOADED\0\u{1}ERROR_NOT_IN_SYNC\0\u{1}ERROR_WRONG_EPOCH\0\u{1}ERROR_NOT_OWNER\0\u{1}ERROR_SHUTTING_DOWN\0\u{1}ERROR_OWNER_LOST\0\u{1}ERROR_RIGHTS_UNREACHABLE\0\u{2}\u{c}ERROR_READ_ONLY\0\u{1}ERROR_DISK_FULL\0\u{1}ERROR_CORRUPT\0\u{1}ERROR_IO_ERROR\0\u{2}\u{11}ERROR_CAUSALITY_FAULT\0\u{1}ERROR_INTERNAL_ERROR\0")
 }
 
 nonisolated extension ProtoHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {

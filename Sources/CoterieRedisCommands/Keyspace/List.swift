@@ -46,6 +46,8 @@ package final class List: OpenCollection {
             try records.perform(.release(tree: id), on: key)
         } else if isNew {
             try records.perform(.tree(.list, id: id), on: key)
+        } else {
+            try records.touch(key)
         }
     }
 }

@@ -141,6 +141,8 @@ package final class Members: OpenCollection {
             try records.perform(.release(tree: id), on: key)
         } else if mustNameTree {
             try records.perform(.tree(family, id: id), on: key)
+        } else {
+            try records.touch(key)
         }
     }
 }

@@ -47,6 +47,11 @@ final class Records {
         try change(key) { (object, occasion) throws(TypeFault) in try RedisUnion.change(edit, of: object, occasion) }
     }
 
+    /// Mints an event of a key whose pages have changed, if a change feed is to report that.
+    func touch(_ key: ObjectKey) throws(RESPError) {
+        if terms.isWatched { try change(key) { _, _ in TypeChange() } }
+    }
+
     /// What the type refuses is in Redis' words. Its other faults are the node's to handle.
     func decoding<Value>(_ body: () throws(TypeFault) -> Value) throws(RESPError) -> Value {
         do throws(TypeFault) {

@@ -26,6 +26,8 @@ final class Reclaimer: RepairPart {
     let purge: Purge
     private var tombstones: Tombstones
     private var isTimerSet = false
+    /// `PropertiesTable.feedChanges` when the resting tombstones were given their rounds.
+    private var feedChanges = 0
     /// Since when deletes wait for owners, and the next round for members, as of the ticks.
     private var deletesSince: Instant?
     private var roundSince: Instant?
@@ -149,6 +151,7 @@ final class Reclaimer: RepairPart {
         guard service == .serving, !view.hasStopped, !replica.disk.isReadOnly else { return }
         if restorer.hasWork { searchForLostRecords() }
         restorer.step(now)
+        followFeeds()
         let may = context.mayBegin(.reclaim, now) || tombstones.prepaid.hasCredit
         tombstones.waitsSince = may ? nil : tombstones.waitsSince ?? now.monotonic
         var left = may ? Self.step : 0
@@ -176,6 +179,7 @@ final class Reclaimer: RepairPart {
 
     /// Tombstones whose events every owner has begin to rest.
     private func layToRest() {
+        followFeeds()
         let othersWait = !tombstones.hasRoom || tombstones.isIncomplete
         for _ in 0 ..< Self.looks {
             guard view.rounds.current > 0, let tombstone = tombstones.popWaiting() else { return }
@@ -185,11 +189,25 @@ final class Reclaimer: RepairPart {
                 // The handover may take for ever, and other tombstones need not wait for it.
                 if othersWait { tombstones.leaveToNextVersion() } else { tombstones.putBack(tombstone) }
             } else if isEverywhere(tombstone) {
-                tombstones.rest(tombstone, since: view.rounds.current)
+                tombstones.rest(tombstone, since: startOfRest(of: tombstone))
             } else {
                 tombstones.putBack(tombstone)
             }
         }
+    }
+
+    /// A tombstone is what tells a watcher of a delete, so its rest begins when the feed's oldest cursor has passed it. The round is
+    /// rounded up, so that a long feed takes few queues.
+    private func startOfRest(of tombstone: Tombstone) -> UInt64 {
+        guard feedChanges > 0, !omits(.keepingTombstonesForFeeds),
+            let feed = view.properties.feed(of: ObjectKey(stored: tombstone.key).prefixes.bucket), feed.isOn
+        else { return view.rounds.current }
+        let step = max(1, feed.rounds / 16)
+        return (view.rounds.current + feed.rounds + step - 1) / step * step
+    }
+
+    private func followFeeds() {
+        if exchange(&feedChanges, with: view.properties.feedChanges) != feedChanges { tombstones.disturb() }
     }
 
     private func isEverywhere(_ tombstone: Tombstone) -> Bool {

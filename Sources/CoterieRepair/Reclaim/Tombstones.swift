@@ -31,7 +31,7 @@ struct Tombstones {
 
     /// Tombstones of which some owner may lack an event.
     private(set) var waiting = TombstoneQueue()
-    /// Tombstones whose events all owners have, by the round in which that was seen, ascending.
+    /// Tombstones whose events all owners have, by the round from which their rest counts, ascending.
     private var resting: Deque<(round: UInt64, tombstones: TombstoneQueue)> = []
     /// How many waiting tombstones are left to check in this tick, and how many more may be put back.
     private var looks = (left: 0, inVain: 0)
@@ -107,8 +107,11 @@ struct Tombstones {
     mutating func leaveToNextVersion() { someAreLeft = true }
 
     mutating func rest(_ tombstone: Tombstone, since round: UInt64) {
-        if resting.last?.round != round { resting.append((round, TombstoneQueue())) }
-        resting[resting.count - 1].tombstones.append(tombstone)
+        let place = resting.indices.partitionPoint { resting[$0].round < round }
+        if place == resting.count || resting[place].round != round {
+            resting.insert((round, TombstoneQueue()), at: place)
+        }
+        resting[place].tombstones.append(tombstone)
     }
 
     /// The next tombstone whose rest is over.
@@ -144,7 +147,7 @@ struct Tombstones {
         if walk == nil { walk = TombstoneWalk() } else { isIncomplete = true }
     }
 
-    /// Starts the rest again for a new epoch, in which keys may have other owners.
+    /// Starts the rest again for a new epoch, in which keys may have other owners, or for a feed of another length.
     mutating func disturb() {
         for (_, tombstones) in resting { waiting.append(contentsOf: tombstones) }
         resting.removeAll()

@@ -36,6 +36,9 @@ package struct GroupClocks {
     /// The durable clock has grown since it was last advertised.
     package var isUnadvertised = false
 
+    /// How often the clock has taken events without their keys being named.
+    private(set) var adoptions = 0
+
     /// Nothing is handled yet.
     init(heard: [MemberNumber: HeardClock] = [:]) { self.heard = heard }
 
@@ -135,6 +138,7 @@ package struct GroupClocks {
     /// Adopts the durable clock that a complete scan's source had when the scan began (rule 16).
     package mutating func adopt(_ other: PartitionClock) {
         clock.merge(other)
+        adoptions += 1
         isUnsummarised = true
     }
 

@@ -49,6 +49,7 @@ public final class ReplicaClocks {
     /// Groups in which a record was unreadable, here or at the source of their content. Their clocks meet no floors. Each comes with the
     /// events that were taken back, because older annotations and summaries still name those.
     private var lossy: [Group: DotSet] = [:]
+    private var recent = RecentChanges()
     /// Buffers that are reused. Each value is finished with before the next is made.
     private var lastNote = ByteBuffer()
     private var lastList: [Dot] = []
@@ -125,7 +126,25 @@ public final class ReplicaClocks {
     /// Events of a key are handled: a record that names them has just been applied.
     package func handle(_ dots: [Dot], of key: ByteBuffer, in group: Group) {
         key.withUnsafeReadableBytes { key in for dot in dots { handle(dot, of: key, in: group) } }
+        if !recent.isEmpty, !dots.isEmpty { recent.note(key, in: group) }
     }
+
+    /// The durable part of the group's clock.
+    package func durableClock(of group: Group) -> PartitionClock {
+        lagging.place(of: group).map { lagging.values[$0].durable } ?? PartitionClock()
+    }
+
+    /// Remembers from here on which keys of the bucket change in the group.
+    package func watch(_ bucket: ByteBuffer, in group: Group) {
+        recent.mark(bucket, group, lagging[group] ?? GroupClocks())
+    }
+
+    /// See `RecentChanges.keys`. Call `watch` first.
+    package func changedKeys(of bucket: ByteBuffer, in group: Group, after reported: PartitionClock) -> [ByteBuffer]? {
+        recent.keys(of: bucket, in: group, after: reported)
+    }
+
+    package func stopWatching(where goes: (_ bucket: ByteBuffer) -> Bool) { recent.forget(where: goes) }
 
     /// Handles one event of a key.
     package func handle(_ dot: Dot, of key: UnsafeRawBufferPointer, in group: Group) {
@@ -224,6 +243,7 @@ public final class ReplicaClocks {
     package func giveUp() {
         rebuilds += 1
         isOfOldCopy = false
+        recent = RecentChanges()
         groups.values = groups.values.map { GroupClocks(heard: $0.heard) }
         journalStart += UInt64(journal.count)
         journal.removeAll()
@@ -233,6 +253,7 @@ public final class ReplicaClocks {
     func keepAsOldCopy() {
         rebuilds += 1
         isOfOldCopy = true
+        recent = RecentChanges()
     }
 
     /// The encoded annotation for a record.
@@ -251,6 +272,7 @@ public final class ReplicaClocks {
     package func begin(tenure: UInt64, of partition: PartitionIndex, replicas: Int) -> [MetadataChange] {
         precondition(tenure != 0, "the tenure 0 is the first one")
         tenures[partition] = tenure
+        recent.forget(partition)
         var changes = [MetadataChange(name: Self.tenureName(of: partition), value: ByteBuffer(integer: tenure))]
         for n in 1 ... replicas {
             let group = Group(partition: partition, n: UInt8(n))

@@ -115,7 +115,7 @@ public struct PlantedBug: Sendable {
                 plan.workload.returnBody = 0
                 return plan
             },
-        ] + ofRanks + ofZones + ofDirectories + ofExpiry + ofOrdering
+        ] + ofRanks + ofZones + ofDirectories + ofExpiry + ofOrdering + ofIndexes + ofFeeds
 }
 
 extension RunPlan {

@@ -59,6 +59,7 @@ extension Message {
             case .refused(let code): "#\(comparison.exchange) refused: \(code)"
             }
         case .listPage(let page): "#\(page.exchange) \(page.group)"
+        case .feedQuery(let message), .feedReply(let message): "#\(message.correlationID)"
         case .broadcastRequest(let request): "#\(request.correlationID)"
         case .broadcastReply(let reply): "#\(reply.correlationID)"
         case .listedPage(let page): "#\(page.exchange)"

@@ -93,6 +93,8 @@ package struct SpaceTerms {
     package var occasion: Occasion
     package var isClockAgreed = true
     package var round: UInt64 = 0
+    /// Whether the bucket has a change feed, which sees only what is written to a key's own object.
+    package var isWatched = false
     package var maxKeyBytes = Int.max
     package var maxValueBytes = Int.max
     /// Entries of one change.

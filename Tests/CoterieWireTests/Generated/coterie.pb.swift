@@ -349,6 +349,16 @@ nonisolated struct ProtoContent: Sendable {
 
   var links: [ProtoContent.Link] = []
 
+  /// given by the owner that mints the dot; it stands before the value
+  var expiresMilliseconds: Int64 {
+    get {_expiresMilliseconds ?? 0}
+    set {_expiresMilliseconds = newValue}
+  }
+  /// Returns true if `expiresMilliseconds` has been explicitly set.
+  var hasExpiresMilliseconds: Bool {self._expiresMilliseconds != nil}
+  /// Clears the value of `expiresMilliseconds`. Subsequent reads from it will return its default value.
+  mutating func clearExpiresMilliseconds() {self._expiresMilliseconds = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated struct Pair: Sendable {
@@ -386,6 +396,7 @@ nonisolated struct ProtoContent: Sendable {
   fileprivate var _value: Data? = nil
   fileprivate var _written: UInt64? = nil
   fileprivate var _contentType: String? = nil
+  fileprivate var _expiresMilliseconds: Int64? = nil
 }
 
 /// What must hold for a write to be applied. One without any known field is refused.
@@ -486,7 +497,7 @@ nonisolated struct ProtoCondition: Sendable {
   init() {}
 }
 
-/// What is absent is left to the bucket. Quorums as in Properties of layout.proto.
+/// What is absent is left to the bucket. Quorums as in Properties of layout.proto, and 4294967290 for local_quorum.
 nonisolated struct ProtoRequestOptions: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -648,6 +659,26 @@ nonisolated struct ProtoRequestOptions: @unchecked Sendable {
     set {_uniqueStorage()._decidesWrite = newValue}
   }
 
+  /// 20 and 21: a procedure and its rights, in an encoding that only programs of one release share (Procedure.swift)
+  var poll: Data {
+    get {_storage._poll ?? Data()}
+    set {_uniqueStorage()._poll = newValue}
+  }
+  /// Returns true if `poll` has been explicitly set.
+  var hasPoll: Bool {_storage._poll != nil}
+  /// Clears the value of `poll`. Subsequent reads from it will return its default value.
+  mutating func clearPoll() {_uniqueStorage()._poll = nil}
+
+  /// 0: never
+  var ttlNanoseconds: UInt64 {
+    get {_storage._ttlNanoseconds ?? 0}
+    set {_uniqueStorage()._ttlNanoseconds = newValue}
+  }
+  /// Returns true if `ttlNanoseconds` has been explicitly set.
+  var hasTtlNanoseconds: Bool {_storage._ttlNanoseconds != nil}
+  /// Clears the value of `ttlNanoseconds`. Subsequent reads from it will return its default value.
+  mutating func clearTtlNanoseconds() {_uniqueStorage()._ttlNanoseconds = nil}
+
   /// between nodes: the owner defers the write if its object has more bytes
   var allowance: UInt32 {
     get {_storage._allowance ?? 0}
@@ -677,65 +708,87 @@ nonisolated struct ProtoProjection: Sendable {
   /// stored values are left out, or replaced by their length
   var omitsValues: Bool = false
 
+  /// of a set or a map, in the place of names
+  var part: ProtoProjection.OneOf_Part? = nil
+
+  /// at most 128 pairs of start and end, each 4 bytes big-endian, ascending, up to 2^30
+  var hashRanges: Data {
+    get {
+      if case .hashRanges(let v)? = part {return v}
+      return Data()
+    }
+    set {part = .hashRanges(newValue)}
+  }
+
+  /// one entry stands for all: 0xff, and their count in 8 bytes
+  var count: Bool {
+    get {
+      if case .count(let v)? = part {return v}
+      return false
+    }
+    set {part = .count(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  /// of a set or a map, in the place of names
+  nonisolated enum OneOf_Part: Equatable, Sendable {
+    /// at most 128 pairs of start and end, each 4 bytes big-endian, ascending, up to 2^30
+    case hashRanges(Data)
+    /// one entry stands for all: 0xff, and their count in 8 bytes
+    case count(Bool)
+
+  }
 
   init() {}
 }
 
 /// Kind 17.
-nonisolated struct ProtoResponse: @unchecked Sendable {
+nonisolated struct ProtoResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var origin: UInt64 {
-    get {_storage._origin}
-    set {_uniqueStorage()._origin = newValue}
-  }
+  var origin: UInt64 = 0
 
-  var sequence: UInt64 {
-    get {_storage._sequence}
-    set {_uniqueStorage()._sequence = newValue}
-  }
+  var sequence: UInt64 = 0
 
-  var result: OneOf_Result? {
-    get {return _storage._result}
-    set {_uniqueStorage()._result = newValue}
-  }
+  var result: ProtoResponse.OneOf_Result? = nil
 
   /// object
   var object: Data {
     get {
-      if case .object(let v)? = _storage._result {return v}
+      if case .object(let v)? = result {return v}
       return Data()
     }
-    set {_uniqueStorage()._result = .object(newValue)}
+    set {result = .object(newValue)}
   }
 
   var stored: ProtoResponse.Stored {
     get {
-      if case .stored(let v)? = _storage._result {return v}
+      if case .stored(let v)? = result {return v}
       return ProtoResponse.Stored()
     }
-    set {_uniqueStorage()._result = .stored(newValue)}
+    set {result = .stored(newValue)}
   }
 
   var failed: ProtoFailure {
     get {
-      if case .failed(let v)? = _storage._result {return v}
+      if case .failed(let v)? = result {return v}
       return ProtoFailure()
     }
-    set {_uniqueStorage()._result = .failed(newValue)}
+    set {result = .failed(newValue)}
   }
 
+  /// 7: the answer of the request's procedure
   var receipt: ProtoReceipt {
-    get {_storage._receipt ?? ProtoReceipt()}
-    set {_uniqueStorage()._receipt = newValue}
+    get {_receipt ?? ProtoReceipt()}
+    set {_receipt = newValue}
   }
   /// Returns true if `receipt` has been explicitly set.
-  var hasReceipt: Bool {_storage._receipt != nil}
+  var hasReceipt: Bool {self._receipt != nil}
   /// Clears the value of `receipt`. Subsequent reads from it will return its default value.
-  mutating func clearReceipt() {_uniqueStorage()._receipt = nil}
+  mutating func clearReceipt() {self._receipt = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -782,7 +835,7 @@ nonisolated struct ProtoResponse: @unchecked Sendable {
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _receipt: ProtoReceipt? = nil
 }
 
 nonisolated struct ProtoFailure: Sendable {
@@ -896,56 +949,121 @@ nonisolated struct ProtoFailure: Sendable {
 }
 
 /// What was asked, what was met, and who answered.
-nonisolated struct ProtoReceipt: Sendable {
+nonisolated struct ProtoReceipt: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var coordinator: UInt32 = 0
+  var coordinator: UInt32 {
+    get {_storage._coordinator}
+    set {_uniqueStorage()._coordinator = newValue}
+  }
 
-  var epoch: UInt64 = 0
+  var epoch: UInt64 {
+    get {_storage._epoch}
+    set {_uniqueStorage()._epoch = newValue}
+  }
 
-  var n: UInt64 = 0
+  var n: UInt64 {
+    get {_storage._n}
+    set {_uniqueStorage()._n = newValue}
+  }
 
   /// r or w
-  var quorum: UInt64 = 0
+  var quorum: UInt64 {
+    get {_storage._quorum}
+    set {_uniqueStorage()._quorum = newValue}
+  }
 
   /// pr or pw
-  var primary: UInt64 = 0
+  var primary: UInt64 {
+    get {_storage._primary}
+    set {_uniqueStorage()._primary = newValue}
+  }
 
   /// dw
-  var durable: UInt64 = 0
+  var durable: UInt64 {
+    get {_storage._durable}
+    set {_uniqueStorage()._durable = newValue}
+  }
 
-  var nodeConfirms: UInt64 = 0
+  var nodeConfirms: UInt64 {
+    get {_storage._nodeConfirms}
+    set {_uniqueStorage()._nodeConfirms = newValue}
+  }
 
-  var met: UInt64 = 0
+  var met: UInt64 {
+    get {_storage._met}
+    set {_uniqueStorage()._met = newValue}
+  }
 
-  var metPrimary: UInt64 = 0
+  var metPrimary: UInt64 {
+    get {_storage._metPrimary}
+    set {_uniqueStorage()._metPrimary = newValue}
+  }
 
-  var metDurable: UInt64 = 0
+  var metDurable: UInt64 {
+    get {_storage._metDurable}
+    set {_uniqueStorage()._metDurable = newValue}
+  }
 
-  var responders: [ProtoReceipt.Responder] = []
+  var responders: [ProtoReceipt.Responder] {
+    get {_storage._responders}
+    set {_uniqueStorage()._responders = newValue}
+  }
 
-  var durationNanoseconds: Int64 = 0
+  var durationNanoseconds: Int64 {
+    get {_storage._durationNanoseconds}
+    set {_uniqueStorage()._durationNanoseconds = newValue}
+  }
 
   /// the dot of a write
-  var written: Data = Data()
+  var written: Data {
+    get {_storage._written}
+    set {_uniqueStorage()._written = newValue}
+  }
 
   /// of the node that answered
-  var round: UInt64 = 0
+  var round: UInt64 {
+    get {_storage._round}
+    set {_uniqueStorage()._round = newValue}
+  }
 
   /// the write was minted over all that a majority of the owners held
-  var ranked: Bool = false
+  var ranked: Bool {
+    get {_storage._ranked}
+    set {_uniqueStorage()._ranked = newValue}
+  }
 
   /// of an ordered command among those of its key
   var position: UInt64 {
-    get {_position ?? 0}
-    set {_position = newValue}
+    get {_storage._position ?? 0}
+    set {_uniqueStorage()._position = newValue}
   }
   /// Returns true if `position` has been explicitly set.
-  var hasPosition: Bool {self._position != nil}
+  var hasPosition: Bool {_storage._position != nil}
   /// Clears the value of `position`. Subsequent reads from it will return its default value.
-  mutating func clearPosition() {self._position = nil}
+  mutating func clearPosition() {_uniqueStorage()._position = nil}
+
+  /// of a request with local_quorum
+  var zone: ProtoReceipt.Zone {
+    get {_storage._zone ?? ProtoReceipt.Zone()}
+    set {_uniqueStorage()._zone = newValue}
+  }
+  /// Returns true if `zone` has been explicitly set.
+  var hasZone: Bool {_storage._zone != nil}
+  /// Clears the value of `zone`. Subsequent reads from it will return its default value.
+  mutating func clearZone() {_uniqueStorage()._zone = nil}
+
+  /// of a read of a replicated type with a TTL
+  var expiresMilliseconds: Int64 {
+    get {_storage._expiresMilliseconds ?? 0}
+    set {_uniqueStorage()._expiresMilliseconds = newValue}
+  }
+  /// Returns true if `expiresMilliseconds` has been explicitly set.
+  var hasExpiresMilliseconds: Bool {_storage._expiresMilliseconds != nil}
+  /// Clears the value of `expiresMilliseconds`. Subsequent reads from it will return its default value.
+  mutating func clearExpiresMilliseconds() {_uniqueStorage()._expiresMilliseconds = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1037,6 +1155,23 @@ nonisolated struct ProtoReceipt: Sendable {
 
   }
 
+  nonisolated struct Zone: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    var name: String = String()
+
+    /// of the key; 0: the quorum was a majority of all owners
+    var owners: UInt64 = 0
+
+    var met: UInt64 = 0
+
+    var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    init() {}
+  }
+
   nonisolated struct Responder: Sendable {
     // SwiftProtobuf.Message conformance is added in an extension below. See the
     // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1055,7 +1190,7 @@ nonisolated struct ProtoReceipt: Sendable {
 
   init() {}
 
-  fileprivate var _position: UInt64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Kind 32. An object for a replica: a write, or a repair.
@@ -2343,6 +2478,42 @@ nonisolated struct ProtoBroadcastReply: Sendable {
   init() {}
 }
 
+/// Kind 64. A poll of a change feed asks an owner.
+nonisolated struct ProtoFeedQuery: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var correlationID: UInt64 = 0
+
+  var epoch: UInt64 = 0
+
+  /// in an encoding that only members of one release share (FeedQuestion.swift)
+  var body: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// Kind 65. The owner's answer.
+nonisolated struct ProtoFeedReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var correlationID: UInt64 = 0
+
+  var epoch: UInt64 = 0
+
+  /// as in FeedQuery
+  var body: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "coterie.v1"
@@ -2734,7 +2905,7 @@ nonisolated extension ProtoRequest.OperationID: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension ProtoContent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Content"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}written\0\u{3}content_type\0\u{1}charset\0\u{3}content_encoding\0\u{1}metadata\0\u{1}indexes\0\u{1}links\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}written\0\u{3}content_type\0\u{1}charset\0\u{3}content_encoding\0\u{1}metadata\0\u{1}indexes\0\u{1}links\0\u{4}\u{2}expires_milliseconds\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2750,6 +2921,7 @@ nonisolated extension ProtoContent: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.metadata) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.indexes) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.links) }()
+      case 10: try { try decoder.decodeSingularSFixed64Field(value: &self._expiresMilliseconds) }()
       default: break
       }
     }
@@ -2784,6 +2956,9 @@ nonisolated extension ProtoContent: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if !self.links.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.links, fieldNumber: 8)
     }
+    try { if let v = self._expiresMilliseconds {
+      try visitor.visitSingularSFixed64Field(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2796,6 +2971,7 @@ nonisolated extension ProtoContent: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.metadata != rhs.metadata {return false}
     if lhs.indexes != rhs.indexes {return false}
     if lhs.links != rhs.links {return false}
+    if lhs._expiresMilliseconds != rhs._expiresMilliseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3035,7 +3211,7 @@ nonisolated extension ProtoCondition.Vtags: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RequestOptions"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{1}n\0\u{3}node_confirms\0\u{3}timeout_nanoseconds\0\u{1}sloppy\0\u{3}notfound_ok\0\u{3}basic_quorum\0\u{3}return_body\0\u{1}head\0\u{1}floor\0\u{1}projection\0\u{1}ordered\0\u{3}operation_id\0\u{3}returns_previous\0\u{3}decides_write\0\u{2}\u{b}allowance\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}r\0\u{1}w\0\u{1}pr\0\u{1}pw\0\u{1}dw\0\u{1}n\0\u{3}node_confirms\0\u{3}timeout_nanoseconds\0\u{1}sloppy\0\u{3}notfound_ok\0\u{3}basic_quorum\0\u{3}return_body\0\u{1}head\0\u{1}floor\0\u{1}projection\0\u{1}ordered\0\u{3}operation_id\0\u{3}returns_previous\0\u{3}decides_write\0\u{2}\u{9}poll\0\u{3}ttl_nanoseconds\0\u{1}allowance\0")
 
   fileprivate class _StorageClass {
     var _r: UInt32? = nil
@@ -3057,6 +3233,8 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
     var _operationID: ProtoRequest.OperationID? = nil
     var _returnsPrevious: Bool = false
     var _decidesWrite: Bool = false
+    var _poll: Data? = nil
+    var _ttlNanoseconds: UInt64? = nil
     var _allowance: UInt32? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -3087,6 +3265,8 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
       _operationID = source._operationID
       _returnsPrevious = source._returnsPrevious
       _decidesWrite = source._decidesWrite
+      _poll = source._poll
+      _ttlNanoseconds = source._ttlNanoseconds
       _allowance = source._allowance
     }
   }
@@ -3125,6 +3305,8 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._operationID) }()
         case 18: try { try decoder.decodeSingularBoolField(value: &_storage._returnsPrevious) }()
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._decidesWrite) }()
+        case 28: try { try decoder.decodeSingularBytesField(value: &_storage._poll) }()
+        case 29: try { try decoder.decodeSingularUInt64Field(value: &_storage._ttlNanoseconds) }()
         case 30: try { try decoder.decodeSingularUInt32Field(value: &_storage._allowance) }()
         default: break
         }
@@ -3195,6 +3377,12 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._decidesWrite != false {
         try visitor.visitSingularBoolField(value: _storage._decidesWrite, fieldNumber: 19)
       }
+      try { if let v = _storage._poll {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 28)
+      } }()
+      try { if let v = _storage._ttlNanoseconds {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 29)
+      } }()
       try { if let v = _storage._allowance {
         try visitor.visitSingularUInt32Field(value: v, fieldNumber: 30)
       } }()
@@ -3226,6 +3414,8 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._operationID != rhs_storage._operationID {return false}
         if _storage._returnsPrevious != rhs_storage._returnsPrevious {return false}
         if _storage._decidesWrite != rhs_storage._decidesWrite {return false}
+        if _storage._poll != rhs_storage._poll {return false}
+        if _storage._ttlNanoseconds != rhs_storage._ttlNanoseconds {return false}
         if _storage._allowance != rhs_storage._allowance {return false}
         return true
       }
@@ -3238,7 +3428,7 @@ nonisolated extension ProtoRequestOptions: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoProjection: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Projection"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{4}\u{2}omits_values\0\u{c}\u{2}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{4}\u{2}omits_values\0\u{3}hash_ranges\0\u{1}count\0\u{c}\u{2}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3248,17 +3438,48 @@ nonisolated extension ProtoProjection: SwiftProtobuf.Message, SwiftProtobuf._Mes
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedBytesField(value: &self.names) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.omitsValues) }()
+      case 4: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.part != nil {try decoder.handleConflictingOneOf()}
+          self.part = .hashRanges(v)
+        }
+      }()
+      case 5: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.part != nil {try decoder.handleConflictingOneOf()}
+          self.part = .count(v)
+        }
+      }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.names.isEmpty {
       try visitor.visitRepeatedBytesField(value: self.names, fieldNumber: 1)
     }
     if self.omitsValues != false {
       try visitor.visitSingularBoolField(value: self.omitsValues, fieldNumber: 3)
+    }
+    switch self.part {
+    case .hashRanges?: try {
+      guard case .hashRanges(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 4)
+    }()
+    case .count?: try {
+      guard case .count(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    }()
+    case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3266,6 +3487,7 @@ nonisolated extension ProtoProjection: SwiftProtobuf.Message, SwiftProtobuf._Mes
   static func ==(lhs: ProtoProjection, rhs: ProtoProjection) -> Bool {
     if lhs.names != rhs.names {return false}
     if lhs.omitsValues != rhs.omitsValues {return false}
+    if lhs.part != rhs.part {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3275,133 +3497,91 @@ nonisolated extension ProtoResponse: SwiftProtobuf.Message, SwiftProtobuf._Messa
   static let protoMessageName: String = _protobuf_package + ".Response"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}origin\0\u{1}sequence\0\u{1}object\0\u{1}stored\0\u{1}failed\0\u{1}receipt\0")
 
-  fileprivate class _StorageClass {
-    var _origin: UInt64 = 0
-    var _sequence: UInt64 = 0
-    var _result: ProtoResponse.OneOf_Result?
-    var _receipt: ProtoReceipt? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _origin = source._origin
-      _sequence = source._sequence
-      _result = source._result
-      _receipt = source._receipt
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularFixed64Field(value: &_storage._origin) }()
-        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._sequence) }()
-        case 3: try {
-          var v: Data?
-          try decoder.decodeSingularBytesField(value: &v)
-          if let v = v {
-            if _storage._result != nil {try decoder.handleConflictingOneOf()}
-            _storage._result = .object(v)
-          }
-        }()
-        case 4: try {
-          var v: ProtoResponse.Stored?
-          var hadOneofValue = false
-          if let current = _storage._result {
-            hadOneofValue = true
-            if case .stored(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._result = .stored(v)
-          }
-        }()
-        case 5: try {
-          var v: ProtoFailure?
-          var hadOneofValue = false
-          if let current = _storage._result {
-            hadOneofValue = true
-            if case .failed(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._result = .failed(v)
-          }
-        }()
-        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._receipt) }()
-        default: break
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.origin) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.sequence) }()
+      case 3: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.result != nil {try decoder.handleConflictingOneOf()}
+          self.result = .object(v)
         }
+      }()
+      case 4: try {
+        var v: ProtoResponse.Stored?
+        var hadOneofValue = false
+        if let current = self.result {
+          hadOneofValue = true
+          if case .stored(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.result = .stored(v)
+        }
+      }()
+      case 5: try {
+        var v: ProtoFailure?
+        var hadOneofValue = false
+        if let current = self.result {
+          hadOneofValue = true
+          if case .failed(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.result = .failed(v)
+        }
+      }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._receipt) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if _storage._origin != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._origin, fieldNumber: 1)
-      }
-      if _storage._sequence != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._sequence, fieldNumber: 2)
-      }
-      switch _storage._result {
-      case .object?: try {
-        guard case .object(let v)? = _storage._result else { preconditionFailure() }
-        try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
-      }()
-      case .stored?: try {
-        guard case .stored(let v)? = _storage._result else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      }()
-      case .failed?: try {
-        guard case .failed(let v)? = _storage._result else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-      }()
-      case nil: break
-      }
-      try { if let v = _storage._receipt {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.origin != 0 {
+      try visitor.visitSingularFixed64Field(value: self.origin, fieldNumber: 1)
     }
+    if self.sequence != 0 {
+      try visitor.visitSingularUInt64Field(value: self.sequence, fieldNumber: 2)
+    }
+    switch self.result {
+    case .object?: try {
+      guard case .object(let v)? = self.result else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
+    }()
+    case .stored?: try {
+      guard case .stored(let v)? = self.result else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .failed?: try {
+      guard case .failed(let v)? = self.result else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case nil: break
+    }
+    try { if let v = self._receipt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: ProtoResponse, rhs: ProtoResponse) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._origin != rhs_storage._origin {return false}
-        if _storage._sequence != rhs_storage._sequence {return false}
-        if _storage._result != rhs_storage._result {return false}
-        if _storage._receipt != rhs_storage._receipt {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.origin != rhs.origin {return false}
+    if lhs.sequence != rhs.sequence {return false}
+    if lhs.result != rhs.result {return false}
+    if lhs._receipt != rhs._receipt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3506,108 +3686,188 @@ nonisolated extension ProtoFailure.Unmet: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension ProtoReceipt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Receipt"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}coordinator\0\u{1}epoch\0\u{1}n\0\u{1}quorum\0\u{1}primary\0\u{1}durable\0\u{3}node_confirms\0\u{1}met\0\u{3}met_primary\0\u{3}met_durable\0\u{1}responders\0\u{3}duration_nanoseconds\0\u{1}written\0\u{1}round\0\u{1}ranked\0\u{1}position\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}coordinator\0\u{1}epoch\0\u{1}n\0\u{1}quorum\0\u{1}primary\0\u{1}durable\0\u{3}node_confirms\0\u{1}met\0\u{3}met_primary\0\u{3}met_durable\0\u{1}responders\0\u{3}duration_nanoseconds\0\u{1}written\0\u{1}round\0\u{1}ranked\0\u{1}position\0\u{1}zone\0\u{3}expires_milliseconds\0")
+
+  fileprivate class _StorageClass {
+    var _coordinator: UInt32 = 0
+    var _epoch: UInt64 = 0
+    var _n: UInt64 = 0
+    var _quorum: UInt64 = 0
+    var _primary: UInt64 = 0
+    var _durable: UInt64 = 0
+    var _nodeConfirms: UInt64 = 0
+    var _met: UInt64 = 0
+    var _metPrimary: UInt64 = 0
+    var _metDurable: UInt64 = 0
+    var _responders: [ProtoReceipt.Responder] = []
+    var _durationNanoseconds: Int64 = 0
+    var _written: Data = Data()
+    var _round: UInt64 = 0
+    var _ranked: Bool = false
+    var _position: UInt64? = nil
+    var _zone: ProtoReceipt.Zone? = nil
+    var _expiresMilliseconds: Int64? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _coordinator = source._coordinator
+      _epoch = source._epoch
+      _n = source._n
+      _quorum = source._quorum
+      _primary = source._primary
+      _durable = source._durable
+      _nodeConfirms = source._nodeConfirms
+      _met = source._met
+      _metPrimary = source._metPrimary
+      _metDurable = source._metDurable
+      _responders = source._responders
+      _durationNanoseconds = source._durationNanoseconds
+      _written = source._written
+      _round = source._round
+      _ranked = source._ranked
+      _position = source._position
+      _zone = source._zone
+      _expiresMilliseconds = source._expiresMilliseconds
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.coordinator) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.n) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.quorum) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.primary) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.durable) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.nodeConfirms) }()
-      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.met) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.metPrimary) }()
-      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.metDurable) }()
-      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.responders) }()
-      case 12: try { try decoder.decodeSingularSInt64Field(value: &self.durationNanoseconds) }()
-      case 13: try { try decoder.decodeSingularBytesField(value: &self.written) }()
-      case 14: try { try decoder.decodeSingularUInt64Field(value: &self.round) }()
-      case 15: try { try decoder.decodeSingularBoolField(value: &self.ranked) }()
-      case 16: try { try decoder.decodeSingularUInt64Field(value: &self._position) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._coordinator) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._epoch) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._n) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._quorum) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._primary) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._durable) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._nodeConfirms) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._met) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._metPrimary) }()
+        case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._metDurable) }()
+        case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._responders) }()
+        case 12: try { try decoder.decodeSingularSInt64Field(value: &_storage._durationNanoseconds) }()
+        case 13: try { try decoder.decodeSingularBytesField(value: &_storage._written) }()
+        case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._round) }()
+        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._ranked) }()
+        case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._position) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._zone) }()
+        case 18: try { try decoder.decodeSingularSInt64Field(value: &_storage._expiresMilliseconds) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.coordinator != 0 {
-      try visitor.visitSingularUInt32Field(value: self.coordinator, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._coordinator != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._coordinator, fieldNumber: 1)
+      }
+      if _storage._epoch != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._epoch, fieldNumber: 2)
+      }
+      if _storage._n != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._n, fieldNumber: 3)
+      }
+      if _storage._quorum != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._quorum, fieldNumber: 4)
+      }
+      if _storage._primary != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._primary, fieldNumber: 5)
+      }
+      if _storage._durable != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._durable, fieldNumber: 6)
+      }
+      if _storage._nodeConfirms != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._nodeConfirms, fieldNumber: 7)
+      }
+      if _storage._met != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._met, fieldNumber: 8)
+      }
+      if _storage._metPrimary != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._metPrimary, fieldNumber: 9)
+      }
+      if _storage._metDurable != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._metDurable, fieldNumber: 10)
+      }
+      if !_storage._responders.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._responders, fieldNumber: 11)
+      }
+      if _storage._durationNanoseconds != 0 {
+        try visitor.visitSingularSInt64Field(value: _storage._durationNanoseconds, fieldNumber: 12)
+      }
+      if !_storage._written.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._written, fieldNumber: 13)
+      }
+      if _storage._round != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._round, fieldNumber: 14)
+      }
+      if _storage._ranked != false {
+        try visitor.visitSingularBoolField(value: _storage._ranked, fieldNumber: 15)
+      }
+      try { if let v = _storage._position {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 16)
+      } }()
+      try { if let v = _storage._zone {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
+      try { if let v = _storage._expiresMilliseconds {
+        try visitor.visitSingularSInt64Field(value: v, fieldNumber: 18)
+      } }()
     }
-    if self.epoch != 0 {
-      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
-    }
-    if self.n != 0 {
-      try visitor.visitSingularUInt64Field(value: self.n, fieldNumber: 3)
-    }
-    if self.quorum != 0 {
-      try visitor.visitSingularUInt64Field(value: self.quorum, fieldNumber: 4)
-    }
-    if self.primary != 0 {
-      try visitor.visitSingularUInt64Field(value: self.primary, fieldNumber: 5)
-    }
-    if self.durable != 0 {
-      try visitor.visitSingularUInt64Field(value: self.durable, fieldNumber: 6)
-    }
-    if self.nodeConfirms != 0 {
-      try visitor.visitSingularUInt64Field(value: self.nodeConfirms, fieldNumber: 7)
-    }
-    if self.met != 0 {
-      try visitor.visitSingularUInt64Field(value: self.met, fieldNumber: 8)
-    }
-    if self.metPrimary != 0 {
-      try visitor.visitSingularUInt64Field(value: self.metPrimary, fieldNumber: 9)
-    }
-    if self.metDurable != 0 {
-      try visitor.visitSingularUInt64Field(value: self.metDurable, fieldNumber: 10)
-    }
-    if !self.responders.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.responders, fieldNumber: 11)
-    }
-    if self.durationNanoseconds != 0 {
-      try visitor.visitSingularSInt64Field(value: self.durationNanoseconds, fieldNumber: 12)
-    }
-    if !self.written.isEmpty {
-      try visitor.visitSingularBytesField(value: self.written, fieldNumber: 13)
-    }
-    if self.round != 0 {
-      try visitor.visitSingularUInt64Field(value: self.round, fieldNumber: 14)
-    }
-    if self.ranked != false {
-      try visitor.visitSingularBoolField(value: self.ranked, fieldNumber: 15)
-    }
-    try { if let v = self._position {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 16)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: ProtoReceipt, rhs: ProtoReceipt) -> Bool {
-    if lhs.coordinator != rhs.coordinator {return false}
-    if lhs.epoch != rhs.epoch {return false}
-    if lhs.n != rhs.n {return false}
-    if lhs.quorum != rhs.quorum {return false}
-    if lhs.primary != rhs.primary {return false}
-    if lhs.durable != rhs.durable {return false}
-    if lhs.nodeConfirms != rhs.nodeConfirms {return false}
-    if lhs.met != rhs.met {return false}
-    if lhs.metPrimary != rhs.metPrimary {return false}
-    if lhs.metDurable != rhs.metDurable {return false}
-    if lhs.responders != rhs.responders {return false}
-    if lhs.durationNanoseconds != rhs.durationNanoseconds {return false}
-    if lhs.written != rhs.written {return false}
-    if lhs.round != rhs.round {return false}
-    if lhs.ranked != rhs.ranked {return false}
-    if lhs._position != rhs._position {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._coordinator != rhs_storage._coordinator {return false}
+        if _storage._epoch != rhs_storage._epoch {return false}
+        if _storage._n != rhs_storage._n {return false}
+        if _storage._quorum != rhs_storage._quorum {return false}
+        if _storage._primary != rhs_storage._primary {return false}
+        if _storage._durable != rhs_storage._durable {return false}
+        if _storage._nodeConfirms != rhs_storage._nodeConfirms {return false}
+        if _storage._met != rhs_storage._met {return false}
+        if _storage._metPrimary != rhs_storage._metPrimary {return false}
+        if _storage._metDurable != rhs_storage._metDurable {return false}
+        if _storage._responders != rhs_storage._responders {return false}
+        if _storage._durationNanoseconds != rhs_storage._durationNanoseconds {return false}
+        if _storage._written != rhs_storage._written {return false}
+        if _storage._round != rhs_storage._round {return false}
+        if _storage._ranked != rhs_storage._ranked {return false}
+        if _storage._position != rhs_storage._position {return false}
+        if _storage._zone != rhs_storage._zone {return false}
+        if _storage._expiresMilliseconds != rhs_storage._expiresMilliseconds {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3619,6 +3879,46 @@ nonisolated extension ProtoReceipt.Role: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension ProtoReceipt.Answer: SwiftProtobuf._ProtoNameProviding {
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ANSWER_UNSPECIFIED\0\u{1}ANSWER_VALUE\0\u{1}ANSWER_NOT_FOUND\0\u{1}ANSWER_STORED\0\u{1}ANSWER_DURABLE\0\u{1}ANSWER_FAILED\0")
+}
+
+nonisolated extension ProtoReceipt.Zone: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = ProtoReceipt.protoMessageName + ".Zone"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}owners\0\u{1}met\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.owners) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.met) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.owners != 0 {
+      try visitor.visitSingularUInt64Field(value: self.owners, fieldNumber: 2)
+    }
+    if self.met != 0 {
+      try visitor.visitSingularUInt64Field(value: self.met, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoReceipt.Zone, rhs: ProtoReceipt.Zone) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.owners != rhs.owners {return false}
+    if lhs.met != rhs.met {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
 }
 
 nonisolated extension ProtoReceipt.Responder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -5692,6 +5992,86 @@ nonisolated extension ProtoBroadcastReply: SwiftProtobuf.Message, SwiftProtobuf.
   static func ==(lhs: ProtoBroadcastReply, rhs: ProtoBroadcastReply) -> Bool {
     if lhs.correlationID != rhs.correlationID {return false}
     if lhs.answers != rhs.answers {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoFeedQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".FeedQuery"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}correlation_id\0\u{1}epoch\0\u{1}body\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.correlationID) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.body) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.correlationID != 0 {
+      try visitor.visitSingularUInt64Field(value: self.correlationID, fieldNumber: 1)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
+    }
+    if !self.body.isEmpty {
+      try visitor.visitSingularBytesField(value: self.body, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoFeedQuery, rhs: ProtoFeedQuery) -> Bool {
+    if lhs.correlationID != rhs.correlationID {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.body != rhs.body {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoFeedReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".FeedReply"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}correlation_id\0\u{1}epoch\0\u{1}body\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.correlationID) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.body) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.correlationID != 0 {
+      try visitor.visitSingularUInt64Field(value: self.correlationID, fieldNumber: 1)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 2)
+    }
+    if !self.body.isEmpty {
+      try visitor.visitSingularBytesField(value: self.body, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoFeedReply, rhs: ProtoFeedReply) -> Bool {
+    if lhs.correlationID != rhs.correlationID {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.body != rhs.body {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

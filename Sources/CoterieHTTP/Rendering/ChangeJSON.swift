@@ -1,0 +1,64 @@
+// The events of a change feed as JSON, for HTTP and for `coterie watch`.
+//
+//     {"key":"alice","context":"Ag…","siblings":[{"vtag":"…","contentType":"text/plain","value":"milk",…}]}
+//     {"key":"home","context":"Ag…","value":7}
+//     {"key":"bob","deleted":true}
+//     {"cursor":"AQ…","caughtUp":true}
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieRedisTypes
+import CoterieRiakConventions
+import CoterieRing
+import CoterieTypes
+import CoterieWire
+import HTTPTypes
+import NIOCore
+
+/// A key in its state after a change.
+package struct ChangeJSON: Encodable {
+    package let key: JSONValue
+    /// True, or absent.
+    package private(set) var deleted: Bool?
+    private var context: String?
+    private var siblings: [ObjectJSON.Value]?
+    /// Of a replicated type. A Redis collection in pages has none.
+    package private(set) var value: JSONValue?
+    private var redisType: JSONValue?
+    /// Why the value cannot be shown, as for a counter that has overflowed. The feed goes on.
+    package private(set) var error: String?
+
+    package init(_ object: CausalObject, of key: ObjectKey, kind: TypeKind, types: TypeRegistry) {
+        self.key = JSONValue(bytes: key.key)
+        guard !object.siblings.isEmpty else {
+            deleted = true
+            return
+        }
+        context = CausalContext(object.context, of: key).text
+        do {
+            if kind.holdsContents {
+                siblings = try StoredValues(object, of: key, kind: kind).values.map(ObjectJSON.Value.init)
+            } else if kind != .redis {
+                value = try TypeJSON.value(types[kind.rawValue].value(of: object), of: kind.rawValue)
+            } else if try RedisState(object, .outline).tree == nil {
+                let members = RedisJSON.shown(try RedisUnion.value(of: object))
+                (value, redisType) = (members["value"], members["redisType"])
+            }
+        } catch {
+            self.error = "\(error)"
+        }
+    }
+
+    /// Without its line feed.
+    package var line: String {
+        String(decoding: Answer(.ok, json: self).body.readableBytesView.dropLast(), as: UTF8.self)
+    }
+}
+
+/// Follows the changes that it covers.
+struct CursorJSON: Encodable {
+    private let cursor: String
+    private let caughtUp: Bool
+
+    init(_ cursor: FeedCursor, isCaughtUp: Bool) { (self.cursor, caughtUp) = (cursor.description, isCaughtUp) }
+}

@@ -1,0 +1,71 @@
+// Runs in which every bucket is watched, under a drawn plan's faults and changes of the layout. One more bucket gets writes with TTLs.
+//
+// What must hold:
+//   - **A view that is built from the feed ends equal to the store.** A watcher that is told `cursor_too_old` begins a new view.
+//   - **A key's events never go back**, whichever nodes answer.
+
+import CoterieCausality
+import CoteriePrimitives
+import CoterieReplication
+import CoterieRing
+import CoterieTypes
+import CoterieWire
+import NIOCore
+
+/// One seed of change feeds.
+public struct FeedRun: Sendable {
+    /// What came of it.
+    public struct Result: Sendable {
+        /// The run as the other checkers see it.
+        public let report: RunReport
+        /// How many changes the watchers got, and how often they had to begin anew.
+        public let changes: Int
+        public let restarts: Int
+        /// What is wrong with the views, in words.
+        public let violations: [String]
+    }
+
+    public var seed: UInt64
+    public var omitted: OmittedRules
+
+    /// For the watchers to catch up, once all owners hold the same.
+    private static let drain = TimeSpan.seconds(120)
+
+    public init(seed: UInt64, without omitted: OmittedRules = []) { (self.seed, self.omitted) = (seed, omitted) }
+
+    public func run() throws(LayoutError) -> Result {
+        let world = try World(plan)
+        world.asideReplies = [:]
+        let watchers = Watchers(in: world, SeededGenerator(seed: seed ^ 0x4665_6564))
+        while world.step() { watchers.tend() }
+        let report = world.report()
+        if case .ok = report.verdict {
+            world.enter(.converging)
+            watchers.beginJudging()
+            while !watchers.areEqual, world.now < world.stageBegan + Self.drain.nanoseconds, world.step() {
+                watchers.tend()
+            }
+        }
+        return Result(
+            report: report, changes: watchers.changes, restarts: watchers.restarts, violations: watchers.violations)
+    }
+
+    /// The feed promises nothing once two owners of a key have lost it.
+    private var plan: RunPlan {
+        var options = SimulationRun.Options()
+        (options.changesLayouts, options.changesMembers) = (seed % 3 > 0, seed % 3 == 2)
+        (options.hasDisasters, options.createsTypes, options.lists) = (false, false, false)
+        let plans = (0...).lazy.map { RunPlan(seed: seed &* 1_000 &+ $0, options: options) }
+        var plan = plans.first { $0.replicas >= 3 && $0.faults.badDisks.count < 2 } ?? RunPlan(seed: seed)
+        plan.use(seed.isMultiple(of: 2) ? .siblings : [.lww, .set, .counter, .map][Int(seed / 2 % 4)])
+        plan.bucketTypes.append(
+            BucketType(name: Watchers.expiringType, n: plan.replicas, kind: seed % 4 < 2 ? .siblings : .set))
+        plan.replication.omitted = omitted
+        plan.replication.roundInterval = max(plan.replication.roundInterval, .milliseconds(50))
+        // Keys with TTLs cannot be read while no majority of the clocks agrees.
+        plan.process.skew = min(plan.process.skew, .milliseconds(100))
+        plan.faults.kinds.removeAll { $0 == .clockJump || $0 == .clockDrift }
+        plan.awaitsRest = false
+        return plan
+    }
+}

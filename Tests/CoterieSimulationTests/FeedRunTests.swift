@@ -1,0 +1,15 @@
+// Runs in which buckets are watched: the views hold, and had something to show. COTERIE_SEEDS=n runs n times as many.
+
+import CoterieSeeds
+import Testing
+
+@testable import CoterieSimulation
+
+@Suite struct FeedRunTests {
+    @Test(arguments: 1 ... 24 * seedsFactor) func aViewBuiltFromTheFeedEndsEqualToTheStore(seed: Int) throws {
+        let result = try FeedRun(seed: UInt64(seed)).run()
+        expectOK(result.report)
+        #expect(result.violations == [])
+        #expect(result.changes > 0)
+    }
+}
