@@ -191,7 +191,7 @@ $(RUFF):
 
 lint: $(RUFF)
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests
-	$(RUFF) check --no-cache . Tests/Benchmarks/races.py Tests/Benchmarks/takeover.py
+	$(RUFF) check --no-cache . Tests/Benchmarks/races.py Tests/Benchmarks/takeover.py Tests/Benchmarks/zones.py
 
 format:
 	$(SWIFT) format format --in-place --recursive --parallel Package.swift Sources Tests

@@ -24,7 +24,7 @@ struct KeysCommand: AsyncParsableCommand {
               coterie keys carts --prefix a | sort
               coterie keys redis --type redis --prefix session: --json
               coterie keys people --index city_bin --term London
-              coterie keys people --index born_int --from 1800 --through 1899 --terms --limit 100
+              coterie keys people --index born_int --from 1800 --through 1899 --terms
             """)
 
     @OptionGroup var cluster: ClusterOptions

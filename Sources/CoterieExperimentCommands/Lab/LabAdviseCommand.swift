@@ -26,7 +26,7 @@ struct LabAdviseCommand: AsyncParsableCommand {
 
             Examples:
               coterie lab advise --p99-read 10ms --stale 0.1% --within 50ms --survive zone
-              coterie lab advise --zones 2 --zone-delay 50ms --client-zone z1 --p99-write 60ms
+              coterie lab advise --zones 2 --zone-delay 50ms --client-zone z1
               coterie lab advise --n 1..5 --nodes 9 --zones 3 --survive two-nodes
               coterie lab advise --live --apply
             """)

@@ -19,7 +19,7 @@ struct LabSimulateCommand: AsyncParsableCommand {
             Examples:
               coterie lab simulate
               coterie lab simulate --latency ymmr --w 2 --reads 5000 --at 0ms,20ms,200ms
-              coterie lab simulate --r local_quorum --w local_quorum --zones 2 --zone-delay 50ms
+              coterie lab simulate --w local_quorum --zones 2 --zone-delay 50ms
             """)
 
     @OptionGroup var latency: LatencyOptions
