@@ -31,19 +31,20 @@ package final class Merger: NodePart {
     private let store: LocalStore
     private let barriers: Barriers
     private let state: ServiceState
+    private let disk: DiskHealth
     private let answers: Acknowledger
     var memory: MergeMemory
 
     init(
         _ view: ClusterView, _ events: EventQueue<ReplicaEvent>, _ store: LocalStore, _ barriers: Barriers,
-        _ state: ServiceState,
-        _ answers: Acknowledger
+        _ state: ServiceState, _ disk: DiskHealth, _ answers: Acknowledger
     ) {
         self.view = view
         self.events = events
         self.store = store
         self.barriers = barriers
         self.state = state
+        self.disk = disk
         self.answers = answers
         memory = MergeMemory(limit: view.node.settings.mergesRemembered)
     }
@@ -125,7 +126,8 @@ package final class Merger: NodePart {
             do throws(StorageFailure) {
                 try keep(performing(event, on: own, key, group), by: event, key, group)
             } catch {
-                return effects.append(.note(.writesRefused(error)))
+                // The batch stays unapplied, and is tried again.
+                return disk.putOff(after: error, &effects)
             }
         }
         // One record handles a limited number of dots, and an event may have been covered already.
@@ -143,7 +145,7 @@ package final class Merger: NodePart {
             barriers.request()
             return true
         } catch {
-            effects.append(.note(.writesRefused(error)))
+            disk.putOff(after: error, &effects)
             return false
         }
     }

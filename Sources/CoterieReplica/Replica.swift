@@ -41,7 +41,7 @@ package final class Replica: NodePart {
         disk = DiskHealth(view, store, barriers, acceptors)
         acknowledger = Acknowledger(view, events, store, barriers, state, disk)
         hints = HintStore(view, events, store, barriers, state, disk, acknowledger)
-        merger = Merger(view, events, store, barriers, state, acknowledger)
+        merger = Merger(view, events, store, barriers, state, disk, acknowledger)
         writer = Minting(view, events, store, disk, hints, merger)
         reader = Reader(view, store, state, disk, acceptors)
     }

@@ -36,6 +36,14 @@ import Testing
         #expect(report.probes[probe] > 0 && report.probes[.compaction] > 0)
     }
 
+    @Test func aChosenWriteThatIsLargerThanExpectedWaitsForRoom() throws {
+        var options = SimulationRun.Options()
+        options.hasSmallDisks = true
+        let report = try SimulationRun(seed: 7_700_000_180, options: options).run()
+        expectOK(report)
+        #expect(report.probes[.orderedCommand] > 0 && report.probes[.compaction] > 0)
+    }
+
     @Test func aStoreThatIgnoresFreeSpaceIsFound() throws {
         #expect(try PlantedBug.ignoredFreeSpace.firstSeed() != nil)
     }
