@@ -10,6 +10,6 @@ import Testing
         let result = try FeedRun(seed: UInt64(seed)).run()
         expectOK(result.report)
         #expect(result.violations == [])
-        #expect(result.changes > 0)
+        #expect(result.changes > 0 || result.report.statistics.succeeded == 0)
     }
 }

@@ -64,6 +64,7 @@ public struct FeedRun: Sendable {
         plan.replication.roundInterval = max(plan.replication.roundInterval, .milliseconds(50))
         // Keys with TTLs cannot be read while no majority of the clocks agrees.
         plan.process.skew = min(plan.process.skew, .milliseconds(100))
+        plan.process.drift = min(plan.process.drift, 200)
         plan.faults.kinds.removeAll { $0 == .clockJump || $0 == .clockDrift }
         plan.awaitsRest = false
         return plan
