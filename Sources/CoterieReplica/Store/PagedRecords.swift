@@ -85,9 +85,15 @@ struct EntryPage {
         // The hash, and below it the entry's place.
         let sorted = entries.indices.map { UInt64(order.hash(of: entries[$0])) << 32 | UInt64($0) }.sorted()
         var (pages, start) = ([EntryPage](), range.lowerBound)
+        // Every request loads the page of the TTL's marks, so no element shares it.
+        let ofMarks = CollectionPart.count.hashes.ranges[0]
         var (places, bytes) = ([Int](), 0)
         for (index, item) in sorted.enumerated() {
             let (hash, place) = (UInt32(item >> 32), Int(item & 0xffff_ffff))
+            if ofMarks.contains(start), !ofMarks.contains(hash) {
+                pages.append(EntryPage(ofMarks, places.sorted().map { entries[$0] }))
+                (start, places, bytes) = (ofMarks.upperBound, [], 0)
+            }
             places.append(place)
             bytes += Self.bytes(of: entries[place])
             let isLast = index + 1 == sorted.count
