@@ -9,7 +9,7 @@ import Testing
         Regression(
             1_182_407_892_382, [.corruptRecord], "a coordinator counted its own copy after losing that record"),
         Regression(
-            118, [.hintLost], with: "operations=150 kinds=rot,failingReads,partition",
+            118, [.hintLost], with: "operations=150 kinds=rot,failingReads,partition keys=12 sessions=1 doors=1000",
             "an unreadable hint was counted as gone twice"),
         Regression(
             1_917_503_392_511, [.markerReclaimed, .droppedOnAdoption],
@@ -32,7 +32,9 @@ import Testing
     @Test(arguments: [
         Regression(1135, [.quarantined, .refilled], "a member that had lost its disk was taken for a new one"),
         Regression(45_159_110_654, [.corruptRecord], "a lost record was restored by a patch, and stayed lost"),
-        Regression(2_282_611_600_155, [.corruptRecord], "a lost record was restored by a patch, and stayed lost"),
+        Regression(
+            2_282_611_600_155, [.corruptRecord, .eventTaken], with: "doors=600 keys=3",
+            "a lost record was restored by a patch, and stayed lost"),
         Regression(1_564_568_210_439, [.tornTailCut], "patches were applied to a base that had gone back"),
         Regression(349_908_121_217, [.corruptRecord], "rot took one patch, and its elements counted as deleted"),
         Regression(958_383_070_920, [.backgroundWaited], "a small repair budget offered an object and never sent it"),
