@@ -1,4 +1,4 @@
-"""A watcher is restarted twice while one of five nodes is killed and another joins. Its view must end equal to the bucket."""
+"""A watcher is restarted twice while a node is killed and another joins. Its view must end equal to the bucket."""
 
 import argparse
 import json
@@ -26,7 +26,8 @@ class Consumer:
 
     def start(self) -> None:
         line = "watch people --type lww --snapshot --cursor-file people.cursor --json"
-        self.process = subprocess.Popen([self.nodes.coterie, *line.split()], cwd=self.nodes.folder, stdout=subprocess.PIPE)
+        command = [str(self.nodes.coterie), *line.split()]
+        self.process = subprocess.Popen(command, cwd=self.nodes.folder, stdout=subprocess.PIPE)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()
 
