@@ -42,7 +42,7 @@
 # make deletes      a million deletes, and what they leave on disk
 # make soak         many hours of seeds, kills and keys (MINUTES=n for each swarm)
 #
-# make bench        three nodes beside redis-server (BENCH_FLAGS=--quick, or --ordered)
+# make bench        every feature and protocol beside a durable Valkey, worst first (BENCH_FLAGS=--help; Linux)
 # make tls-cost     SET and GET with TLS and a login, against the same without
 # make scale        speed against values, clients, nodes, keys and faults (SCALE_FLAGS="--keys 10000000")
 # make parts        instructions, allocations and references against their budget (PARTS_FLAGS=--renew)
@@ -130,7 +130,7 @@ dev: release
 	$(COMPILE) --scratch-path $(PRODUCTS) $(RELEASE) --product coterie-dev
 
 dist: toolchain $(ALLOCATOR)
-	@$(NEED) redis-tools redis-server python3 binutils
+	@$(NEED) redis-tools python3 binutils
 	$(SCRIPTS)/dist $(PRODUCTS)/dist $(TOOLCHAIN)llvm-profdata $(COMPILE) $(RELEASE) --product coterie
 	@$(MAKE) --no-print-directory package BINARY=$(PRODUCTS)/dist/coterie
 
@@ -191,7 +191,7 @@ $(RUFF):
 
 lint: $(RUFF)
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests
-	$(RUFF) check --no-cache . Tests/Benchmarks/races.py Tests/Benchmarks/takeover.py Tests/Benchmarks/zones.py
+	$(RUFF) check --no-cache . $(addprefix Tests/Benchmarks/,bench.py races.py takeover.py zones.py) Tests/Benchmarks/matrix/*.py
 
 format:
 	$(SWIFT) format format --in-place --recursive --parallel Package.swift Sources Tests
@@ -335,15 +335,15 @@ deletes: dev
 # Measuring
 
 bench: release
-	@$(NEED) redis-tools redis-server python3
-	@python3 Tests/Benchmarks/compare.py --coterie $(COTERIE) $(BENCH_FLAGS)
+	@$(NEED) python3
+	@python3 Tests/Benchmarks/bench.py --coterie $(COTERIE) $(BENCH_FLAGS)
 
 tls-cost: release
 	@$(NEED) redis-tools python3
 	@python3 Tests/Security/tls_cost.py --coterie $(COTERIE)
 
 scale: release
-	@$(NEED) redis-tools redis-server gcc python3
+	@$(NEED) redis-tools gcc python3
 	@python3 Tests/Benchmarks/scale.py --coterie $(COTERIE) $(SCALE_FLAGS)
 
 parts: dev

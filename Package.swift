@@ -302,6 +302,8 @@ let package = Package(
             name: "coterie", dependencies: ["CoterieCommandSupport", "CoterieCommandLine", argumentParser],
             swiftSettings: strict),
         .executableTarget(
+            name: "CoterieReplay", dependencies: ["CZlib"], path: "Tests/CoterieReplay", swiftSettings: strict),
+        .executableTarget(
             name: "CoterieDev",
             dependencies: [
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",

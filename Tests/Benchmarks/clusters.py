@@ -1,4 +1,4 @@
-"""What is measured: local clusters and a redis-server, and what the system tells of their processes."""
+"""What is measured: local clusters, and what the system tells of their processes."""
 
 import contextlib
 import os
@@ -10,14 +10,8 @@ import sys
 import time
 
 # Names of targets.
-REDIS = "redis"
 ONE_NODE = "coterie, clients at one node"
 ALL_NODES = "coterie, clients at all nodes"
-
-
-def door_name(door, target):
-    """Of `coterie bench` at a door of ONE_NODE or ALL_NODES."""
-    return target.replace("coterie, clients", f"door {door}")
 
 
 class Target:
@@ -28,22 +22,6 @@ class Target:
 
     def through_one(self):
         return Target(ONE_NODE, self.pids, self.ports[:1], self.directory)
-
-
-@contextlib.contextmanager
-def redis_server(log_in=None):
-    """`log_in`: a folder. It then answers a write when that is fsynced there, and never rewrites its log."""
-    port = free_port()
-    arguments = ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", ""]
-    if log_in:
-        arguments += ["--dir", log_in, "--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0"]
-    process = subprocess.Popen(arguments, stdout=subprocess.DEVNULL)
-    try:
-        await_port(port, process)
-        yield Target(REDIS, [process.pid], [port])
-    finally:
-        process.kill()
-        process.wait()
 
 
 @contextlib.contextmanager
@@ -105,12 +83,10 @@ def peak_resident_bytes(pid):
 def machine():
     with open("/proc/cpuinfo", encoding="utf-8") as file:
         model = re.search(r"model name\s*: (.*)", file.read())
-    redis = subprocess.run(["redis-server", "--version"], check=True, capture_output=True, text=True).stdout
     return {
         "processor": model.group(1) if model else platform.machine(),
         "cores": os.cpu_count(),
         "system": platform.platform(),
-        "redis": redis.split(" sha")[0].strip(),
     }
 
 
@@ -125,4 +101,4 @@ def await_port(port, process):
         with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), timeout=1):
             return
         time.sleep(0.01)
-    sys.exit("redis-server did not start")
+    sys.exit(f"{process.args[0]} did not start")

@@ -1,4 +1,4 @@
-"""The two load generators, `redis-benchmark` and `coterie bench`, and the measurements that `make bench` and `make scale` share."""
+"""Two load generators, `redis-benchmark` and `coterie bench`, and measurements of `make scale`."""
 
 import json
 import subprocess
@@ -10,26 +10,14 @@ from clusters import ONE_NODE, cluster, processor_seconds, resident_bytes
 KEYS = 100_000
 VALUE_BYTES = 100
 CLIENTS = 50
-# What is asked of a ratio to Redis at least, and what is aimed at.
-LOADS = [
-    ("SET", 1, 0.45, 0.7),
-    ("GET", 1, 0.5, 0.75),
-    ("SET", 16, 0.25, 0.6),
-    ("GET", 16, 0.35, 0.7),
-]
-
-# Ordered commands: the words, and the size of the key space. That of SET NX is so large that its condition holds, and it writes.
-ORDERED = {
-    "INCR": (["INCR", "counter:__rand_int__"], KEYS),
-    "SET NX": (["SET", "name:__rand_int__", "x" * VALUE_BYTES, "NX"], 2_000_000_000),
-    "INCR of one key": (["INCR", "hot"], KEYS),
-}
+# Command and pipeline.
+LOADS = [("SET", 1), ("GET", 1), ("SET", 16), ("GET", 16)]
 
 
 def run_load(target, command, pipeline, count):
-    """One run of redis-benchmark, or of one at each port with its share of the clients. `command`: one of its tests, or of ORDERED."""
+    """One run of redis-benchmark, or of one at each port with its share of the clients. `command`: one of its tests."""
     share = len(target.ports)
-    words, keys = ORDERED.get(command, (["-t", command.lower()], KEYS))
+    words, keys = ["-t", command.lower()], KEYS
     before = [processor_seconds(pid) for pid in target.pids]
     began = time.monotonic()
     runs = [

@@ -13,7 +13,6 @@ import pathlib
 import tempfile
 from statistics import median
 
-import everyday_commands
 import large_collections
 import leavings
 import neighbours
@@ -51,7 +50,6 @@ def main():
                 for name, more in [("uniform", []), ("zipfian 0.99", ["--distribution", "zipfian"]), ("one key", ["--keys", "1"])]
             ]
             curves["one counter"] = [redis_row(three, "INCR", 50_000, "INCR counter")]
-            curves["everyday commands"] = everyday_commands.curve(three)
             curves["entries of one collection"] = large_collections.by_size(three)
             curves["removals while an owner is away"] = large_collections.without_the_adder(options, three)
         with cluster(options.coterie, f"{scratch}/five", nodes=5) as five:
@@ -149,7 +147,7 @@ def disks(options, directory):
 
 
 def event_loops(options, directory):
-    """The loads of `make bench` on clusters with 1, 2 and 4 event loops in each node, in turn; medians of five rounds."""
+    """SET and GET on clusters with 1, 2 and 4 event loops in each node, in turn; medians of five rounds."""
     with contextlib.ExitStack() as stack:
         targets = {
             loops: stack.enter_context(cluster(options.coterie, f"{directory}{loops}", 3, ["--event-loops", str(loops)])).through_one()
@@ -158,7 +156,7 @@ def event_loops(options, directory):
         for target in targets.values():
             run_load(target, "SET", 16, 2 * KEYS)
         rows = []
-        for command, pipeline, _, _ in LOADS:
+        for command, pipeline in LOADS:
             count = int(options.seconds * run_load(targets[1], command, pipeline, KEYS // 5)["perSecond"])
             rounds = [{loops: loop_load(one, command, pipeline, count) for loops, one in targets.items()} for _ in range(5)]
             for loops in targets:

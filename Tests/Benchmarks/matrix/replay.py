@@ -1,0 +1,84 @@
+"""Builds and drives the load generator, Tests/CoterieReplay. Its Plan.swift explains the fields of a plan."""
+
+import base64
+import json
+import os
+import re
+import subprocess
+import sys
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from .operations import CONTEXT, HOLES, Form
+from .servers import Servers
+
+ROOT = Path(__file__).resolve().parents[3]
+HOLE = re.compile("|".join(map(re.escape, HOLES)).encode())
+SETTLE_SECONDS = 0.3
+
+
+class LoadFailed(Exception):
+    """A reply was an error, found nothing, or did not come."""
+
+
+@dataclass(frozen=True)
+class Sample:
+    per_second: float
+    cpu_microseconds: float
+    p99_milliseconds: float
+    client_microseconds: float
+
+
+@cache
+def program() -> Path:
+    """Compiled without SwiftPM, so that a binary from elsewhere is measured without a build of the package."""
+    sources, binary = sorted(ROOT.glob("Tests/CoterieReplay/*.swift")), ROOT / ".build/replay/coterie-replay"
+    if not binary.exists() or binary.stat().st_mtime < max(source.stat().st_mtime for source in sources):
+        print("compiling the load generator", file=sys.stderr)
+        binary.parent.mkdir(parents=True, exist_ok=True)
+        flags = ["-O", "-wmo", "-swift-version", "6", "-enforce-exclusivity=unchecked", "-I", ROOT / "Sources/CZlib"]
+        subprocess.run([os.environ.get("SWIFTC", "swiftc"), *flags, *sources, "-o", binary], check=True)
+    return binary
+
+
+def template(form: Form) -> dict[str, Any]:
+    before, context, after = form.body.partition(CONTEXT.encode())
+    body = before + after
+    return {
+        "bytes": body,
+        "holes": [{"offset": hole.start(), "kind": HOLES[hole[0].decode()]} for hole in HOLE.finditer(body)],
+        "replies": form.replies,
+        "writes": form.writes,
+        "contextOffset": len(before) if context else None,
+    }
+
+
+def replay(plan: dict[str, Any], servers: Servers) -> tuple[Sample, int]:
+    """Also returns the first unused serial number. The CPU time includes the work that follows the last reply."""
+    pipe = subprocess.PIPE
+    with subprocess.Popen([program()], stdin=pipe, stdout=pipe, stderr=pipe, text=True) as process:
+
+        def ask(line: str) -> str:
+            print(line, file=process.stdin, flush=True)
+            if not (answer := process.stdout.readline()):
+                raise LoadFailed(process.stderr.read().strip() or "the load generator ended")
+            return answer
+
+        try:
+            ask(json.dumps(plan, default=lambda data: base64.b64encode(data).decode()))
+            before = servers.cpu_seconds()
+            outcome = json.loads(ask(""))
+            servers.settle(SETTLE_SECONDS)
+            cpu = servers.cpu_seconds() - before
+        finally:
+            process.kill()
+    count = outcome["requests"]
+    sample = Sample(
+        count / outcome["seconds"],
+        1e6 * cpu / count,
+        outcome["p99Milliseconds"],
+        1e6 * outcome["clientSeconds"] / count,
+    )
+    return sample, outcome["nextSerial"]
