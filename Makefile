@@ -11,7 +11,7 @@
 # make clean        removes build products, never a cluster's data
 #
 # make dev          the development tools, .build/release/coterie-dev
-# make check        lint, imports, house rules and links
+# make check        lint, imports, house rules, links, and the tests of the benchmark
 # make lint         swift-format and ruff, changing nothing
 # make format       formats the Swift sources
 # make reference    regenerates docs/reference/settings.md and commands.md
@@ -181,6 +181,7 @@ lab: release
 
 check: lint test-build
 	$(TEST) --filter CoteriePurityTests
+	cd Tests/Benchmarks && python3 -m unittest matrix.test_figures matrix.test_replay
 
 RUFF_VERSION := 0.17.8
 RUFF := $(PRODUCTS)/ruff-$(RUFF_VERSION)/bin/ruff

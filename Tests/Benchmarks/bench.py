@@ -47,10 +47,10 @@ def main() -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     program()
     report = beside_host(lambda: report_of(options, lines, has_memory))
-    show(report)
-    print(f"{report['seconds']:.0f} s; the machine's host took {report['stolenPercent']:.1f} % of the CPU time")
     with open(options.json, "w", encoding="utf-8") as file:
         json.dump(report, file, indent=2)
+    show(report)
+    print(f"{report['seconds']:.0f} s; the machine's host took {report['stolenPercent']:.1f} % of the CPU time")
     print(f"all figures: {options.json}")
     sys.exit(any(row["hasFailed"] for row in report["lines"]) or has_memory and not report["memory"])
 

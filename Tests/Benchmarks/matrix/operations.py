@@ -162,12 +162,8 @@ def assign(names: list[str]) -> Operation:
 
 
 def contains(element: str) -> Operation:
-    """Reads one element of a replicated set."""
-    projection = field(10, field(15, text(1, element)))
-    return {
-        "native": native("sets", KEY, field(7, b"") + projection),
-        "http": http(path("sets", f"datatypes/{KEY}?element={element}")),
-    }
+    """Reads one element of a replicated set. The native client sends the element's hash, which no hole holds."""
+    return {"http": http(path("sets", f"datatypes/{KEY}?element={element}"))}
 
 
 def index_query(least: str, greatest: str = "", most: int = 100) -> Operation:

@@ -16,7 +16,6 @@ from .servers import Servers
 
 ROOT = Path(__file__).resolve().parents[3]
 HOLE = re.compile("|".join(map(re.escape, HOLES)).encode())
-SETTLE_SECONDS = 0.3
 
 
 class LoadFailed(Exception):
@@ -70,7 +69,7 @@ def replay(plan: dict[str, Any], servers: Servers) -> tuple[Sample, int]:
             ask(json.dumps(plan, default=lambda data: base64.b64encode(data).decode()))
             before = servers.cpu_seconds()
             outcome = json.loads(ask(""))
-            servers.settle(SETTLE_SECONDS)
+            servers.settle(step=0.015, most_seconds=0.3)
             cpu = servers.cpu_seconds() - before
         finally:
             process.kill()

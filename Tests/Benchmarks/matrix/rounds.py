@@ -71,6 +71,9 @@ def measure(
     for run in itertools.chain(*loads):
         progress(f"filling: {run.title}")
         run.attempt(run.fill)
+    progress("waiting for the background work that follows the filling")
+    for side in (side for by_nodes in sides.values() for side in by_nodes.values()):
+        side.servers.settle(step=2, most_seconds=20)
     for number in range(1, rounds + 1):
         progress("")
         print(f"round {number} of {rounds} begins after {time.monotonic() - began:.0f} s", file=sys.stderr)

@@ -35,9 +35,9 @@ class Servers:
         """Of all threads of all processes. The clock's number is what clock_getcpuclockid(3) gives on Linux."""
         return sum(time.clock_gettime(~pid << 3 | 2) for pid in self.pids)
 
-    def settle(self, most_seconds: float) -> None:
-        """Waits for the work that a load has left, such as the writes of the last replica."""
-        deadline, step = time.monotonic() + most_seconds, 0.015
+    def settle(self, step: float, most_seconds: float) -> None:
+        """Waits for the work that a load has left, until a `step` of seconds takes under a tenth of a core."""
+        deadline = time.monotonic() + most_seconds
         while time.monotonic() < deadline:
             before = self.cpu_seconds()
             time.sleep(step)

@@ -71,7 +71,7 @@ WORKLOADS = [
         "set: find in one large set",
         elements(LARGE, "sets"),
         one(contains(ELEMENT), f"SISMEMBER @ {ELEMENT}"),
-        NOT_IN_RIAK,
+        "http",
     ),
     Workload("map: assign", MAPS, ASSIGN, ALL),
     Workload("map: read", MAPS, one(fetch("maps"), "HGETALL @"), ALL, is_linear=True),
