@@ -19,8 +19,8 @@ final class RESPClient: @unchecked Sendable {
     let loop: LoopState
     /// Counts connections.
     let id: Int
-    /// Draws a number from 0 up to one below the given one.
-    let draw: @Sendable (Int) -> Int
+    /// For the commands that choose at random. The system's generator would take a system call for each command.
+    private var random = SeededGenerator(seed: .random(in: 0 ... .max))
 
     var version = RESPVersion.two
     var name = ByteBuffer()
@@ -41,14 +41,12 @@ final class RESPClient: @unchecked Sendable {
 
     init(
         node: ClientGateway, statistics: ListenerStatistics, loop: LoopState, id: Int,
-        timeout: TimeSpan = RESPListener.Settings().requestTimeout,
-        draw: @escaping @Sendable (Int) -> Int = { Int.random(in: 0 ..< $0) }
+        timeout: TimeSpan = RESPListener.Settings().requestTimeout
     ) {
         self.node = node
         self.statistics = statistics
         self.loop = loop
         self.id = id
-        self.draw = draw
         var options = RequestOptions()
         options.timeLimit = timeout
         (self.options, defaultOptions) = (options, options)
@@ -79,6 +77,9 @@ final class RESPClient: @unchecked Sendable {
         let call = DataCall(data, arguments, for: self)
         return data.timeout == nil ? try call.begin() : try Waiter.begin(call)
     }
+
+    /// Draws a number from 0 up to one below the bound.
+    func draw(_ bound: Int) -> Int { random.below(bound) }
 
     var requests: Requests { Requests(client: self) }
 }
