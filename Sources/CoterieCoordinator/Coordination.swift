@@ -149,10 +149,10 @@ final class Coordination {
     /// Whether it may go to another owner although the first one may have applied it.
     var mayRepeat: Bool { !isWrite || request.options.operationID != nil || rule.mayRepeat(request.operation) }
 
-    /// The object for a read that has asked for no values.
-    func omittingUnwantedValues(of object: CausalObject) -> CausalObject {
-        guard request.options.head, !object.siblings.isEmpty else { return object }
-        return request.options.projection.flatMap { rule.project(object, $0) } ?? rule.omittingValues(of: object)
+    /// Takes the values out if the read has asked for none.
+    func omitUnwantedValues(of object: inout CausalObject) {
+        guard request.options.head, !object.siblings.isEmpty else { return }
+        object = request.options.projection.flatMap { rule.project(object, $0) } ?? rule.omittingValues(of: object)
     }
 
     /// How many owners fit. It goes by their places, because an iterator would count a reference.

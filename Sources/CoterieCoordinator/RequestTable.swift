@@ -97,11 +97,12 @@ final class RequestTable: NodePart {
     }
 
     /// Whether an answered read may stay for late answers. A request that is not answered stays anyway.
-    func linger(_ coordination: Coordination, holding object: CausalObject) -> Bool {
+    func linger(_ coordination: Coordination, holding memory: @autoclosure () -> Int) -> Bool {
         guard coordination.isAnswered, coordination.lingeringBytes == nil else { return true }
         guard lingering.hasRoom(settings) else { return false }
-        lingering.add(bytes: object.memory)
-        coordination.lingeringBytes = object.memory
+        let bytes = memory()
+        lingering.add(bytes: bytes)
+        coordination.lingeringBytes = bytes
         return true
     }
 
@@ -244,7 +245,9 @@ final class RequestTable: NodePart {
             responders: responders, duration: now.monotonic - coordination.started, written: written,
             round: view.rounds.current,
             isRanked: written != nil && coordination.ranking.isRanked)
-        if let counted { receipt.zone = view.receiptZone(of: coordination.plan, met: counted) }
+        if let counted, coordination.plan.options.localAsker != nil {
+            receipt.zone = view.receiptZone(of: coordination.plan, met: counted)
+        }
         return receipt
     }
 

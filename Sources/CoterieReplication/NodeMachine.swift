@@ -191,7 +191,9 @@ public final class NodeMachine {
             tell(replica: .fetch(fetch, from: member, lateness: coordinator.lateness(at: now.monotonic)), now, &effects)
         case .fetchBatch(let batch):
             let lateness = coordinator.lateness(at: now.monotonic)
-            for fetch in batch.fetches { tell(replica: .fetch(fetch, from: member, lateness: lateness), now, &effects) }
+            for place in batch.fetches.indices {
+                tell(replica: .fetch(batch.fetches[place], from: member, lateness: lateness), now, &effects)
+            }
         case .contextQuery(let query):
             // The reply to a listing's query must arrive behind the word that a batch is chosen.
             if query.exchange != 0 { tell(ordering: .sendSteps, now, &effects) }

@@ -149,26 +149,21 @@ extension StoreReply {
 
 extension Fetch {
     func encode(into out: inout ByteBuffer) {
-        out.write(atMost: 140 + key.bytes.readableBytes) {
+        let varying = key.bytes.readableBytes + ByteWriter.size(floor) + (abridgement?.mostBytes ?? 0)
+        out.write(atMost: 240 + varying) {
             $0.field(1, varint: exchange)
             $0.field(2, varint: epoch.rawValue)
             $0.field(3, varint: UInt64(group.partition.rawValue))
             $0.field(4, varint: UInt64(group.n))
             $0.present(5, bytes: key.bytes)
             if let digest { $0.present(6, fixed64: digest) }
-        }
-        if !floor.isEmpty { out.writeOptional(7, floor) }
-        out.write(atMost: 40) {
+            if !floor.isEmpty { $0.present(7, vector: floor) }
             $0.field(8, varint: hints ? 1 : 0)
             $0.field(9, zigzag: timeLeft.nanoseconds)
+            abridgement?.encode(into: &$0, fields: (projection: 10, seen: 11))
+            $0.field(12, varint: UInt64(wait.rawValue))
+            if let allowance { $0.present(15, varint: UInt64(allowance)) }
         }
-        if let abridgement {
-            out.write(atMost: abridgement.mostBytes) {
-                abridgement.encode(into: &$0, fields: (projection: 10, seen: 11))
-            }
-        }
-        out.writeField(12, varint: UInt64(wait.rawValue))
-        if let allowance { out.writePresent(15, varint: UInt64(allowance)) }
     }
 
     init(decoding reader: consuming ProtobufReader) throws(ProtobufError) {

@@ -59,7 +59,7 @@ public struct RequestOptions: Hashable, Sendable {
         set { if newValue != ttl { change { $0.ttl = newValue } } }
     }
     /// An encoded `FeedStart`: the get is a poll of a change feed.
-    package var poll: ByteBuffer? {
+    @inlinable package var poll: ByteBuffer? {
         get { counts.first?.poll }
         set { if newValue != poll { change { $0.poll = newValue } } }
     }

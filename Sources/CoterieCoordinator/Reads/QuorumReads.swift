@@ -145,10 +145,9 @@ final class QuorumReads: NodePart {
     }
 
     private func ownAnswered(_ answer: ReplicaAnswer, _ machine: ReadMachine, _ coordination: Coordination) {
-        var (answer, digest) = (answer, nil as UInt64?)
+        var (part, digest) = (nil as CausalObject?, nil as UInt64?)
         if case .object(let object) = answer {
-            let part = replica.store.project(object, of: coordination.key, machine.projection)
-            if let part { answer = .projection(part) }
+            part = replica.store.project(object, of: coordination.key, machine.projection)
             // A read without values must not hash one large value at every owner.
             if part == nil || replica.store.isLarge(object) {
                 digest = replica.store.digest(ofAnyState: object, coordination.plan.group, coordination.key)
@@ -157,8 +156,11 @@ final class QuorumReads: NodePart {
         let handled =
             coordination.request.options.floor.map { replica.store.clocks.handled(of: $0, in: coordination.plan.group) }
             ?? VersionVector()
-        machine.own(
-            answer, digest: digest, round: view.rounds.current, handled: handled, of: me, rule: coordination.rule)
+        func take(_ answer: borrowing ReplicaAnswer) {
+            machine.own(
+                answer, digest: digest, round: view.rounds.current, handled: handled, of: me, rule: coordination.rule)
+        }
+        if let part { take(.projection(part)) } else { take(answer) }
     }
 
     private func fetch(from owner: MemberNumber, _ machine: ReadMachine, _ coordination: Coordination, _ now: Now) {
@@ -291,7 +293,7 @@ final class QuorumReads: NodePart {
         if machine.needsLeftOut, !putsOffRepair(machine, coordination, purpose) {
             askLeftOut(machine, coordination, now)
         }
-        if machine.waiting == 0 || !requests.linger(coordination, holding: machine.merged) {
+        if machine.waiting == 0 || !requests.linger(coordination, holding: machine.merged.memory) {
             end(coordination, machine, purpose)
         } else if asksItself {
             readOwnHints(coordination, now, &effects)
@@ -305,7 +307,8 @@ final class QuorumReads: NodePart {
     }
 
     func answer(_ coordination: Coordination, _ machine: ReadMachine, _ now: Now, _ effects: inout Effects) {
-        if view.needsClock(for: .get, over: machine.merged, coordination.rule) {
+        let merged = machine.merged
+        if view.needsClock(for: .get, over: merged, coordination.rule) {
             return fail(coordination, machine, ClusterView.unconfirmedClock, now, &effects)
         }
         if machine.quorum.fallbacks > 0 { counters.fallbackReads += 1 }
@@ -314,10 +317,10 @@ final class QuorumReads: NodePart {
         if machine.isProjected { counters.projectedReads += 1 }
         if machine.isConfirmed { counters.confirmedReads += 1 }
         if machine.projection == nil, !machine.owners.contains(me) { keepAsLastRead(machine, of: coordination.key) }
-        var object = coordination.rule.shown(machine.merged, at: now.wall)
-        if !machine.isProjected { object = coordination.omittingUnwantedValues(of: object) }
+        var object = coordination.rule.shown(merged, at: now.wall)
+        if !machine.isProjected { coordination.omitUnwantedValues(of: &object) }
         var receipt = receipt(coordination, machine, now)
-        receipt.expires = coordination.rule.deadline(of: machine.merged, at: now.wall)
+        receipt.expires = coordination.rule.deadline(of: merged, at: now.wall)
         requests.answer(coordination, .object(object), receipt, &effects)
     }
 

@@ -76,7 +76,7 @@ final class Forwarder: NodePart {
             coordination.plan.options.isOrdered
             ? ordered.holders(for: coordination) : view.nearestFirst(coordination.plan.owners.filter(view.isReachable))
         let patience = patience(of: coordination)
-        let candidates = owners.filter { !unreached.contains($0) }
+        let candidates = unreached.isEmpty ? owners : owners.filter { !unreached.contains($0) }
         let best =
             candidates.first { $0 == me || view.isResponsive($0, now, within: patience) }
             ?? candidates.first { view.isWell($0) }

@@ -39,7 +39,8 @@ final class OrderedRequests: NodePart {
         if !replica.disk.takesMore || replica.disk.readsAreStalled, let place = owners.firstIndex(of: me) {
             owners.append(owners.remove(at: place))
         }
-        return owners.filter { $0 == me ? canHold(coordination) : view.isReachable($0) }
+        owners.removeAll { $0 == me ? !canHold(coordination) : !view.isReachable($0) }
+        return owners
     }
 
     /// The ordering machine keeps the deadline from here on.
@@ -80,7 +81,10 @@ final class OrderedRequests: NodePart {
     }
 
     private func shown(_ object: CausalObject, to coordination: Coordination) -> CausalObject {
-        replica.store.project(object, of: coordination.key, coordination.request.options.projection)
-            ?? coordination.omittingUnwantedValues(of: object)
+        let projection = coordination.request.options.projection
+        if let part = replica.store.project(object, of: coordination.key, projection) { return part }
+        var shown = object
+        coordination.omitUnwantedValues(of: &shown)
+        return shown
     }
 }
