@@ -205,9 +205,9 @@ final class Acceptor: NodePart {
 
     /// The keys that a batch writes are pinned with its base.
     private func roomLacking(for batch: OrderedBatch) -> RoomDemand? {
-        let pinned = Set(batch.base.lazy.map(\.key))
+        guard !context.replica.disk.hasAmpleRoom else { return nil }
         for write in batch.writes {
-            guard pinned.contains(write.key), let own = context.object(write.key) else { continue }
+            guard context.isPinned(write.key), let own = context.object(write.key) else { continue }
             if let demand = context.replica.disk.roomLacking(for: write, over: own) { return demand }
         }
         return nil

@@ -17,8 +17,8 @@ struct BatchBuilder {
     private let context: GroupContext
     let copies: BatchCopies
     private(set) var position: UInt64
-    /// The keys that each procedure has used, by the command's id.
-    private(set) var used: [UInt64: [ObjectKey]] = [:]
+    /// The keys that the last command has used; nil unless that was a procedure.
+    private(set) var used: [ObjectKey]?
     private var answerBytes = 0
 
     init(_ context: GroupContext, after predecessor: BatchOutline?) {
@@ -36,6 +36,7 @@ struct BatchBuilder {
     {
         let (request, view) = (command.request, context.view)
         if let procedure = request.options.procedure { return try run(procedure, of: command, now, &effects) }
+        used = nil
         let place = copies.place(of: request.key)
         let before = copies[place]
         let remembering = ledger.flatMap { key in
@@ -79,7 +80,7 @@ struct BatchBuilder {
     {
         let space = BatchSpace(command, copies, context, now)
         let outcome = try space.run(procedure, &effects)
-        used[command.id] = space.used
+        used = space.used.keys
         switch outcome {
         case .other(let other): return other
         case .answered(let answer, let written):

@@ -17,6 +17,8 @@ final class BatchCopies {
         var runs: [DotRun] = []
         /// Nil once a change cannot travel as an event.
         var events: [CausalEvent]? = []
+
+        init(_ key: ObjectKey, _ base: CausalObject) { (self.key, self.base, object) = (key, base, base) }
     }
 
     /// All that it takes to go back to an earlier moment.
@@ -24,12 +26,14 @@ final class BatchCopies {
         let nextDot: Dot
         let bytes: Int
         let dots: Int
+        /// The copies from here on were made later, and go back to their bases.
+        let count: Int
         var copies: [Int: Copy] = [:]
     }
 
     private let context: GroupContext
     private var copies: [Copy] = []
-    private var places: [ObjectKey: Int] = [:]
+    private var keys = KeyList()
     private var savepoint: Savepoint?
     private(set) var nextDot: Dot
     /// About how many bytes the commands have written.
@@ -55,8 +59,9 @@ final class BatchCopies {
     }
 
     var writes: [OrderedBatch.Write] {
-        copies.filter { !$0.runs.isEmpty }.map { copy in
-            OrderedBatch.Write(
+        copies.compactMap { copy in
+            guard !copy.runs.isEmpty else { return nil }
+            return OrderedBatch.Write(
                 key: copy.key, runs: copy.runs, object: copy.events == nil ? copy.object.encoded() : nil,
                 events: copy.events?.map { $0.encoded() } ?? [])
         }
@@ -67,13 +72,13 @@ final class BatchCopies {
 
     /// Makes the key a part of the base. It must be pinned, and not lost.
     func place(of key: ObjectKey) -> Int {
-        if let place = places[key] { return place }
+        if let place = keys.place(of: key) { return place }
         guard let object = context.object(key) else {
             preconditionFailure("a command is run on the lost record of \(key)")
         }
-        places[key] = copies.count
+        keys.add(key)
         baseBytes += object.payloadBytes + key.bytes.readableBytes + Self.bytesOfEachKey
-        copies.append(Copy(key: key, base: object, object: object))
+        copies.append(Copy(key, object))
         return copies.count - 1
     }
 
@@ -89,7 +94,7 @@ final class BatchCopies {
 
     func keep(_ change: OrderedDraft, at place: Int) {
         guard case .changed(let object, let run, let event) = change else { return }
-        if savepoint?.copies[place] == nil { savepoint?.copies[place] = copies[place] }
+        if place < savepoint?.count ?? 0, savepoint?.copies[place] == nil { savepoint?.copies[place] = copies[place] }
         // A small object travels whole, once however often it changes.
         let counted = copies[place].events == nil ? copies[place].object.payloadBytes : 0
         copies[place].object = object
@@ -107,12 +112,13 @@ final class BatchCopies {
     }
 
     /// The changes from here on can be undone, until `end`.
-    func begin() { savepoint = Savepoint(nextDot: nextDot, bytes: bytes, dots: dots) }
+    func begin() { savepoint = Savepoint(nextDot: nextDot, bytes: bytes, dots: dots, count: copies.count) }
 
     /// What was read stays in the base either way: the answer rests on it.
     func end(undoing: Bool) {
         guard let savepoint = savepoint.take(), undoing else { return }
         for (place, copy) in savepoint.copies { copies[place] = copy }
+        for place in savepoint.count ..< copies.count { copies[place] = Copy(copies[place].key, copies[place].base) }
         (nextDot, bytes, dots) = (savepoint.nextDot, savepoint.bytes, savepoint.dots)
     }
 }

@@ -22,8 +22,7 @@ final class BatchSpace: ObjectSpace {
 
     let terms: SpaceTerms
     /// The keys that the procedure has looked at.
-    private(set) var used: [ObjectKey] = []
-    private var places: [ObjectKey: Int] = [:]
+    private(set) var used = KeyList()
     private let command: OrderedCommand
     private let copies: BatchCopies
     private let context: GroupContext
@@ -79,14 +78,16 @@ final class BatchSpace: ObjectSpace {
     func object(_ key: ObjectKey) throws(ProcedureHalt) -> CausalObject { copies[try place(of: key)] }
 
     private func place(of key: ObjectKey) throws(ProcedureHalt) -> Int {
-        if let place = places[key] { return place }
-        precondition(
-            context.layout.partition(for: key) == context.group.partition, "\(key) is not in \(context.group)")
-        try load([key])
+        if used.place(of: key) != nil { return copies.place(of: key) }
+        // The command's own key has led it to this group, and is pinned.
+        if key != terms.home {
+            precondition(
+                context.layout.partition(for: key) == context.group.partition, "\(key) is not in \(context.group)")
+            try load([key])
+        }
         guard context.object(key) != nil else { throw refuse(.elsewhere(GroupContext.lostRecord)) }
         let place = copies.place(of: key)
-        places[key] = place
-        used.append(key)
+        used.add(key)
         try checkSizeOfBatch()
         return place
     }

@@ -10,12 +10,14 @@ import CoterieWire
 
 /// Commands that have been proposed. It is a class because each answer changes it in place.
 final class Flight {
+    /// In the order of the commands, with their request ids.
+    typealias Outcomes = [(id: UInt64, outcome: OrderedOutcome)]
+
     /// One run of the commands.
     private struct Attempt {
         let id: Stamp
-        /// By the commands' request ids.
-        let outcomes: [UInt64: OrderedOutcome]
-        let writes: [(key: ObjectKey, dot: Dot)]
+        let outcomes: Outcomes
+        let writes: [OrderedBatch.Write]
     }
 
     /// Those that have not ended.
@@ -37,7 +39,7 @@ final class Flight {
     /// - Parameter outcomes: nil for a batch that opens a holding, which has no commands of this node.
     init(
         _ commands: [OrderedCommand], _ stamp: Stamp, _ batch: OrderedBatch, isRecorded: Bool,
-        outcomes: [UInt64: OrderedOutcome]?
+        outcomes: Outcomes?
     ) {
         (self.commands, self.stamp, self.batch, self.isRecorded) = (commands, stamp, batch, isRecorded)
         if let outcomes { note(outcomes) }
@@ -56,14 +58,14 @@ final class Flight {
     }
 
     /// The batch is withdrawn, and the same commands have been run again.
-    func replace(by batch: OrderedBatch, isRecorded: Bool, outcomes: [UInt64: OrderedOutcome]) {
+    func replace(by batch: OrderedBatch, isRecorded: Bool, outcomes: Outcomes) {
         (stamp, self.batch, self.isRecorded, accepted, ahead) = (batch.id, batch, isRecorded, [], [])
         note(outcomes)
     }
 
-    private func note(_ outcomes: [UInt64: OrderedOutcome]) {
-        attempts.append(Attempt(id: batch.id, outcomes: outcomes, writes: batch.writes.map { ($0.key, $0.lastDot) }))
-        for dot in batch.writes.map(\.lastDot) { lastDot = max(lastDot ?? dot, dot) }
+    private func note(_ outcomes: Outcomes) {
+        attempts.append(Attempt(id: batch.id, outcomes: outcomes, writes: batch.writes))
+        for write in batch.writes { lastDot = max(lastDot ?? write.lastDot, write.lastDot) }
     }
 
     func hasAnswered(_ member: MemberNumber) -> Bool { accepted.contains(member) || ahead.contains(member) }
@@ -77,15 +79,20 @@ final class Flight {
     @discardableResult
     func answer(ifChosen id: Stamp, by acceptors: [MemberNumber], _ context: GroupContext) -> Bool {
         guard let attempt = attempts.first(where: { $0.id == id }) else { return false }
+        // Commands that have ended since the attempt are passed over.
+        var rest = attempt.outcomes[...]
         for command in takeCommands() {
-            guard let outcome = attempt.outcomes[command.id] else { preconditionFailure("a command was not run") }
+            rest = rest.drop { $0.id != command.id }
+            guard let outcome = rest.first?.outcome else { preconditionFailure("a command was not run") }
             context.end(command, outcome, acceptors: acceptors)
         }
         return true
     }
 
     /// Whether the own replica has a write of some attempt.
-    func shows(in context: GroupContext) -> Bool { attempts.flatMap(\.writes).contains { context.hasHandled($0.dot) } }
+    func shows(in context: GroupContext) -> Bool {
+        attempts.flatMap(\.writes).contains { context.hasHandled($0.lastDot) }
+    }
 
     func takeCommands() -> [OrderedCommand] { exchange(&commands, with: []) }
 

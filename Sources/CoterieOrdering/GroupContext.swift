@@ -34,7 +34,7 @@ final class GroupContext: NodePart {
     let events: EventQueue<OrderingEvent>
     private let outbox: StepOutbox
     var inbox: Deque<GroupTask> = []
-    private var pinned: Set<ObjectKey> = []
+    private var pinned = KeyList()
     /// Those of them that were on disk.
     private var awaited: [ObjectKey] = []
 
@@ -58,13 +58,14 @@ final class GroupContext: NodePart {
     /// The owners that take part. One that is declared lost does not.
     private(set) var owners: [MemberNumber] = []
 
-    var isOwner: Bool { owners.contains(me) }
+    private(set) var isOwner = false
 
     /// The owners by slot. A slot keeps its number when it moves.
     private(set) var slots: [MemberNumber] = []
 
     func followLayout() {
         owners = view.owners(of: group).filter { !layout.isLost($0) }
+        isOwner = owners.contains(me)
         slots = Array(layout.slots(of: group.partition).prefix(Int(group.n)))
     }
 
@@ -106,7 +107,7 @@ final class GroupContext: NodePart {
     func pin(_ keys: some Sequence<ObjectKey>, _ effects: inout Effects) throws(Stalled) {
         var hasAll = true
         for key in keys {
-            pinned.insert(key)
+            pinned.add(key)
             if replica.store.pin(key, in: group, for: .ordering(group, 0), &effects) { continue }
             hasAll = false
             awaited.append(key)
@@ -124,10 +125,13 @@ final class GroupContext: NodePart {
     }
 
     func unpinAll() {
+        guard !pinned.isEmpty else { return }
         awaited = []
-        for key in pinned { replica.store.unpin(key) }
-        if !pinned.isEmpty { pinned.removeAll(keepingCapacity: pinned.count < 64) }
+        for key in pinned.keys { replica.store.unpin(key) }
+        pinned.removeAll()
     }
+
+    func isPinned(_ key: ObjectKey) -> Bool { pinned.place(of: key) != nil }
 
     /// A pinned key's object; nil if its record is lost.
     func object(_ key: ObjectKey) -> CausalObject? {
@@ -172,7 +176,8 @@ final class GroupContext: NodePart {
     /// Applies a chosen batch. False if some write could not be stored.
     /// - Parameter round: the batch is void if that round is too old.
     func apply(_ batch: OrderedBatch, round: UInt64, _ now: Now, _ effects: inout Effects) throws(Stalled) -> Bool {
-        let missing = batch.writes.filter { !hasHandled($0.lastDot) }
+        var missing = batch.writes
+        if missing.contains(where: { hasHandled($0.lastDot) }) { missing.removeAll { hasHandled($0.lastDot) } }
         try pin(missing.lazy.map { $0.key }, &effects)
         for write in missing {
             if let own = object(write.key), replica.disk.isRoomComing(forChosen: write, over: own) { return false }
@@ -183,7 +188,7 @@ final class GroupContext: NodePart {
 
     /// Why this replica could not store something.
     var storageTrouble: ErrorCode {
-        pinned.contains { object($0) == nil } ? .corrupt : replica.disk.takesMore ? .notInSync : .diskFull
+        pinned.keys.contains { object($0) == nil } ? .corrupt : replica.disk.takesMore ? .notInSync : .diskFull
     }
 }
 

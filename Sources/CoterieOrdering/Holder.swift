@@ -135,8 +135,7 @@ final class Holder: NodePart {
             return pacing.hasSucceeded()
         }
         let stamp = holding.nextStamp()
-        var batch = adopted ?? batch(stamp, after: holding.predecessor, nil, isExempt: true)
-        batch.isExempt = true
+        let batch = adopted?.exempted ?? batch(stamp, after: holding.predecessor, nil, isExempt: true)
         (self.holding, flight) = (holding, Flight([], stamp, batch, isRecorded: true, outcomes: nil))
         send(isRepeat: false, now)
     }
@@ -151,21 +150,26 @@ final class Holder: NodePart {
         if holding.predecessor?.writes.allSatisfy({ context.hasHandled($0.dot) }) == false {
             return giveUp(context.storageTrouble, now)
         }
-        let candidates = Array(waiting.commands.prefix(Self.mostCommands))
-        let ledgers = candidates.map { waiting.ledger(of: $0, in: layout) }
-        try context.pin(candidates.map(\.request.key) + ledgers.compactMap(\.self), &effects)
+        let candidates = 0 ..< min(waiting.commands.count, Self.mostCommands)
+        var keys = candidates.map { waiting.commands[$0].request.key }
+        for place in candidates {
+            if let ledger = waiting.ledger(of: waiting.commands[place], in: layout) { keys.append(ledger) }
+        }
+        try context.pin(keys, &effects)
         var builder = BatchBuilder(context, after: holding.predecessor)
-        var (commands, outcomes) = ([OrderedCommand](), [UInt64: OrderedOutcome]())
+        var (commands, outcomes) = ([OrderedCommand](), Flight.Outcomes())
         var (lost, hasStalled) = ([OrderedCommand](), false)
         // A procedure may stall, so nothing leaves the queue before all have run. Those behind it run too, to have their pages read.
-        for (command, ledger) in zip(candidates, ledgers) where !builder.isFull {
+        for place in candidates where !builder.isFull {
+            let command = waiting.commands[place]
+            let ledger = waiting.ledger(of: command, in: layout)
             guard context.object(command.request.key) != nil, ledger.map({ context.object($0) != nil }) ?? true else {
                 lost.append(command)
                 continue
             }
             commands.append(command)
             do throws(Stalled) {
-                outcomes[command.id] = try builder.run(command, ledger: ledger, now, &effects)
+                outcomes.append((command.id, try builder.run(command, ledger: ledger, now, &effects)))
             } catch {
                 hasStalled = true
             }
@@ -184,17 +188,17 @@ final class Holder: NodePart {
         try context.pin(keys, &effects)
         guard keys.allSatisfy({ context.object($0) != nil }) else { return giveUp(.corrupt, now) }
         var builder = BatchBuilder(context, after: holding?.predecessor)
-        var outcomes: [UInt64: OrderedOutcome] = [:]
+        var outcomes = Flight.Outcomes()
         let retest = Retest(after: flight.batch.base, context)
         var (isExempt, overtaken) = (!omits(.exemptRetry), flight.overtaken)
         for command in flight.commands {
             guard overtaken[command.id, default: 0] < Retest.mostTries else {
-                outcomes[command.id] = .failed(Retest.overtaken)
+                outcomes.append((command.id, .failed(Retest.overtaken)))
                 continue
             }
-            outcomes[command.id] = try builder.run(
-                command, ledger: waiting.ledger(of: command, in: layout), now, &effects)
-            guard let used = builder.used[command.id] else { continue }
+            let ledger = waiting.ledger(of: command, in: layout)
+            outcomes.append((command.id, try builder.run(command, ledger: ledger, now, &effects)))
+            guard let used = builder.used else { continue }
             let isOvertaken = retest.isOvertaken(used)
             if isOvertaken { overtaken[command.id, default: 0] += 1 }
             if isOvertaken || retest.hasNewKeys(used) { isExempt = false }
@@ -210,8 +214,7 @@ final class Holder: NodePart {
     /// Replaces a batch that cannot be chosen by an empty one. Its commands are then certainly not applied, and later ones can go on.
     private func bury(_ flight: Flight, _ failure: Failure, _ now: Now) {
         guard let (batch, isRecorded) = seal(nil, isExempt: true) else { return }
-        let outcomes = Dictionary(uniqueKeysWithValues: flight.commands.map { ($0.id, OrderedOutcome.failed(failure)) })
-        flight.replace(by: batch, isRecorded: isRecorded, outcomes: outcomes)
+        flight.replace(by: batch, isRecorded: isRecorded, outcomes: flight.commands.map { ($0.id, .failed(failure)) })
         send(isRepeat: false, now)
     }
 
@@ -281,7 +284,7 @@ final class Holder: NodePart {
         flight.answer(ifChosen: batch.id, by: flight.accepted, context)
         guard flight.isRecorded else { return }
         // The dots of a withdrawn attempt are used again, so that the clocks get no gaps.
-        if !flight.isOpening, let dot = batch.writes.map(\.lastDot).max() {
+        if !flight.isOpening, let dot = batch.writes.lazy.map({ $0.lastDot }).max() {
             context.replica.writer.spend(upTo: dot, in: context.group)
         }
         holding?.predecessor = batch.outline
@@ -397,7 +400,12 @@ final class Holder: NodePart {
     /// Sends the present step to the owners that have not answered it.
     private func send(isRepeat: Bool, _ now: Now) {
         refusals = [:]
-        for owner in context.owners { resend(to: owner) }
+        if let flight {
+            let step = flight.step()
+            for owner in context.owners where !flight.hasAnswered(owner) { context.send(step, to: owner) }
+        } else {
+            for owner in context.owners { resend(to: owner) }
+        }
         pacing.sent(isRepeat: isRepeat, now)
     }
 
@@ -413,7 +421,8 @@ final class Holder: NodePart {
     func checkTime(_ now: Now) {
         waiting.expire(at: now.monotonic, context)
         let failure = Failure(.timeout, "request timed out: no majority of the owners has confirmed it")
-        for flight in [flight, abandoned] { flight?.fail(failure, context) { $0.deadline <= now.monotonic } }
+        flight?.fail(failure, context) { $0.deadline <= now.monotonic }
+        abandoned?.fail(failure, context) { $0.deadline <= now.monotonic }
         if abandoned?.commands.isEmpty == true { takeAbandoned() }
         guard let due = pacing.resendAt, due <= now.monotonic else { return }
         if let flight, flight.canBeBuried, flight.commands.isEmpty { return bury(flight, failure, now) }

@@ -15,6 +15,8 @@ final class OrderedGroup {
     let holder: Holder
     /// The machine has noted that commands can be run.
     var isRunnable = false
+    /// The machine has it among the groups that wait for something.
+    var isNotedAsBusy = false
 
     init(_ context: GroupContext) {
         self.context = context

@@ -19,7 +19,7 @@ package final class OrderingMachine: NodePart {
     package let events = EventQueue<OrderingEvent>()
     private let replica: Replica
     private let outbox = StepOutbox()
-    private var groups: [Group: OrderedGroup] = [:]
+    private var groups = GroupTable<OrderedGroup>()
     /// The groups that wait for something.
     private var busy: Set<Group> = []
     /// The groups whose waiting commands are run at the end of the tick.
@@ -64,9 +64,9 @@ package final class OrderingMachine: NodePart {
             forEachBusyGroup(now, &effects) { $0.review(now) }
         case .reset:
             outbox.removeAll()
-            for (_, group) in groups.sorted(by: { $0.key < $1.key }) {
+            for group in groups.values.sorted(by: { $0.context.group < $1.context.group }) {
                 group.reset(now)
-                if group.isBusy { busy.insert(group.context.group) }
+                if group.isBusy { noteBusy(group, true) }
             }
             forEachBusyGroup(now, &effects) { $0.review(now) }
         case .timer:
@@ -84,16 +84,20 @@ package final class OrderingMachine: NodePart {
             replica.store.pin(key, loaded: result, &effects)
             work(in: self[group], now, &effects)
         case .durable(let group, let vote, let failure):
-            self[group].acceptor.voteIsDurable(vote, failure)
-            work(in: self[group], now, &effects)
+            let group = self[group]
+            group.acceptor.voteIsDurable(vote, failure)
+            work(in: group, now, &effects)
         }
     }
 
     private subscript(group: Group) -> OrderedGroup {
-        if let known = groups[group] { return known }
-        let made = OrderedGroup(GroupContext(group, view, replica, events, outbox))
-        groups[group] = made
-        return made
+        let place = groups.place(of: group, adding: OrderedGroup(GroupContext(group, view, replica, events, outbox)))
+        return groups.values[place]
+    }
+
+    private func noteBusy(_ group: OrderedGroup, _ isBusy: Bool) {
+        guard exchange(&group.isNotedAsBusy, with: isBusy) != isBusy else { return }
+        if isBusy { busy.insert(group.context.group) } else { busy.remove(group.context.group) }
     }
 
     private func forEachBusyGroup(_ now: Now, _ effects: inout Effects, _ body: (OrderedGroup) -> Void) {
@@ -109,7 +113,7 @@ package final class OrderingMachine: NodePart {
     /// Lets the group do all that it can now, and notes what it then waits for.
     private func work(in group: OrderedGroup, _ now: Now, _ effects: inout Effects) {
         let due = group.work(now, &effects)
-        if group.isBusy { busy.insert(group.context.group) } else { busy.remove(group.context.group) }
+        noteBusy(group, group.isBusy)
         if group.holder.canRun, group.context.inbox.isEmpty, !exchange(&group.isRunnable, with: true) {
             runnable.append(group)
         }

@@ -81,6 +81,10 @@ package final class AcceptorRecords: NodePart {
 
     package func isLost(_ group: Group) -> Bool { !lost.isEmpty && lost.contains(group) }
 
+    package func unappliedWrites(in group: Group) -> [OrderedBatch.Write] {
+        entries[group]?.record.unapplied?.writes ?? []
+    }
+
     package var isAnyLost: Bool { !lost.isEmpty }
 
     /// The groups that need a takeover or the word of a holder, ascending.
@@ -101,15 +105,15 @@ package final class AcceptorRecords: NodePart {
         keep(record, of: group)
     }
 
-    private func keep(_ record: AcceptorRecord?, of group: Group) {
-        let entry = entry(of: group)
-        if !waiters.isEmpty, record?.unapplied?.id != entry.record.unapplied?.id {
+    private func keep(_ record: AcceptorRecord, of group: Group, isStored: Bool = true) {
+        let (entry, batch) = (entry(of: group), record.unapplied)
+        if !waiters.isEmpty, batch?.id != entry.record.unapplied?.id {
             released += waiters.removeValue(forKey: group) ?? []
         }
-        entry.record = record ?? AcceptorRecord()
-        (entry.isStored, entry.hasUnappliedWrites) = (record != nil, record?.unapplied?.writes.isEmpty == false)
+        entry.record = record
+        (entry.isStored, entry.hasUnappliedWrites) = (isStored, batch?.writes.isEmpty == false)
         if entry.hasUnappliedWrites { unapplied.insert(group) } else { unapplied.remove(group) }
-        if record?.isLost == true { lost.insert(group) } else if !lost.isEmpty { lost.remove(group) }
+        if record.isLost { lost.insert(group) } else if !lost.isEmpty { lost.remove(group) }
     }
 
     /// A rebuild, or the takeover of a lost owner's slot, has begun to scan a source. An owner records its own promise before it
@@ -132,7 +136,7 @@ package final class AcceptorRecords: NodePart {
     package func forget(_ partition: PartitionIndex) -> [MetadataChange] {
         guard !entries.groups.isEmpty else { return [] }
         return layout.groups(of: partition).filter { self[$0] != nil }.map { group in
-            keep(nil, of: group)
+            keep(AcceptorRecord(), of: group, isStored: false)
             return MetadataChange(name: MetadataName.acceptor(group), value: ByteBuffer())
         }
     }
@@ -148,7 +152,7 @@ package final class AcceptorRecords: NodePart {
         if wait == .forAnyBatch, lost.contains(group) { return .refuse }
         // A repair gets nothing from a lost record, and the batch may need that repair to be applied.
         if wait == .forBatch, store.lost.contains(key) { return .proceed }
-        guard let write = entries[group]?.record.unapplied?.writes.first(where: { $0.key == key }),
+        guard unapplied.contains(group), let write = unappliedWrites(in: group).first(where: { $0.key == key }),
             !omits(.waitingReads)
         else { return .proceed }
         return wait == .forAnyBatch || floor?.covers(write.lastDot) == true ? .wait : .proceed

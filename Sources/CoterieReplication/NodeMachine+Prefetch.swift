@@ -25,6 +25,7 @@ extension NodeMachine {
             for asked in query.keys {
                 expect(asked.key, in: view.group(of: asked.key, in: asked.partition), isWrite: false)
             }
+        case .peer(.ordering(let ordering), _): for item in ordering.items { expect(item) }
         case .peer(.request(let request), _): expect(request.request)
         case .connection(.request(let request), _): expect(request.request)
         default: break
@@ -38,6 +39,18 @@ extension NodeMachine {
     func prefetch(_ stores: ArraySlice<Store>) {
         for place in stores.indices { expect(stores[place].key, in: stores[place].group, isWrite: true) }
         prefetch()
+    }
+
+    private func expect(_ item: Ordering.Item) {
+        switch item.step {
+        case .accept(_, let batch, _, _):
+            for read in batch.base.prefix(Prefetch.keysAtOnce) { expect(read.key, in: item.group, isWrite: false) }
+        case .chosen:
+            for write in replica.acceptors.unappliedWrites(in: item.group).prefix(Prefetch.keysAtOnce) {
+                expect(write.key, in: item.group, isWrite: true)
+            }
+        default: break
+        }
     }
 
     @inline(__always)

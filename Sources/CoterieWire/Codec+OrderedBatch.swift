@@ -41,7 +41,7 @@ extension ProtobufReader {
 extension AcceptorRecord {
     /// Never empty, because an empty metadata record is a removal.
     public func encoded() -> ByteBuffer {
-        var out = ByteBuffer(capacity: 256 + (unapplied?.payloadBytes ?? 0))
+        var out = ByteBuffer(capacity: 256 + (unapplied?.encoded.readableBytes ?? 0))
         encode(into: &out)
         return out
     }
@@ -55,7 +55,7 @@ extension AcceptorRecord {
         out.writeOptional(1, promised.map { Stamp($0, 0) })
         out.writeOptional(2, stamp)
         switch accepted {
-        case .unapplied(let batch): out.writeField(3, expecting: batch.payloadBytes) { batch.encode(into: &$0) }
+        case .unapplied(let batch): out.writeField(3, bytes: batch.encoded)
         case .applied(let outline): out.writeField(4) { outline.encode(into: &$0) }
         case nil: break
         }
@@ -79,7 +79,11 @@ extension AcceptorRecord {
 }
 
 extension OrderedBatch {
-    func encode(into out: inout ByteBuffer) {
+    static func encode(
+        id: Stamp, slot: Int, round: UInt64, position: UInt64, isExempt: Bool, predecessor: BatchOutline?,
+        base: [Base], writes: [Write]
+    ) -> ByteBuffer {
+        var out = ByteBuffer(capacity: writes.reduce(256) { $0 + 128 + $1.payloadBytes })
         out.writeOptional(1, id)
         out.write(atMost: 50) {
             $0.field(2, count: slot)
@@ -96,11 +100,13 @@ extension OrderedBatch {
             }
         }
         for write in writes {
-            out.writeField(8, expecting: write.object?.readableBytes ?? 0) { write.encode(into: &$0) }
+            out.writeField(8, expecting: 64 + write.payloadBytes) { write.encode(into: &$0) }
         }
+        return out
     }
 
-    init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
+    convenience init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
+        let encoded = reader.unread
         var id: Stamp?
         var (slot, round, position, isExempt) = (0, 0 as UInt64, 0 as UInt64, false)
         var (predecessor, base, writes) = (nil as BatchOutline?, [Base](), [Write]())
@@ -120,7 +126,7 @@ extension OrderedBatch {
         guard let id else { throw .missingField(1) }
         self.init(
             id: id, slot: slot, round: round, position: position, isExempt: isExempt, predecessor: predecessor,
-            base: base, writes: writes)
+            base: base, writes: writes, encoded: encoded)
     }
 }
 
@@ -155,7 +161,7 @@ extension OrderedBatch.Write {
         for event in events { out.writeField(4, bytes: event) }
     }
 
-    fileprivate init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
+    fileprivate convenience init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         var (key, runs, object, events) = (nil as ObjectKey?, [DotRun](), nil as ByteBuffer?, [ByteBuffer]())
         while try reader.next() {
             switch reader.field {

@@ -7,7 +7,7 @@ extension Ordering {
     func encode(into out: inout ByteBuffer) {
         out.writeField(1, varint: epoch.rawValue)
         for item in items {
-            out.writeField(2, expecting: item.step.payloadBytes) { StepFields(item).encode(into: &$0) }
+            out.writeField(2, expecting: item.step.expectedBytes) { item.encode(into: &$0) }
         }
     }
 
@@ -18,6 +18,62 @@ extension Ordering {
             case 1: epoch = try reader.epoch()
             case 2: items.append(try reader.message(StepFields.init(decoding:)).item)
             default: try reader.skip()
+            }
+        }
+    }
+}
+
+extension OrderingStep {
+    /// About its encoded length. Where that takes as many bytes as the true length, the encoded step need not be moved.
+    fileprivate var expectedBytes: Int {
+        if case .accept(_, let batch, _, _) = self { 32 + batch.encoded.readableBytes } else { payloadBytes }
+    }
+}
+
+extension Ordering.Item {
+    fileprivate func encode(into out: inout ByteBuffer) {
+        switch step {
+        case .prepare(let ballot, let keys): begin(.prepare, Stamp(ballot, 0), keys: keys, &out)
+        case .promise(let ballot, let record, let objects, let abandoned):
+            begin(.promise, Stamp(ballot, 0), objects: objects, &out)
+            out.writeField(8) { record.encode(into: &$0) }
+            for id in abandoned { out.writeOptional(9, id) }
+        case .accept(let stamp, let batch, let isRecorded, let objects):
+            begin(isRecorded ? .accept : .confirm, stamp, objects: objects, &out)
+            out.writeField(7, bytes: batch.encoded)
+        case .accepted(let stamp): begin(.accepted, stamp, &out)
+        case .lacks(let stamp, let keys): begin(.lacks, stamp, keys: keys, &out)
+        case .ahead(let stamp, let objects): begin(.ahead, stamp, objects: objects, &out)
+        case .chosen(let stamp, let batch, let predecessor):
+            begin(.chosen, stamp, &out)
+            out.writeOptional(9, batch)
+            out.writeOptional(9, predecessor)
+        case .superseded(let ballot): begin(.superseded, Stamp(ballot, 0), &out)
+        case .unavailable(let ballot, let code):
+            begin(.unavailable, Stamp(ballot, 0), &out)
+            out.writeField(10, varint: UInt64(code.rawValue))
+        case .read(let stamp, let keys): begin(.read, stamp, keys: keys, &out)
+        case .found(let stamp, let objects): begin(.found, stamp, objects: objects, &out)
+        }
+    }
+
+    /// Writes the fields 1 to 6.
+    private func begin(
+        _ kind: StepFields.Kind, _ stamp: Stamp, keys: [ObjectKey] = [], objects: [KeyedObject] = [],
+        _ out: inout ByteBuffer
+    ) {
+        out.write(atMost: 20) {
+            $0.field(1, varint: UInt64(kind.rawValue))
+            $0.field(2, varint: UInt64(group.partition.rawValue))
+            $0.field(3, varint: UInt64(group.n))
+        }
+        out.writeOptional(4, stamp)
+        for key in keys { out.writeField(5, bytes: key.bytes) }
+        for object in objects {
+            out.writeField(6, expecting: object.object.readableBytes) {
+                $0.writeField(1, bytes: object.key.bytes)
+                $0.writeField(2, bytes: object.object)
+                $0.writeField(3, varint: object.round)
             }
         }
     }
@@ -38,29 +94,10 @@ private struct StepFields {
     var keys: [ObjectKey] = []
     var objects: [KeyedObject] = []
     var batch: OrderedBatch?
-    var record: AcceptorRecord?
+    /// One or none. A record is larger than all other fields together, and only a promise has one.
+    var records: [AcceptorRecord] = []
     var ids: [Stamp] = []
     var code: ErrorCode?
-
-    init(_ item: Ordering.Item) {
-        (partition, n) = (item.group.partition, item.group.n)
-        switch item.step {
-        case .prepare(let ballot, let keys): (kind, stamp, self.keys) = (.prepare, Stamp(ballot, 0), keys)
-        case .promise(let ballot, let record, let objects, let abandoned):
-            (kind, stamp, self.record, self.objects, ids) = (.promise, Stamp(ballot, 0), record, objects, abandoned)
-        case .accept(let stamp, let batch, let isRecorded, let objects):
-            (kind, self.stamp, self.batch, self.objects) = (isRecorded ? .accept : .confirm, stamp, batch, objects)
-        case .accepted(let stamp): (kind, self.stamp) = (.accepted, stamp)
-        case .lacks(let stamp, let keys): (kind, self.stamp, self.keys) = (.lacks, stamp, keys)
-        case .ahead(let stamp, let objects): (kind, self.stamp, self.objects) = (.ahead, stamp, objects)
-        case .chosen(let stamp, let batch, let predecessor):
-            (kind, self.stamp, ids) = (.chosen, stamp, predecessor.map { [batch, $0] } ?? [batch])
-        case .superseded(let ballot): (kind, stamp) = (.superseded, Stamp(ballot, 0))
-        case .unavailable(let ballot, let code): (kind, stamp, self.code) = (.unavailable, Stamp(ballot, 0), code)
-        case .read(let stamp, let keys): (kind, self.stamp, self.keys) = (.read, stamp, keys)
-        case .found(let stamp, let objects): (kind, self.stamp, self.objects) = (.found, stamp, objects)
-        }
-    }
 
     var item: Ordering.Item {
         get throws(ProtobufError) {
@@ -76,7 +113,7 @@ private struct StepFields {
             switch kind {
             case .prepare: return .prepare(stamp.ballot, keys: keys)
             case .promise:
-                guard let record else { throw .missingField(8) }
+                guard let record = records.first else { throw .missingField(8) }
                 return .promise(stamp.ballot, record, objects: objects, abandoned: ids)
             case .accept, .confirm:
                 guard let batch else { throw .missingField(7) }
@@ -95,27 +132,6 @@ private struct StepFields {
         }
     }
 
-    func encode(into out: inout ByteBuffer) {
-        out.write(atMost: 20) {
-            $0.field(1, varint: UInt64(kind?.rawValue ?? 0))
-            $0.field(2, varint: UInt64(partition.rawValue))
-            $0.field(3, varint: UInt64(n))
-        }
-        out.writeOptional(4, stamp)
-        for key in keys { out.writeField(5, bytes: key.bytes) }
-        for object in objects {
-            out.writeField(6, expecting: object.object.readableBytes) {
-                $0.writeField(1, bytes: object.key.bytes)
-                $0.writeField(2, bytes: object.object)
-                $0.writeField(3, varint: object.round)
-            }
-        }
-        if let batch { out.writeField(7, expecting: batch.payloadBytes) { batch.encode(into: &$0) } }
-        if let record { out.writeField(8) { record.encode(into: &$0) } }
-        for id in ids { out.writeOptional(9, id) }
-        out.writeField(10, varint: UInt64(code?.rawValue ?? 0))
-    }
-
     init(decoding reader: inout ProtobufReader) throws(ProtobufError) {
         while try reader.next() {
             switch reader.field {
@@ -126,8 +142,10 @@ private struct StepFields {
             case 5: keys.append(try reader.key())
             case 6: objects.append(try reader.message(KeyedObject.init(decoding:)))
             case 7: batch = try reader.message(OrderedBatch.init(decoding:))
-            case 8: record = try reader.message(AcceptorRecord.init(decoding:))
-            case 9: ids.append(try reader.stamp())
+            case 8: records = [try reader.message(AcceptorRecord.init(decoding:))]
+            case 9:
+                if ids.isEmpty { ids.reserveCapacity(2) }
+                ids.append(try reader.stamp())
             case 10: code = try reader.errorCode()
             default: try reader.skip()
             }

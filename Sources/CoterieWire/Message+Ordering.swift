@@ -63,13 +63,6 @@ public indirect enum OrderingStep: Hashable, Sendable {
     }
 }
 
-extension OrderedBatch {
-    /// The bytes of its objects and events.
-    public var payloadBytes: Int {
-        writes.reduce(0) { $1.events.reduce($0 + ($1.object?.readableBytes ?? 0)) { $0 + $1.readableBytes } }
-    }
-}
-
 extension Ordering: CustomStringConvertible {
     public var description: String { items.map { "\($0.group) \($0.step)" }.joined(separator: "; ") }
 }

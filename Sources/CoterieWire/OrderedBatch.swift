@@ -38,7 +38,9 @@ public struct Stamp: Hashable, Comparable, Sendable, CustomStringConvertible {
 }
 
 /// The effect of some ordered commands of one group. It enters no object until it is chosen.
-public struct OrderedBatch: Hashable, Sendable {
+///
+/// A class of constants: a batch is handed on a dozen times at each owner, and is encoded only where it is made.
+public final class OrderedBatch: Hashable, Sendable {
     /// What the commands have read of one key.
     public struct Base: Hashable, Sendable {
         public var key: ObjectKey
@@ -52,42 +54,76 @@ public struct OrderedBatch: Hashable, Sendable {
     }
 
     /// What the commands have done to one key.
-    public struct Write: Hashable, Sendable {
-        public var key: ObjectKey
+    public final class Write: Hashable, Sendable {
+        public let key: ObjectKey
         /// The dots of the commands, ascending; never empty.
-        public var runs: [DotRun]
+        public let runs: [DotRun]
         /// The encoded object after the commands; nil for a large object.
-        public var object: ByteBuffer?
+        public let object: ByteBuffer?
         /// Otherwise the encoded `CausalEvent`s, in order.
-        public var events: [ByteBuffer]
+        public let events: [ByteBuffer]
+        public let lastDot: Dot
 
         public init(key: ObjectKey, runs: [DotRun], object: ByteBuffer?, events: [ByteBuffer] = []) {
             (self.key, self.runs, self.object, self.events) = (key, runs, object, events)
+            lastDot = runs[runs.count - 1].last
         }
 
-        public var lastDot: Dot { runs[runs.count - 1].last }
+        /// The bytes of its object or events.
+        var payloadBytes: Int { events.reduce(object?.readableBytes ?? 0) { $0 + $1.readableBytes } }
+
+        public static func == (a: Write, b: Write) -> Bool {
+            (a.key, a.runs, a.object, a.events) == (b.key, b.runs, b.object, b.events)
+        }
+
+        public func hash(into hasher: inout Hasher) { hasher.combine(lastDot) }
     }
 
-    public var id: Stamp
+    public let id: Stamp
     /// The slot of the owner that ran the commands.
-    public var slot: Int
+    public let slot: Int
     /// In which the base left its store.
-    public var round: UInt64
+    public let round: UInt64
     /// How many commands of the group have written, these included.
-    public var position: UInt64
+    public let position: UInt64
     /// The base is known to be fresh, so no owner tests whether it is ahead.
-    public var isExempt: Bool
+    public let isExempt: Bool
     /// The batch that was chosen before; nil for a group's first.
-    public var predecessor: BatchOutline?
-    public var base: [Base]
-    public var writes: [Write]
+    public let predecessor: BatchOutline?
+    public let base: [Base]
+    public let writes: [Write]
+    /// The bytes of its objects and events.
+    public let payloadBytes: Int
+    /// As messages and acceptor records hold it.
+    let encoded: ByteBuffer
 
-    public init(
+    public convenience init(
         id: Stamp, slot: Int, round: UInt64, position: UInt64, isExempt: Bool, predecessor: BatchOutline?,
         base: [Base] = [], writes: [Write] = []
     ) {
+        let encoded = Self.encode(
+            id: id, slot: slot, round: round, position: position, isExempt: isExempt, predecessor: predecessor,
+            base: base, writes: writes)
+        self.init(
+            id: id, slot: slot, round: round, position: position, isExempt: isExempt, predecessor: predecessor,
+            base: base, writes: writes, encoded: encoded)
+    }
+
+    init(
+        id: Stamp, slot: Int, round: UInt64, position: UInt64, isExempt: Bool, predecessor: BatchOutline?,
+        base: [Base], writes: [Write], encoded: ByteBuffer
+    ) {
         (self.id, self.slot, self.round, self.position) = (id, slot, round, position)
         (self.isExempt, self.predecessor, self.base, self.writes) = (isExempt, predecessor, base, writes)
+        payloadBytes = writes.reduce(0) { $0 + $1.payloadBytes }
+        self.encoded = encoded
+    }
+
+    /// The same batch, which no owner is to test.
+    public var exempted: OrderedBatch {
+        OrderedBatch(
+            id: id, slot: slot, round: round, position: position, isExempt: true, predecessor: predecessor, base: base,
+            writes: writes)
     }
 
     public var outline: BatchOutline {
@@ -98,6 +134,13 @@ public struct OrderedBatch: Hashable, Sendable {
 
     /// The keys whose objects an owner needs to accept the batch. A key may stand twice.
     public var keys: [ObjectKey] { base.map(\.key) + (predecessor?.writes.map(\.key) ?? []) }
+
+    public static func == (a: OrderedBatch, b: OrderedBatch) -> Bool {
+        (a.id, a.slot, a.round, a.position, a.isExempt) == (b.id, b.slot, b.round, b.position, b.isExempt)
+            && (a.predecessor, a.base, a.writes) == (b.predecessor, b.base, b.writes)
+    }
+
+    public func hash(into hasher: inout Hasher) { hasher.combine(id) }
 }
 
 /// What is kept of a batch once it is applied.
@@ -124,7 +167,7 @@ public struct AcceptorRecord: Hashable, Sendable {
     /// The last batch that was accepted.
     public enum Accepted: Hashable, Sendable {
         case unapplied(OrderedBatch)
-        case applied(BatchOutline)
+        indirect case applied(BatchOutline)
     }
 
     public var promised: OrderingBallot?
@@ -136,7 +179,9 @@ public struct AcceptorRecord: Hashable, Sendable {
 
     public init() {}
 
-    public var unapplied: OrderedBatch? { if case .unapplied(let batch) = accepted { batch } else { nil } }
+    @inlinable public var unapplied: OrderedBatch? {
+        if case .unapplied(let batch) = accepted { batch } else { nil }
+    }
 
     public var batchID: Stamp? {
         switch accepted {

@@ -31,8 +31,7 @@ struct DataCall: Sendable {
             command, arguments, client, command.keys.places(in: arguments)
         )
         let all = places.map { client.database.key(arguments[$0]) }
-        var seen: Set<ObjectKey> = []
-        keys = all.count < 2 ? all : all.filter { seen.insert($0).inserted }
+        keys = all.count < 2 ? all : KeyList(all).keys
     }
 
     var requests: Requests { client.requests }

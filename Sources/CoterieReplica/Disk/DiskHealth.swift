@@ -106,7 +106,7 @@ package final class DiskHealth: NodePart {
     // MARK: Room
 
     /// Whether every write fits, so that none has to be looked at.
-    private var hasAmpleRoom: Bool { queue.isEmpty && store.engine.hasRoom(for: limits.maxObjectBytes, .growing) }
+    package var hasAmpleRoom: Bool { queue.isEmpty && store.engine.hasRoom(for: limits.maxObjectBytes, .growing) }
 
     private func fits(_ demand: RoomDemand) -> Bool { store.engine.hasRoom(for: demand.bytes, demand.need) }
 

@@ -40,7 +40,7 @@ package final class LocalStore: NodePart {
     private(set) var loads = LoadTable()
     var earlyEvents = EarlyEvents()
     /// Records that are kept at hand and current, for a step that needs several at once.
-    private var pins: [ObjectKey: LocalObject] = [:]
+    private var pins = Pins()
     /// What the next inputs will look at, until it is prefetched.
     private var expected: [Access] = []
     private var expectedKeys: [UInt8] = []

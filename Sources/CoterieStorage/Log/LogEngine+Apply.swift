@@ -120,9 +120,10 @@ extension LogEngine {
     }
 
     private func write(_ change: MetadataChange, flags: UInt8) {
-        let name = ByteBuffer(string: change.name)
+        var name = change.name
         let kind: RecordKind = change.value.readableBytes == 0 ? .metadataRemove : .metadataPut
-        name.withUnsafeReadableBytes { key in
+        name.withUTF8 { key in
+            let key = UnsafeRawBufferPointer(key)
             change.value.withUnsafeReadableBytes { value in
                 let nothing = UnsafeRawBufferPointer(start: nil, count: 0)
                 let location = append(kind, flags, RecordHead.noGroup, key, nothing, value)
@@ -130,7 +131,7 @@ extension LogEngine {
                 let old: MetadataRecord?
                 if kind == .metadataPut {
                     let record = MetadataRecord(
-                        value: ByteBuffer(copying: value), location: location, mayBeSummary: false)
+                        value: change.value.detached.slice(), location: location, mayBeSummary: false)
                     old = metadataRecords.updateValue(record, forKey: change.name)
                     segments.becameLive(location)
                 } else {
