@@ -57,7 +57,7 @@ public enum Action: Hashable, Sendable {
         let (scope, prefix): (Scope?, ByteBuffer) =
             switch page.question {
             case .buckets(let type): (Scope(type: type, bucket: nil), ObjectKey.typePrefix(type))
-            case .keys(let bucket), .terms(let bucket, _): (Scope(prefix: bucket), bucket)
+            case .keys(let bucket), .count(let bucket), .terms(let bucket, _): (Scope(prefix: bucket), bucket)
             }
         let beginsWithin = page.start.readableBytesView.starts(with: prefix.readableBytesView)
         self = scope.flatMap { page.start.readableBytes == 0 || beginsWithin ? .browse($0) : nil } ?? .unknown

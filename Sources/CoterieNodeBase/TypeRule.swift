@@ -151,6 +151,14 @@ package enum TypeRule: Sendable {
         }
     }
 
+    /// Nil unless replicas count the keys.
+    package var counting: (any KeyCounting.Type)? {
+        switch self {
+        case .siblings, .lastWriterWins: nil
+        case .typed(let type): type.counting
+        }
+    }
+
     /// See `ReplicatedType.isWorthFolding`.
     package func isWorthFolding(_ object: CausalObject, by minter: ReplicaID, entries: Int) -> Bool {
         switch self {

@@ -78,8 +78,12 @@ public enum RedisUnion: ReplicatedType {
     }
 
     public static func end(of object: CausalObject) -> WallTime? {
-        let mayEnd = hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.isAboutTTL || $0.isLeftover }
-        return mayEnd ? findEnd(of: object) : nil
+        mayEnd(object) ? findEnd(of: object) : nil
+    }
+
+    @inline(__always)
+    static func mayEnd(_ object: CausalObject) -> Bool {
+        hasUnnamed(object) { $0.kind == RedisEntry.endingKind || $0.isAboutTTL || $0.isLeftover }
     }
 
     /// By itself, as `dropOrphans` is.

@@ -124,7 +124,7 @@ package final class Merger: NodePart {
             guard case .object(let own) = store.pinned(key), own.context.descends(event.base) else { return }
             if own.context.covers(event.run.last) { continue }
             do throws(StorageFailure) {
-                try keep(performing(event, on: own, key, group), by: event, key, group)
+                try keep(performing(event, on: own, key, group), over: own, by: event, key, group)
             } catch {
                 // The batch stays unapplied, and is tried again.
                 return disk.putOff(after: error, &effects)
@@ -306,7 +306,8 @@ package final class Merger: NodePart {
         // Usually the merge is the incoming object, whose bytes are at hand. Those of an old copy may hold more than was merged.
         let isIncoming = merged.isInTheState(of: object)
         try store.apply(
-            merged, encoded: isIncoming && !incoming.isFromOldCopy ? incoming.object : nil, fresh, group, incoming.key)
+            merged, over: own, encoded: isIncoming && !incoming.isFromOldCopy ? incoming.object : nil, fresh, group,
+            incoming.key)
         // If a read has merged both first, the own values stay beside what its repair brings.
         guard memory.isOn, !own.isEmpty,
             !isIncoming || (incoming.event == nil && own.siblings.anySatisfy { merged.holds($0.dot) })
@@ -390,7 +391,7 @@ package final class Merger: NodePart {
             return incoming.exchange == 0 ? .notStored : .handled
         }
         do throws(StorageFailure) {
-            try keep(merged, by: event, incoming.key, group)
+            try keep(merged, over: own, by: event, incoming.key, group)
             answers.acknowledge(incoming, to: member, &effects)
         } catch {
             answers.refuse(incoming, error.code, member, &effects)
@@ -409,11 +410,11 @@ package final class Merger: NodePart {
         return merged
     }
 
-    private func keep(_ merged: CausalObject, by event: CausalEvent, _ key: ObjectKey, _ group: Group)
-        throws(StorageFailure)
-    {
+    private func keep(
+        _ merged: CausalObject, over own: CausalObject, by event: CausalEvent, _ key: ObjectKey, _ group: Group
+    ) throws(StorageFailure) {
         let fresh = store.clocks.unhandled(event.run.dots + merged.context.lastDots, in: group)
-        try store.apply(merged, by: event, fresh, group, key)
+        try store.apply(merged, over: own, by: event, fresh, group, key)
         counters.eventsTaken += 1
     }
 

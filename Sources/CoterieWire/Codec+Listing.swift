@@ -9,6 +9,9 @@ extension ListedPage {
         out.writeField(2, varint: epoch.rawValue)
         switch status {
         case .refused(let code): out.writePresent(4, varint: UInt64(code.rawValue))
+        case .tooWide: out.writePresent(5, varint: 1)
+        case .count(let count?): out.writePresent(6, varint: UInt64(count))
+        case .count(nil): out.writePresent(7, varint: 1)
         case .items(let items, let next):
             let size = items.reduce(next?.readableBytes ?? 0) {
                 $0 + $1.name.readableBytes + ($1.term?.readableBytes ?? 0) + 8
@@ -34,6 +37,9 @@ extension ListedPage {
             case 2: epoch = try reader.epoch()
             case 3: status = try Status(items: reader.message())
             case 4: status = .refused(try reader.errorCode())
+            case 5: status = try reader.varint() == 0 ? status : .tooWide
+            case 6: status = .count(Int(clamping: try reader.varint()))
+            case 7: status = try reader.varint() == 0 ? status : .count(nil)
             default: try reader.skip()
             }
         }

@@ -63,7 +63,7 @@ extension ListPage {
                 position = IndexPosition(term: range.order.stored(item.term ?? ByteBuffer()), key: name)
             }
             return position.encoded(in: bucket)
-        case .keys(let bucket), .terms(let bucket, _): return ObjectKey(in: bucket, key: name).bytes
+        case .keys(let bucket), .count(let bucket), .terms(let bucket, _): return ObjectKey(in: bucket, key: name).bytes
         }
     }
 }

@@ -1,8 +1,9 @@
 // One page of an index, merged from all groups: in order, each entry once.
 //
-// Each group is first asked for its likely share of the page, which may be no item at all. Its answer also tells where its next entry
-// lies, and that costs its owner no read. The group whose next entry is the lowest is then asked again, until the page's entries all
-// lie before that one. So a page reads about as many records as it has entries, however large the bucket and however many the groups.
+// All groups are asked for as one, by a wide page. If that is too wide, because owners lag or a group has to be scanned, the query
+// merges ranges of groups itself. Each range is first asked for its likely share of the page, which may be no item at all. Its answer
+// also tells where its next entry lies, and that costs no read. The range whose next entry is the lowest is then asked again, until the
+// page's entries all lie before that one. So a page reads about as many records as it has entries, however large the bucket.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -11,9 +12,9 @@ import NIOCore
 
 /// The way of one index query through the groups of a bucket type.
 public struct IndexQuery: Sendable {
-    /// A group that has more.
+    /// A range of groups that has more.
     private struct Rest {
-        let partition: Int
+        let partitions: Range<Int>
         let start: ByteBuffer
         /// None of its remaining entries lies before this one.
         let least: Entry
@@ -43,8 +44,9 @@ public struct IndexQuery: Sendable {
     private let partitions: Int
     /// The entry behind which the page begins.
     private var after: Entry?
-    /// How many groups have been asked once.
-    private var asked = 0
+    /// Ranges of groups that were not asked yet, the next one last.
+    private var unasked: [(partitions: Range<Int>, start: ByteBuffer)] = []
+    private var hasBegun = false
     /// Descending by `least`.
     private var rests: [Rest] = []
     /// Each in order, and less than half as long as the one before: so no long sort is left for the end, on an event loop.
@@ -58,37 +60,38 @@ public struct IndexQuery: Sendable {
     ) {
         (self.range, self.bucket, self.maxResults) = (range, bucket, maxResults)
         (n, partitions) = (UInt8(type.n), layout.partitionCount)
-        guard let continuation else { return }
-        guard var bytes = try? Base64URL.decode(continuation),
-            let term = bytes.readLengthPrefixedSlice(as: UInt32.self), bytes.readableBytes > 0
-        else { return nil }
-        after = entry(term, bytes)
+        if let continuation {
+            guard var bytes = try? Base64URL.decode(continuation),
+                let term = bytes.readLengthPrefixedSlice(as: UInt32.self), bytes.readableBytes > 0
+            else { return nil }
+            after = entry(term, bytes)
+        }
+        unasked = [(0 ..< partitions, firstStart)]
     }
 
     // MARK: Asking
 
     /// What to ask an owner for; nil: the result is complete.
     public var next: ListPage? {
-        if asked < partitions {
-            // Half as much again as the mean spares most groups a second question.
-            let share = maxResults.map { min($0, 3 * min($0, .max / 3) / (2 * partitions)) }
-            return page(of: asked, from: firstStart, items: share)
+        if let (some, start) = unasked.last {
+            // Half as much again as the mean spares most ranges a second question.
+            let share = maxResults.map { min($0, 3 * min($0, 1 << 32) * some.count / (2 * partitions)) }
+            return page(of: some, from: start, items: share)
         }
         guard let rest = rests.last else { return nil }
-        guard let maxResults else { return page(of: rest.partition, from: rest.start, items: nil) }
+        guard let maxResults else { return page(of: rest.partitions, from: rest.start, items: nil) }
         let missing = maxResults - runs.reduce(0) { sum, run in sum + Self.countLeading(run) { $0 < rest.least } }
         guard missing > 0 else { return nil }
-        // A group that has given much is likely to have the next entries too.
+        // A range that has given much is likely to have the next entries too.
         let share = min(missing, max(1, missing / rests.count, rest.given / 2))
-        return page(of: rest.partition, from: rest.start, items: rest.isUnordered ? nil : share)
+        return page(of: rest.partitions, from: rest.start, items: rest.isUnordered ? nil : share)
     }
 
-    private func page(of partition: Int, from start: ByteBuffer, items: Int?) -> ListPage {
+    private func page(of partitions: Range<Int>, from start: ByteBuffer, items: Int?) -> ListPage {
         var page = ListPage(
-            exchange: 0, epoch: Epoch(0), group: Group(partition: PartitionIndex(UInt16(partition)), n: n),
-            question: .terms(bucket: bucket, range), start: start,
+            .terms(bucket: bucket, range), in: partitions, n: n, start: start,
             maxItems: min(UInt32(clamping: items ?? .max), ListingProgress.itemsPerPage))
-        page.isContinued = asked > 0
+        page.isContinued = hasBegun
         return page
     }
 
@@ -106,30 +109,32 @@ public struct IndexQuery: Sendable {
 
     /// Takes the answer to `next`. Amortised O(log of all) for each item.
     public mutating func take(_ status: ListedPage.Status) throws(Failure) {
-        let before = asked < partitions ? nil : rests.popLast()
-        let partition = before?.partition ?? asked
-        let (items, start) = try status.items(of: partition)
-        if before == nil { asked += 1 }
+        let before = unasked.isEmpty ? rests.popLast() : nil
+        guard let (asked, from) = before.map({ ($0.partitions, $0.start) }) ?? unasked.popLast() else { return }
+        hasBegun = true
+        if status == .tooWide, asked.count > 1 { return unasked += asked.narrowed.map { ($0, from) } }
+        let (items, start) = try status.items(of: asked.lowerBound)
         add(items)
         guard let start else { return }
-        guard var rest = rest(of: partition, from: start.detached) else {
-            throw Failure(.internalError, "the owner of partition \(partition) has named no position in the index")
+        guard var rest = rest(of: asked, from: start.detached) else {
+            throw Failure(
+                .internalError, "the owner of partition \(asked.lowerBound) has named no position in the index")
         }
         rest.given = (before?.given ?? 0) + items.count
         rests.insert(rest, at: Self.countLeading(rests) { rest.least < $0.least })
     }
 
-    private func rest(of partition: Int, from start: ByteBuffer) -> Rest? {
+    private func rest(of partitions: Range<Int>, from start: ByteBuffer) -> Rest? {
         guard range.isStored else {
             guard let key = ObjectKey(encoded: start)?.key else { return nil }
             return Rest(
-                partition: partition, start: start,
+                partitions: partitions, start: start,
                 least: entry(range.index == IndexRange.keys ? key : range.least, key))
         }
         guard let position = IndexPosition(decoding: start, in: bucket) else { return nil }
         let isCut = Self.isCut(position.term)
         return Rest(
-            partition: partition, start: start,
+            partitions: partitions, start: start,
             least: Entry(sortKey: position.term, key: isCut ? ByteBuffer() : position.key),
             isUnordered: isCut || position.scanned != nil)
     }

@@ -1,4 +1,7 @@
-// A whole listing, group by group: what a door asks for next, and what it has.
+// A whole listing, partition by partition: what a listener asks for next, and what it has.
+//
+// Where partitions have few items, one wide page covers many of them. It counts only if it has all their items, so a position always
+// lies within one partition.
 
 import CoteriePrimitives
 import CoterieRing
@@ -10,10 +13,16 @@ public struct ListingProgress: Sendable {
     /// What the listed names begin with.
     private let prefix: ByteBuffer
     private let n: UInt8
-    private let partitions: Int
-    /// The partition that is being listed, or would be next.
-    public private(set) var partition: Int
-    private var start = ByteBuffer()
+    /// The partitions that are left; the first one may be listed in part.
+    public private(set) var partitions: Range<Int>
+    /// Where the next page begins within the first of them; nil: at its beginning.
+    public private(set) var position: ByteBuffer?
+    /// About how many items the next page may have. It must not change between `next` and `take`.
+    public var pageSize = Self.itemsPerPage
+    /// How many partitions were finished, and how many items came.
+    private var seen = (partitions: 0, items: 0)
+    /// The most partitions of a page. It falls with each wide page that was in vain.
+    private var widest = Int.max
     private var hasBegun = false
     /// Names of buckets that were listed: each partition has some of most.
     private var buckets: Set<ByteBuffer> = []
@@ -23,10 +32,11 @@ public struct ListingProgress: Sendable {
 
     /// - Parameters:
     ///   - prefix: only names that begin so are listed. Of keys, the owners read no others.
-    ///   - partition: where to begin; those before it are left out.
+    ///   - partitions: nil: all.
+    ///   - position: where to begin within the first of them.
     public init(
         _ question: ListingQuestion, prefix: ByteBuffer = ByteBuffer(), of type: BucketType, in layout: Layout,
-        from partition: Int = 0
+        partitions: Range<Int>? = nil, at position: ByteBuffer? = nil
     ) {
         if case .keys(let bucket) = question, let range = IndexRange(keysAround: prefix) {
             self.question = .terms(bucket: bucket, range)
@@ -34,32 +44,41 @@ public struct ListingProgress: Sendable {
             self.question = question
         }
         self.prefix = prefix
-        self.partition = partition
+        self.partitions = partitions ?? 0 ..< layout.partitionCount
+        self.position = position
         n = UInt8(type.n)
-        partitions = layout.partitionCount
     }
 
-    /// Whether no partition was listed in part.
-    public var isBetweenPartitions: Bool { start.readableBytes == 0 }
+    /// So many partitions are likely to fill half a page.
+    private var width: Int {
+        guard position == nil else { return 1 }
+        let likely = seen.partitions * min(Int(pageSize), ListPage.recordsAtOnce) / (2 * (seen.items + 1))
+        return max(1, min(likely, widest, partitions.count))
+    }
 
     /// The next page; nil: everything was listed.
     public var next: ListPage? {
-        guard partition < partitions else { return nil }
+        guard !partitions.isEmpty else { return nil }
         var page = ListPage(
-            exchange: 0, epoch: Epoch(0), group: Group(partition: PartitionIndex(UInt16(partition)), n: n),
-            question: question, start: start, maxItems: Self.itemsPerPage)
+            question, in: partitions.prefix(width), n: n, start: position ?? ByteBuffer(), maxItems: pageSize)
         page.isContinued = hasBegun
         return page
     }
 
     /// Takes the answer to `next`; what of it is new.
     public mutating func take(_ status: ListedPage.Status) throws(Failure) -> [ListedPage.Item] {
-        let (listed, next) = try status.items(of: partition)
-        var items = listed
-        if prefix.readableBytes > 0 { items.removeAll { !$0.name.starts(with: prefix) } }
+        let width = width
+        let answer = width > 1 && status == .tooWide ? nil : try status.items(of: partitions.lowerBound)
         hasBegun = true
-        if next == nil { partition += 1 }
-        start = next ?? ByteBuffer()
+        guard let answer, width == 1 || answer.next == nil else {
+            widest = width / 8
+            return []
+        }
+        var items = answer.items
+        position = answer.next
+        seen.items += items.count
+        if position == nil { (partitions, seen.partitions) = (partitions.dropFirst(width), seen.partitions + width) }
+        if prefix.readableBytes > 0 { items.removeAll { !$0.name.starts(with: prefix) } }
         guard case .buckets = question else { return items }
         return items.compactMap { item in
             buckets.contains(item.name)
@@ -71,12 +90,27 @@ public struct ListingProgress: Sendable {
 extension ListedPage.Status {
     /// Throws if the page is refused.
     func items(of partition: Int) throws(Failure) -> (items: [ListedPage.Item], next: ByteBuffer?) {
+        guard case .items(let items, let next) = self else { throw failure(in: partition) }
+        return (items, next)
+    }
+
+    /// What an answer means that is not the expected one.
+    package func failure(in partition: Int) -> Failure {
         switch self {
         case .refused(let code) where code == .forbidden || code == .unauthenticated:
-            throw Failure(code, "this listing needs a login with the role read for some of its keys")
+            Failure(code, "this listing needs a login with the role read for some of its keys")
         case .refused(let code):
-            throw Failure(code, "no owner of partition \(partition) can list it now; the listing is not complete")
-        case .items(let items, let next): return (items, next)
+            Failure(code, "no owner of partition \(partition) can list it now; the listing is not complete")
+        case .items, .count, .tooWide:
+            Failure(.internalError, "the owner of partition \(partition) has answered another question")
         }
+    }
+}
+
+extension Range<Int> {
+    /// The ranges to ask for instead of one that was too wide, the first one last.
+    package var narrowed: [Range<Int>] {
+        let width = (count + 15) / 16
+        return stride(from: lowerBound, to: upperBound, by: width).reversed().map { self[$0...].prefix(width) }
     }
 }

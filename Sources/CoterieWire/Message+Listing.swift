@@ -11,6 +11,8 @@ public enum ListingQuestion: Hashable, Sendable {
     case keys(bucket: ByteBuffer)
     /// The keys of a bucket whose values carry a term of an index, with the term.
     case terms(bucket: ByteBuffer, IndexRange)
+    /// How many keys `keys` would list, in a bucket of the type redis.
+    case count(bucket: ByteBuffer)
 }
 
 /// A part of an index. The names of indexes end in `_bin`, whose terms sort by their bytes, or `_int`, by their number.
@@ -32,6 +34,8 @@ public struct ListPage: Hashable, Sendable {
     public var exchange: UInt64
     public var epoch: Epoch
     public var group: Group
+    /// Further partitions, ascending, which make the page *wide*. Their groups and `group` are listed as if they were one.
+    public var morePartitions: [PartitionIndex] = []
     public var question: ListingQuestion
     /// The encoded key to begin with, or an `IndexPosition` in a stored index; empty: the group's beginning.
     public var start: ByteBuffer
@@ -58,6 +62,30 @@ public struct ListPage: Hashable, Sendable {
     }
 }
 
+extension ListPage {
+    /// A page of a range of partitions, which is not empty.
+    package init(
+        _ question: ListingQuestion, in partitions: Range<Int>, n: UInt8, start: ByteBuffer = ByteBuffer(),
+        maxItems: UInt32
+    ) {
+        self.init(
+            exchange: 0, epoch: Epoch(0), group: Group(partition: PartitionIndex(UInt16(partitions.lowerBound)), n: n),
+            question: question, start: start, maxItems: maxItems)
+        morePartitions = partitions.dropFirst().map { PartitionIndex(UInt16($0)) }
+    }
+
+    package var isWide: Bool { !morePartitions.isEmpty }
+
+    /// All of them, ascending; never empty.
+    package var groups: [Group] {
+        get { [group] + morePartitions.map { Group(partition: $0, n: group.n) } }
+        set { (group, morePartitions) = (newValue[0], newValue.dropFirst().map(\.partition)) }
+    }
+
+    /// A node reads so many records for a page of its own, some microseconds each, while requests wait.
+    package static let recordsAtOnce = 250
+}
+
 /// The answer to `ListPage`.
 public struct ListedPage: Hashable, Sendable {
     /// A bucket or a key, as its own bytes; of an index the term, too.
@@ -75,6 +103,10 @@ public struct ListedPage: Hashable, Sendable {
         /// `next`: where to go on; nil: the group has no more.
         case items([Item], next: ByteBuffer?)
         case refused(ErrorCode)
+        /// These groups cannot be listed as one now. Each of them may be listed alone.
+        case tooWide
+        /// The answer to `ListingQuestion.count`. Nil: an owner is still counting, and goes on when it is asked again.
+        case count(Int?)
     }
 
     public var exchange: UInt64

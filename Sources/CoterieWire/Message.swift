@@ -92,7 +92,7 @@ public struct Hello: Hashable, Sendable {
     /// From a member, for the nodes that join through it.
     public var ports = ProtocolPorts()
 
-    /// What this program speaks with clients, whose messages are the same in both versions.
+    /// What this program speaks with clients, whose messages are the same in both versions. Version 4 adds wide pages.
     public static let versions: ClosedRange<UInt32> = 3 ... 4
     /// The oldest version that another member may speak.
     public static let oldestOfMembers: UInt32 = 4

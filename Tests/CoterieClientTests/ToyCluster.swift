@@ -147,6 +147,7 @@ final class ToyCluster: @unchecked Sendable {
         guard case .terms(let bucket, let range) = page.question, range.isStored,
             var position = IndexPosition(decoding: page.start, in: bucket)
         else { return listKeys(page) }
+        guard page.morePartitions.isEmpty else { return .tooWide }
         var scan = page
         scan.start = ObjectKey(in: bucket, key: position.scanned ?? ByteBuffer()).bytes
         guard case .items(let items, let next) = listKeys(scan) else { preconditionFailure("no page is refused") }
@@ -158,7 +159,8 @@ final class ToyCluster: @unchecked Sendable {
 
     private func listKeys(_ page: ListPage) -> ListedPage.Status {
         let keys = objects.filter {
-            !$0.value.siblings.isEmpty && layout.partition(for: $0.key) == page.group.partition
+            !$0.value.siblings.isEmpty
+                && ([page.group.partition] + page.morePartitions).contains(layout.partition(for: $0.key))
         }
         .keys.sorted().filter { !$0.bytes.isOrderedBefore(page.start) }
         var items: [ListedPage.Item] = []
@@ -167,7 +169,8 @@ final class ToyCluster: @unchecked Sendable {
             let bucket = ObjectKey.bucketPrefix(type: key.type, bucket: key.bucket)
             switch page.question {
             case .buckets(let type): if type == key.type { items.append(ListedPage.Item(name: key.bucket)) }
-            case .keys(let prefix): if prefix == bucket { items.append(ListedPage.Item(name: key.key)) }
+            case .keys(let prefix), .count(let prefix):
+                if prefix == bucket { items.append(ListedPage.Item(name: key.key)) }
             case .terms(let prefix, let range):
                 guard prefix == bucket else { continue }
                 let terms = objects[key]?.siblings.flatMap { range.terms(of: $0.payload, key: key.key) } ?? []

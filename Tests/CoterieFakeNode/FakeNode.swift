@@ -156,13 +156,14 @@ package final class FakeNode: AdminGateway {
         Task { done(listNow(page)) }
     }
 
-    /// Keys page by page, and anything else of a group at once.
+    /// Keys page by page, and anything else at once.
     package func listNow(_ page: ListPage) -> ListedPage.Status {
         let live = state.withLock { state in
             state.listed.append(page)
+            let partitions = Set(page.groups.map(\.partition))
             let time = WallTime(milliseconds: state.clock)
             return state.objects.filter { key, object in
-                guard !object.siblings.isEmpty, !key.isReserved, layout.partition(for: key) == page.group.partition
+                guard !object.siblings.isEmpty, !key.isReserved, partitions.contains(layout.partition(for: key))
                 else { return false }
                 let kind = layout.bucketType(named: key.type)?.kind ?? .siblings
                 return kind.holdsContents || (try? types[kind.rawValue].isThere(object, at: time)) ?? true
@@ -171,6 +172,7 @@ package final class FakeNode: AdminGateway {
         switch page.question {
         case .buckets(let type):
             return .items(live.filter { $0.key.type == type }.map { ListedPage.Item(name: $0.key.bucket) }, next: nil)
+        case .count(let bucket): return .count(within(bucket, live).count)
         case .keys(let bucket):
             let (keys, most) = (
                 within(bucket, live).map(\.key).filter { !$0.bytes.isOrderedBefore(page.start) }, Int(page.maxItems)

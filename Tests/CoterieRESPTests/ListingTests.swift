@@ -53,6 +53,12 @@ import Testing
         #expect(node.fake.state.withLock { $0.listed.count } == 1)
     }
 
+    @Test(arguments: [("DBSIZE", 1), ("KEYS *", 3), ("SCAN 0 COUNT 1000", 3)])
+    func aSmallDatabaseTakesFewPages(_ command: String, most: Int) throws {
+        _ = try connect(to: 0, fills: true).say(command + "\r\n")
+        #expect(1 ... most ~= node.fake.state.withLock { $0.listed.count })
+    }
+
     @Test func anyUnsignedNumberIsACursor() throws {
         let client = try Conversation(node)
         #expect(try client.value(of: "SCAN", "18446744073709551615") == .array([.string("0"), .array([])]))

@@ -17,6 +17,8 @@ private struct Groups {
     private var entries = [[(stored: ByteBuffer, item: ListedPage.Item)]](repeating: [], count: 256)
     var read = 0
     var questions = 0
+    /// A page of more groups is too wide.
+    var widest = 1
 
     init(count: Int, in used: Int = 256) throws {
         let endpoint = Endpoint(host: "127.0.0.1", port: 1)
@@ -36,10 +38,14 @@ private struct Groups {
         var query = try #require(
             IndexQuery(range, in: bucket, of: type, in: layout, maxResults: size, continuation: after))
         while let page = query.next {
-            let start = try #require(IndexPosition(decoding: page.start, in: bucket))
-            let left = entries[Int(page.group.partition.rawValue)].drop {
-                !start.admits(term: $0.stored, key: $0.item.name)
+            guard page.groups.count <= widest else {
+                try query.take(.tooWide)
+                continue
             }
+            let start = try #require(IndexPosition(decoding: page.start, in: bucket))
+            let left = page.groups.flatMap { entries[Int($0.partition.rawValue)] }
+                .sorted { $0.item.name.isOrderedBefore($1.item.name) }
+                .drop { !start.admits(term: $0.stored, key: $0.item.name) }
             let items = left.prefix(Int(page.maxItems)).map(\.item)
             let next = left.dropFirst(items.count).first.map { IndexPosition(term: $0.stored, key: $0.item.name) }
             (read, questions) = (read + items.count, questions + 1)
@@ -74,6 +80,13 @@ private struct Groups {
         var groups = try Groups(count: 10_000)
         #expect(try groups.page(of: size, after: nil).items == Array(groups.all.prefix(size)))
         #expect(groups.read <= most && groups.questions <= 256 + min(size, 256))
+    }
+
+    @Test(arguments: [(256, 1), (16, 16 + 10)]) func aPageAsksForAsManyGroupsAsItMay(widest: Int, most: Int) throws {
+        var groups = try Groups(count: 300)
+        groups.widest = widest
+        #expect(try groups.page(of: 10, after: nil).items == Array(groups.all.prefix(10)))
+        #expect(groups.read == 10 && groups.questions <= most)
     }
 
     /// Stored entries hold these bytes.

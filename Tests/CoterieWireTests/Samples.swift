@@ -454,6 +454,13 @@ enum Samples {
                                 ListedPage.Item(name: ByteBuffer(string: "ben"), term: ByteBuffer(string: "7")),
                             ], next: key.bytes)))
             ),
+            (
+                "list-count",
+                .listPage(ListPage(.count(bucket: ByteBuffer(string: "b")), in: 1 ..< 4, n: 3, maxItems: 0))
+            ),
+            ("listed-count", .listedPage(ListedPage(exchange: 3, epoch: e, status: .count(0)))),
+            ("listed-counting", .listedPage(ListedPage(exchange: 3, epoch: e, status: .count(nil)))),
+            ("listed-too-wide", .listedPage(ListedPage(exchange: 3, epoch: e, status: .tooWide))),
             ("listed-refused", .listedPage(ListedPage(exchange: 3, epoch: e, status: .refused(.notInSync)))),
             ("scan-refused", .scanReply(ScanReply(exchange: 1, epoch: e, status: .refused(.notInSync)))),
         ]

@@ -24,7 +24,7 @@ extension Bucket {
     /// - Parameters:
     ///   - limit: the most entries of a page; nil: one page has all.
     ///   - continuation: of the page before.
-    ///   - pageTimeout: how long each partition's answer may take; nil: `ClientSettings.defaultTimeout`.
+    ///   - pageTimeout: how long each of its questions may take; nil: `ClientSettings.defaultTimeout`.
     public func query(
         _ index: String, from least: some ByteConvertible, through greatest: some ByteConvertible, limit: Int? = nil,
         after continuation: String? = nil, pageTimeout: Duration? = nil

@@ -30,6 +30,8 @@ final class PageReader: @unchecked Sendable {
     private let tick: EndOfTick
     private var connection: NativeConnection?
     private var isConnected = false
+    /// A node of version 3 would answer a wide page for its first group alone.
+    private var takesWidePages = false
     private var question: Question?
     private var questions: UInt64 = 0
     /// The task that reads was cancelled: it stays so.
@@ -85,7 +87,9 @@ final class PageReader: @unchecked Sendable {
     private func send() {
         guard let question else { return }
         guard let connection else { return connect() }
-        if isConnected { _ = connection.send(.listPage(question.page)) }
+        guard isConnected else { return }
+        guard takesWidePages || !question.page.isWide else { return end(.success(.tooWide)) }
+        _ = connection.send(.listPage(question.page))
     }
 
     private func connect() {
@@ -117,7 +121,7 @@ final class PageReader: @unchecked Sendable {
 
 extension PageReader: NativeConnectionOwner {
     func connected(_ connection: NativeConnection, _ hello: Hello) {
-        isConnected = true
+        (isConnected, takesWidePages) = (true, hello.maxVersion >= 4)
         send()
     }
 

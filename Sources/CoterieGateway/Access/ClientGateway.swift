@@ -60,6 +60,7 @@ public final class ClientGateway: Sendable {
         let action = Action(page)
         if let denial = session.denial(of: action) { return deny(.refused(denial.code), done) }
         guard case .browse(let scope) = action else { preconditionFailure("\(action) is no listing") }
+        if case .count = page.question, !session.rights.readsAll(of: scope) { return deny(.refused(.forbidden), done) }
         ListingFilter(page, of: scope, for: session.rights).list(at: node, until: deadline, done)
     }
 

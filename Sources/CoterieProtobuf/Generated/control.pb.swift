@@ -1367,7 +1367,7 @@ package nonisolated struct ProtoTransitionReport: Sendable {
   package init() {}
 }
 
-/// Kind 60. The next part of a listing of one group.
+/// Kind 60. The next part of a listing of one group, or of several as if they were one.
 package nonisolated struct ProtoListPage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1414,11 +1414,23 @@ package nonisolated struct ProtoListPage: Sendable {
     set {question = .terms(newValue)}
   }
 
+  /// as keys; the answer is their number
+  package var count: Data {
+    get {
+      if case .count(let v)? = question {return v}
+      return Data()
+    }
+    set {question = .count(newValue)}
+  }
+
   /// an owner that may have missed writes refuses
   package var unlessInArrears: Bool = false
 
   /// between members: changes whenever a listing begins at the asker
   package var listing: UInt64 = 0
+
+  /// ascending, behind partition; a node of version 3 ignores them
+  package var morePartitions: [UInt64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1428,6 +1440,8 @@ package nonisolated struct ProtoListPage: Sendable {
     /// what the keys of the bucket begin with
     case keys(Data)
     case terms(ProtoListPage.Terms)
+    /// as keys; the answer is their number
+    case count(Data)
 
   }
 
@@ -3298,7 +3312,7 @@ nonisolated extension ProtoTransitionReport.Completion: SwiftProtobuf.Message, S
 
 nonisolated extension ProtoListPage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ListPage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}partition\0\u{1}n\0\u{1}start\0\u{3}max_items\0\u{1}buckets\0\u{1}keys\0\u{1}terms\0\u{3}unless_in_arrears\0\u{1}listing\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}partition\0\u{1}n\0\u{1}start\0\u{3}max_items\0\u{1}buckets\0\u{1}keys\0\u{1}terms\0\u{3}unless_in_arrears\0\u{1}listing\0\u{3}more_partitions\0\u{1}count\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3343,6 +3357,15 @@ nonisolated extension ProtoListPage: SwiftProtobuf.Message, SwiftProtobuf._Messa
       }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.unlessInArrears) }()
       case 11: try { try decoder.decodeSingularUInt64Field(value: &self.listing) }()
+      case 12: try { try decoder.decodeRepeatedUInt64Field(value: &self.morePartitions) }()
+      case 13: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.question != nil {try decoder.handleConflictingOneOf()}
+          self.question = .count(v)
+        }
+      }()
       default: break
       }
     }
@@ -3384,7 +3407,7 @@ nonisolated extension ProtoListPage: SwiftProtobuf.Message, SwiftProtobuf._Messa
       guard case .terms(let v)? = self.question else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     }()
-    case nil: break
+    default: break
     }
     if self.unlessInArrears != false {
       try visitor.visitSingularBoolField(value: self.unlessInArrears, fieldNumber: 10)
@@ -3392,6 +3415,12 @@ nonisolated extension ProtoListPage: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.listing != 0 {
       try visitor.visitSingularUInt64Field(value: self.listing, fieldNumber: 11)
     }
+    if !self.morePartitions.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.morePartitions, fieldNumber: 12)
+    }
+    try { if case .count(let v)? = self.question {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 13)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3405,6 +3434,7 @@ nonisolated extension ProtoListPage: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.question != rhs.question {return false}
     if lhs.unlessInArrears != rhs.unlessInArrears {return false}
     if lhs.listing != rhs.listing {return false}
+    if lhs.morePartitions != rhs.morePartitions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

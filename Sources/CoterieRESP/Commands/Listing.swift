@@ -1,5 +1,6 @@
 // The commands that are about all keys.
 
+import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
@@ -14,7 +15,7 @@ extension Command {
             "The keys of the whole database, some at a time", RESPClient.scan),
         .init("KEYS", "pattern", .generic, .runsAlone, "The keys of the whole database at once", RESPClient.keys),
         .init("RANDOMKEY", "", .generic, .runsAlone, "Some key", RESPClient.randomkey),
-        .init("DBSIZE", "", .generic, .runsAlone, "How many keys the database has: it counts them", RESPClient.dbsize),
+        .init("DBSIZE", "", .generic, .runsAlone, "How many keys the database has", RESPClient.dbsize),
         .init(
             "FLUSHDB", "[ASYNC|SYNC]", .server, writes: true, .runsAlone,
             "Removes the keys of the whole database, one by one",
@@ -105,6 +106,10 @@ extension RESPClient {
 
     func dbsize(_ arguments: Arguments) throws(RESPError) -> Step {
         let walk = try walk()
+        if Scope(prefix: database.bucket).map(node.session.rights.readsAll) == true {
+            return walk.sum(walk.pages.counting)
+        }
+        // Only a listing can leave out the keys that the user may not read.
         walk.keepsNames = false
         return try walk.go { () throws(RESPError) in .answer(.count(walk.count)) }
     }

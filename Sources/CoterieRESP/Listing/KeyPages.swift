@@ -9,9 +9,8 @@ import NIOCore
 /// The way through the keys of a bucket. Within a partition they come in ascending order.
 struct KeyPages: Sendable {
     private var progress: ListingProgress
-    private let end: Int
-    /// Where the next page begins within its partition; nil: at the first key.
-    private(set) var position: ByteBuffer?
+    /// The way to count the same keys without listing them.
+    let counting: CountProgress
 
     /// - Parameters:
     ///   - bucket: an `ObjectKey.bucketPrefix` within Redis' bucket type.
@@ -24,23 +23,26 @@ struct KeyPages: Sendable {
         }
         let anyKey = ObjectKey(in: bucket, key: ByteBuffer())
         let only = layout.placement(of: anyKey) == .bucket ? Int(layout.partition(for: anyKey).rawValue) : nil
-        progress = ListingProgress(.keys(bucket: bucket), of: type, in: layout, from: only ?? partition)
-        (end, self.position) = (only.map { $0 + 1 } ?? layout.partitionCount, position)
+        let all = only.map { $0 ..< $0 + 1 } ?? 0 ..< layout.partitionCount
+        let left = only == nil ? all.dropFirst(partition) : all
+        progress = ListingProgress(.keys(bucket: bucket), of: type, in: layout, partitions: left, at: position)
+        counting = CountProgress(of: bucket, in: all, n: UInt8(type.n))
     }
 
-    /// That of the next page.
-    var partition: Int { progress.partition }
+    /// The first one of the next page.
+    var partition: Int { progress.partitions.lowerBound }
+
+    /// Where the next page begins within that partition; nil: at the first key.
+    var position: ByteBuffer? { progress.position }
 
     /// Nil: all keys were listed.
-    var next: ListPage? {
-        guard partition < end, var page = progress.next else { return nil }
-        page.start = position ?? ByteBuffer()
-        return page
-    }
+    var next: ListPage? { progress.next }
+
+    /// No later page has more keys.
+    mutating func limit(to keys: Int) { progress.pageSize = min(progress.pageSize, UInt32(clamping: keys)) }
 
     /// Takes the answer to `next`, and returns its keys' names.
     mutating func take(_ status: ListedPage.Status) throws(RESPError) -> [ByteBuffer] {
-        if case .items(_, let next) = status { position = next }
         do throws(Failure) { return try progress.take(status).map(\.name) } catch { throw RESPError(error) }
     }
 }

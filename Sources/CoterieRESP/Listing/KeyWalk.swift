@@ -42,16 +42,34 @@ final class KeyWalk: @unchecked Sendable {
 
     /// Takes one page at least, if there is one.
     func go(_ then: @escaping @Sendable () throws(RESPError) -> Step) throws(RESPError) -> Step {
-        guard var page = pages.next else { return try then() }
-        if isExact { page.maxItems = min(page.maxItems, UInt32(clamping: wanted - count)) }
+        if isExact { pages.limit(to: wanted - count) }
+        guard let page = pages.next else { return try then() }
+        return ask(for: page) { (status) throws(RESPError) in
+            try self.take(status)
+            if self.count >= self.wanted || .now() >= self.pause { return try then() }
+            return try self.go(then)
+        }
+    }
+
+    /// Answers with the owners' count of all keys, and lists none.
+    func sum(_ progress: CountProgress) -> Step {
+        guard let page = progress.next else { return .answer(.count(progress.count)) }
+        return ask(for: page) { (status) throws(RESPError) in
+            var progress = progress
+            do throws(Failure) { try progress.take(status) } catch { throw RESPError(error) }
+            return self.sum(progress)
+        }
+    }
+
+    private func ask(
+        for page: ListPage, then: @escaping @Sendable (ListedPage.Status) throws(RESPError) -> Step
+    ) -> Step {
         let due = min(deadline, .now() + pageTimeout)
         return .list(page, until: due) { (status) throws(RESPError) in
             guard NIODeadline.now() < due else {
                 throw RESPError("TRYAGAIN request timed out: the listing is not complete")
             }
-            try self.take(status)
-            if self.count >= self.wanted || .now() >= self.pause { return try then() }
-            return try self.go(then)
+            return try then(status)
         }
     }
 

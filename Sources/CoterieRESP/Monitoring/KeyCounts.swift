@@ -1,5 +1,5 @@
-// The numbers of keys that `INFO` tells. No node keeps a count, so they come from listing all databases. That happens in the background,
-// only when somebody asks, and for a small share of the time.
+// The numbers of keys that `INFO` tells. The owners of all databases have to be asked, and `INFO` must not wait for them. So that happens
+// in the background, only when somebody asks, and for a small share of the time.
 
 import CoterieGateway
 import CoteriePrimitives
@@ -42,16 +42,18 @@ final class KeyCounts: Sendable {
         guard let pages = try? KeyPages(of: Database.all[counted.count].bucket, in: node.layout) else {
             return end(with: nil, began: began)
         }
-        count(pages, addingTo: counted + [0], through: node, began: began)
+        count(pages.counting, after: counted, through: node, began: began)
     }
 
-    private func count(_ pages: KeyPages, addingTo counted: [Int], through node: ClientGateway, began: NIODeadline) {
-        guard let page = pages.next else { return beginDatabase(after: counted, through: node, began: began) }
+    private func count(_ progress: CountProgress, after counted: [Int], through node: ClientGateway, began: NIODeadline)
+    {
+        guard let page = progress.next else {
+            return beginDatabase(after: counted + [progress.count], through: node, began: began)
+        }
         node.list(toCount: page, until: .now() + node.limits.defaultTimeout.timeAmount) { status in
-            var (pages, counted) = (pages, counted)
-            guard let names = try? pages.take(status) else { return self.end(with: nil, began: began) }
-            counted[counted.count - 1] += names.count
-            self.count(pages, addingTo: counted, through: node, began: began)
+            var progress = progress
+            guard (try? progress.take(status)) != nil else { return self.end(with: nil, began: began) }
+            self.count(progress, after: counted, through: node, began: began)
         }
     }
 

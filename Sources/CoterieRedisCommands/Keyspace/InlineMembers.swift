@@ -81,6 +81,9 @@ struct InlineMembers: MemberStore {
         }
     }
 
+    /// A kept ranking knows it without a look at each entry.
+    var ranks: Int { (rankings?.has(key.bytes) == true ? try? ranking().count : nil) ?? count }
+
     func rank(of member: RedisScore) throws(RESPError) -> Int {
         try ranking().rank(of: member.member, isReversed: false) ?? 0
     }

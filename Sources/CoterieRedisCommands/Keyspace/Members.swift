@@ -20,6 +20,8 @@ protocol MemberStore {
     mutating func remove(_ pairs: [RedisPair]) throws(RESPError)
 
     // Of a sorted set, by score and then by member.
+    /// As `count`.
+    var ranks: Int { get }
     func rank(of member: RedisScore) throws(RESPError) -> Int
     func count(below score: Double) throws(RESPError) -> Int
     func count(before name: ByteBuffer) throws(RESPError) -> Int

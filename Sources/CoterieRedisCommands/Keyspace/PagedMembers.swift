@@ -111,6 +111,8 @@ struct PagedMembers: MemberStore {
 
     // MARK: Order
 
+    var ranks: Int { count }
+
     func rank(of member: RedisScore) throws(RESPError) -> Int {
         min(count, max(0, try tree.search(Self.key(member)).position - count))
     }

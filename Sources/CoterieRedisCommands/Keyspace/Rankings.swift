@@ -9,7 +9,7 @@ import NIOCore
 
 /// Those of large sorted sets that lie in one object, and were read lately. Confined to one event loop.
 package final class Rankings: @unchecked Sendable {
-    private var kept: [ByteBuffer: (ranking: RedisRanking, bytes: Int)] = [:]
+    private(set) var kept: [ByteBuffer: (ranking: RedisRanking, bytes: Int)] = [:]
     private var bytes = 0
     private let limit: Int
 

@@ -8,7 +8,7 @@ package struct SortedSet {
     /// For counts, removals, drawing and scans. `RedisPair.scored` reads a pair's score.
     package let members: Members
 
-    package var count: Int { members.count }
+    package var count: Int { members.store.ranks }
 
     package func scores(of names: [ByteBuffer]) throws(RESPError) -> [Double?] {
         zip(names, try members.values(of: names)).map { name, value in value.map { RedisPair(name, $0).scored.score } }

@@ -1,5 +1,6 @@
-// The owner's part of a listing: a walk over the group's keys, or over the entries of an index, in their order. Each object is read,
-// because a deleted key has a record until its tombstone is reclaimed, and a hidden or expired value has entries.
+// The owner's part of a listing: a walk over the groups' keys, or over the entries of an index, in their order. Each object is read,
+// because a deleted key has a record until its tombstone is reclaimed, and a hidden or expired value has entries. A count
+// reads only the keys that the replica's tallies do not include yet.
 //
 // A write that did not need this owner may still be on its way to it. So before its first page of a listing, the owner *flushes* the
 // other owners with an empty query. Each reply arrives behind all that its sender had minted.
@@ -16,8 +17,10 @@ import CoteriePrimitives
 import CoterieReplica
 import CoterieRing
 import CoterieStorage
+import CoterieTypes
 import CoterieWire
 import DequeModule
+import NIOCore
 
 /// Answers pages of listings from the own store.
 final class ListingSource: RepairPart {
@@ -46,25 +49,34 @@ final class ListingSource: RepairPart {
     func receive(
         _ page: ListPage, from member: MemberNumber, isFlushed: Bool = false, _ now: Now, _ effects: inout Effects
     ) {
+        let groups = page.groups
         if page.epoch != layout.epoch {
             answer(page, .refused(.wrongEpoch), member, &effects)
-        } else if !layout.has(page.group)
-            || !view.owns(page.group) && !(omits(.readsFromOwners) && layout.handover(in: page.group)?.to == me)
-        {
+        } else if !groups.allSatisfy(serves) {
             answer(page, .refused(.notOwner), member, &effects)
         } else if let code = replica.reader.objection ?? (replica.disk.readsAreStalled ? .overloaded : nil) {
             answer(page, .refused(code), member, &effects)
-        } else if page.unlessInArrears, replica.state.lag.contains(page.group.partition, at: now.monotonic) {
+        } else if page.unlessInArrears, lags(in: groups, now) {
             answer(page, .refused(.notInSync), member, &effects)
         } else if isFlushed || flushed[member] == page.listing {
             guard var walk = ListingWalk(page, from: member, asked: now, store.entries) else {
                 return answer(page, .refused(.badRequest), member, &effects)
             }
+            guard !walk.isTooWide else { return answer(page, .tooWide, member, &effects) }
             walk.isClockAgreed = view.isClockAgreed
             goOn(walk, now, &effects)
         } else {
             flush(for: page, of: member, now, &effects)
         }
+    }
+
+    private func serves(_ group: Group) -> Bool {
+        layout.has(group) && (view.owns(group) || omits(.readsFromOwners) && layout.handover(in: group)?.to == me)
+    }
+
+    private func lags(in groups: [Group], _ now: Now) -> Bool {
+        let lag = replica.state.lag
+        return !lag.isEmpty(at: now.monotonic) && groups.contains { lag.contains($0.partition, at: now.monotonic) }
     }
 
     // MARK: Flushes
@@ -113,30 +125,48 @@ final class ListingSource: RepairPart {
 
     private func goOn(_ walk: consuming ListingWalk, _ now: Now, _ effects: inout Effects) {
         var walk = walk
-        let most = walk.from == me ? ListingWalk.keysPerPage.own : ListingWalk.keysPerPage.others
-        let isLate = now.monotonic - walk.asked.monotonic >= ListingWalk.longest
-        while true {
-            if walk.keys.isEmpty {
-                walk.keys = store.keys(in: walk.group, from: walk.position, limit: walk.keysAtOnce).prefix(
-                    while: walk.reaches)
-            }
-            guard let bytes = walk.keys.first else {
-                return answer(walk.page, .items(walk.items, next: nil), walk.from, &effects)
-            }
-            if walk.items.count >= Int(walk.page.maxItems) || walk.read >= most
-                || walk.bytes >= ListingWalk.bytesPerPage || isLate
-            {
+        if case .count(let bucket) = walk.page.question { return count(bucket, walk, now, &effects) }
+        while let (bytes, place) = walk.keys.first(in: store) {
+            if walk.items.count >= Int(walk.page.maxItems) || walk.isSpent(at: me, now) {
                 return answer(walk.page, .items(walk.items, next: walk.start(at: bytes)), walk.from, &effects)
             }
-            let key = walk.object(at: bytes)
-            let result = store.get(walk.page.group, key.bytes)
-            if case .pending(let ticket) = result {
-                return context.awaitLoad(ticket, walk.page.group, key, then: .listing(walk))
-            }
-            if let code = take(result, of: key, &walk, &effects) {
-                return answer(walk.page, .refused(code), walk.from, &effects)
-            }
+            let group = Group(partition: place.partition, n: walk.page.group.n)
+            guard read(walk.object(at: bytes), in: group, &walk, &effects) else { return }
         }
+        answer(walk.page, .items(walk.items, next: nil), walk.from, &effects)
+    }
+
+    /// After a wait for the disk it begins with the first group again, because a tally may be forgotten at any time.
+    private func count(_ bucket: ByteBuffer, _ walk: consuming ListingWalk, _ now: Now, _ effects: inout Effects) {
+        var (walk, sum) = (walk, 0)
+        guard view.rule(of: ObjectKey(in: bucket, key: ByteBuffer())).counting != nil else {
+            return answer(walk.page, .refused(.badRequest), walk.from, &effects)
+        }
+        for group in walk.page.groups {
+            let tally = store.tallies.tally(of: bucket, in: group)
+            while let bytes = tally.nextKey(in: store) {
+                if walk.isSpent(at: me, now) { return answer(walk.page, .count(nil), walk.from, &effects) }
+                walk.tally = tally
+                guard read(ObjectKey(stored: bytes), in: group, &walk, &effects) else { return }
+            }
+            guard walk.isClockAgreed || !tally.hasDeadlines else {
+                return answer(walk.page, .refused(.notInSync), walk.from, &effects)
+            }
+            sum += tally.count(at: walk.asked.wall)
+        }
+        answer(walk.page, .count(sum), walk.from, &effects)
+    }
+
+    /// False if the walk waits for the record, or its page is refused.
+    private func read(_ key: ObjectKey, in group: Group, _ walk: inout ListingWalk, _ effects: inout Effects) -> Bool {
+        let result = store.get(group, key.bytes)
+        if case .pending(let ticket) = result {
+            context.awaitLoad(ticket, group, key, then: .listing(walk))
+            return false
+        }
+        guard let code = take(result, of: key, &walk, &effects) else { return true }
+        answer(walk.page, .refused(code), walk.from, &effects)
+        return false
     }
 
     func loaded(
@@ -154,22 +184,26 @@ final class ListingSource: RepairPart {
     private func take(_ result: ReadResult, of key: ObjectKey, _ walk: inout ListingWalk, _ effects: inout Effects)
         -> ErrorCode?
     {
-        let place = walk.keys.removeFirst()
-        if walk.keys.isEmpty { walk.position = place.next }
         counters.listedRecords += 1
         walk.read += 1
         walk.bytes += result.size
         let (local, rule) = (store.interpret(result, key, &effects), view.rule(of: key))
+        if let tally = walk.tally {
+            if case .corrupt = local { return .corrupt }
+            tally.include(key, until: rule.counting?.disappearance(of: local.known) ?? .immediately)
+            return nil
+        }
+        let place = walk.keys.removeFirst()
         if case .absent = local { return nil }
         if key.isReserved { return nil }
         guard case .object(let object) = local else { return .corrupt }
         if !walk.isClockAgreed, rule.end(of: object) != nil { return .notInSync }
         guard rule.isThere(object, at: walk.asked.wall) else { return nil }
         switch walk.page.question {
-        case .keys: walk.items.append(ListedPage.Item(name: key.key))
+        case .keys, .count: walk.items.append(ListedPage.Item(name: key.key))
         case .buckets(let type):
             walk.items.append(ListedPage.Item(name: key.bucket))
-            (walk.position, walk.keys) = (ObjectKey.end(of: ObjectKey.bucketPrefix(type: type, bucket: key.bucket)), [])
+            walk.keys.skip(to: ObjectKey.end(of: ObjectKey.bucketPrefix(type: type, bucket: key.bucket)))
         case .terms(_, let range):
             let terms = (omits(.hidingTerms) ? object : rule.shown(object, at: walk.asked.wall)).siblings.flatMap {
                 range.terms(of: $0.payload, key: key.key)

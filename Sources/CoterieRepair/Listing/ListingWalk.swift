@@ -1,4 +1,4 @@
-// The state of an owner's walk over one group for a listing: over its objects, or over the entries of an index.
+// The state of an owner's walk over the groups of a page: over their objects, or over the entries of an index.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -24,13 +24,10 @@ struct ListingWalk {
     /// When it was asked for: what has ended by then is left out.
     let asked: Now
     private var course = Course.objects
-    /// The walk ends before this key.
-    private var end: ByteBuffer
+    var keys: MergedKeys
+    /// Of a count, the tally for which it reads keys instead.
+    var tally: KeyTally?
     var items: [ListedPage.Item] = []
-    /// Those to be read next, in order.
-    var keys: ArraySlice<ByteBuffer> = []
-    /// Where the next keys begin, once those are read.
-    var position: ByteBuffer
     /// Keys that were read, and the bytes of their records: a page ends after so many, whatever it found.
     var read = 0
     var bytes = 0
@@ -43,33 +40,39 @@ struct ListingWalk {
         let prefix =
             switch page.question {
             case .buckets(let type): ObjectKey.typePrefix(type)
-            case .keys(let bucket), .terms(let bucket, _): bucket
+            case .keys(let bucket), .count(let bucket), .terms(let bucket, _): bucket
             }
         guard prefix.readableBytes > 0 else { return nil }
-        (position, end) = (prefix, ObjectKey.end(of: prefix))
+        var (groups, position, end) = (page.groups, prefix, ObjectKey.end(of: prefix))
         if case .terms(let bucket, let range) = page.question, range.isStored {
             guard let start = IndexPosition(decoding: page.start, in: bucket) else { return nil }
-            if start.scanned == nil, entries.cover(bucket, in: page.group) {
-                course = .entries(bucket: bucket)
+            if start.scanned == nil, entries.cover(bucket, in: groups) {
+                (course, groups) = (.entries(bucket: bucket), groups.map(IndexEntryKey.group))
                 (position, end) = IndexEntryKey.records(of: range, in: bucket, from: start)
             } else {
                 course = .scan(bucket: bucket, from: start)
                 position = ObjectKey(in: bucket, key: start.scanned ?? ByteBuffer()).bytes
             }
-            return
+        } else {
+            if case .terms(let bucket, let range) = page.question, range.index == IndexRange.keys {
+                position = ObjectKey(in: bucket, key: range.least).bytes
+                end = ObjectKey(in: bucket, key: range.greatest).bytes.next
+            }
+            if position.isOrderedBefore(page.start) { position = page.start }
         }
-        if case .terms(let bucket, let range) = page.question, range.index == IndexRange.keys {
-            position = ObjectKey(in: bucket, key: range.least).bytes
-            end = ObjectKey(in: bucket, key: range.greatest).bytes.next
-        }
-        if position.isOrderedBefore(page.start) { position = page.start }
+        // Of a bucket mostly the first key is enough, and a short page needs one more than its items.
+        let step = if case .buckets = page.question { 2 } else { min(64, Int(page.maxItems) / groups.count + 1) }
+        keys = MergedKeys(in: groups, from: position, before: end, step: step)
     }
 
-    /// The group in which its keys lie.
-    var group: Group { if case .entries = course { IndexEntryKey.group(of: page.group) } else { page.group } }
+    /// Whether it would scan several groups, although only one of them may lack its entries.
+    var isTooWide: Bool { if case .scan = course { page.isWide } else { false } }
 
-    /// Of a key from `position` on: whether the listing goes so far.
-    func reaches(_ key: ByteBuffer) -> Bool { key.isOrderedBefore(end) }
+    /// Whether it has read enough for one page, whatever it found.
+    func isSpent(at member: MemberNumber, _ now: Now) -> Bool {
+        read >= (from == member ? ListPage.recordsAtOnce : Self.recordsForOthers) || bytes >= Self.bytesPerPage
+            || now.monotonic - asked.monotonic >= Self.longest
+    }
 
     /// The object to read for one of its keys.
     func object(at key: ByteBuffer) -> ObjectKey {
@@ -103,12 +106,9 @@ struct ListingWalk {
         return entry
     }
 
-    /// So many are taken from the index at once. Of a bucket mostly the first is enough, and a short page needs one more than its items.
-    var keysAtOnce: Int { if case .buckets = page.question { 2 } else { min(64, Int(page.maxItems) + 1) } }
-
-    /// Requests wait while a page is read, some microseconds for each key. A page for another member has to be worth its way.
-    static let keysPerPage = (own: 250, others: 1_000)
-    static let bytesPerPage = 4 << 20
+    /// A page for another member has to be worth its way.
+    private static let recordsForOthers = 1_000
+    private static let bytesPerPage = 4 << 20
     /// A page ends after so long too: whoever asked does not wait for ever.
-    static let longest = TimeSpan.seconds(1)
+    private static let longest = TimeSpan.seconds(1)
 }

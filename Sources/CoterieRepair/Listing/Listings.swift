@@ -1,6 +1,6 @@
-// Listings: a listener asks for one group after the other, and one serving owner answers for each, this node first. So a listing shows
-// each key once. An owner that goes away, refuses or stays silent is followed by the next one. An owner that may lag is asked again
-// behind the other owners that are well.
+// Listings: a listener asks for one page after the other, and one serving owner answers for each group, this node first. So a listing
+// shows each key once. An owner that goes away, refuses or stays silent is followed by the next one. An owner that may lag is asked again
+// behind the other owners that are well. A page of several groups is asked for in parts, side by side (`WidePage`).
 //
 // What must hold: no page is refused because its owners may lag, or because members learn a layout one after the other.
 
@@ -13,9 +13,11 @@ import CoterieWire
 
 /// Gets the pages that listeners ask for.
 final class Listings: RepairPart {
-    /// A page that a listener wants.
+    /// A page that a listener wants, or a part of it.
     private struct Listing {
         let token: ReplyToken
+        /// The number of the wide page that it is a part of.
+        var whole: UInt64?
         var page: ListPage
         /// Who is asked now; nil while the page is parked until there is another connection or layout.
         var owner: MemberNumber?
@@ -30,6 +32,7 @@ final class Listings: RepairPart {
     private let source: ListingSource
     /// By correlation id.
     private var listings: [UInt64: Listing] = [:]
+    private var widePages: [UInt64: WidePage] = [:]
     /// The number of the listing that has begun last at this node; 0 if none has.
     private var newest: UInt64 = 0
 
@@ -87,11 +90,17 @@ final class Listings: RepairPart {
     }
 
     private func start(_ page: ListPage, for token: ReplyToken, _ now: Now, _ effects: inout Effects) {
-        guard layout.has(page.group) else { return effects.append(.listed(token, .refused(.badRequest))) }
+        let groups = page.groups
+        guard groups.allSatisfy(layout.has) else { return effects.append(.listed(token, .refused(.badRequest))) }
         var page = page
         if page.listing == 0 {
             if !page.isContinued || newest == 0 { newest = view.node.nextCorrelationID() }
             page.listing = newest
+        }
+        if page.isWide {
+            let whole = view.node.nextCorrelationID()
+            widePages[whole] = WidePage(page)
+            return ask(for: groups, of: whole, for: token, now, &effects)
         }
         let owners = view.owners(of: page.group)
         let responsive = owners.reversed().filter { view.isResponsive($0, now) }
@@ -106,6 +115,26 @@ final class Listings: RepairPart {
         }
     }
 
+    private func ask(
+        for groups: [Group], of whole: UInt64, for token: ReplyToken, _ now: Now, _ effects: inout Effects
+    ) {
+        guard let page = widePages[whole] else { return }
+        // Each node begins behind itself, so that no member is asked by all.
+        let others = view.otherMembers.filter { view.isResponsive($0, now) }
+        let members = [me] + others.filter { $0 > me } + others.filter { $0 < me }
+        guard let parts = page.parts(of: groups, among: members, in: layout) else {
+            return end(whole, with: .tooWide, for: token, &effects)
+        }
+        for (owner, part) in parts {
+            askNext(
+                Listing(token: token, whole: whole, page: part, others: [owner], since: now.monotonic), now, &effects)
+        }
+    }
+
+    private func end(_ whole: UInt64, with status: ListedPage.Status, for token: ReplyToken, _ effects: inout Effects) {
+        if widePages.removeValue(forKey: whole) != nil { effects.append(.listed(token, status)) }
+    }
+
     private func park(_ listing: consuming Listing, _ now: Now) {
         (listing.owner, listing.since) = (nil, now.monotonic)
         listings[view.node.nextCorrelationID()] = listing
@@ -114,11 +143,15 @@ final class Listings: RepairPart {
     private func askNext(_ listing: consuming Listing, _ now: Now, _ effects: inout Effects) {
         var listing = listing
         guard let owner = listing.others.popLast() else {
-            return effects.append(.listed(listing.token, .refused(listing.refusal)))
+            guard let whole = listing.whole, let failed = listing.owner else {
+                return effects.append(.listed(listing.token, .refused(listing.refusal)))
+            }
+            widePages[whole]?.exclude(failed)
+            return ask(for: listing.page.groups, of: whole, for: listing.token, now, &effects)
         }
         (listing.owner, listing.since) = (owner, now.monotonic)
         (listing.page.exchange, listing.page.epoch) = (view.node.nextCorrelationID(), layout.epoch)
-        listing.page.unlessInArrears = listing.others.contains(owner)
+        listing.page.unlessInArrears = listing.whole != nil || listing.others.contains(owner)
         listings[listing.page.exchange] = listing
         if owner == me { return source.receive(listing.page, from: me, now, &effects) }
         events.append(.answerOwed(by: owner))
@@ -128,6 +161,11 @@ final class Listings: RepairPart {
     private func receive(_ listed: ListedPage, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
         guard listings[listed.exchange]?.owner == member, var listing = listings.removeValue(forKey: listed.exchange)
         else { return }
+        if let whole = listing.whole {
+            if case .refused(let code) = listed.status, code != .badRequest { return askNext(listing, now, &effects) }
+            guard let status = widePages[whole]?.take(listed.status, of: listing.page) else { return }
+            return end(whole, with: status, for: listing.token, &effects)
+        }
         guard case .refused(let code) = listed.status else {
             return effects.append(.listed(listing.token, listed.status))
         }

@@ -36,6 +36,7 @@ final class Folder: RepairPart {
     /// Lost with a restart: the next update of a key brings it back.
     private var candidates = FoldQueue(limit: 65_536)
     private var handedBack: FoldQueue
+    private var pacing = FoldPacing()
     /// Updates of candidates since the last tick.
     private var updates = 0
     /// The time at the last tick; nil unless a majority had confirmed it.
@@ -68,6 +69,7 @@ final class Folder: RepairPart {
         lookAtIdentity()
         time = view.isClockAgreed ? now.wall : nil
         handedBack.lookAgain()
+        pacing.tick()
         let hasBudget = candidates.count > 0 && mayFold && context.mayBegin(.reclaim, now)
         candidates.lookAgain(
             atMost: (hasBudget ? Self.pace.looks : 0) + exchange(&updates, with: 0) / Self.pace.updates)
@@ -121,6 +123,9 @@ final class Folder: RepairPart {
             case .object(let object) = store.load(candidate.group, candidate.key, &effects),
             isWorthFolding(object, candidate.key)
         else { return .nothing }
+        // An object that is nearly full will soon refuse ids, so it does not rest.
+        let isNearlyFull = object.isLarger(than: limits.maxObjectBytes / 4 * 3)
+        guard isNearlyFull || pacing.admits(candidate, entries: object.siblings.count) else { return .waits }
         return fold(object, type, candidate, isHandedBack: false, &effects)
     }
 

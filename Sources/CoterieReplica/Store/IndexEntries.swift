@@ -108,11 +108,11 @@ package final class IndexEntries: NodePart {
     @inline(__always)
     package func exist(in group: Group) -> Bool { engine.count(in: IndexEntryKey.group(of: group)) > 0 }
 
-    /// Whether a query of the bucket can go by the group's entries.
-    package func cover(_ bucket: ByteBuffer, in group: Group) -> Bool {
-        guard isBuilt(group), !omits(.indexEntries) else { return false }
+    /// Whether a query of the bucket can go by the entries of these groups.
+    package func cover(_ bucket: ByteBuffer, in groups: [Group]) -> Bool {
+        guard groups.allSatisfy(isBuilt), !omits(.indexEntries) else { return false }
         let unknown = IndexEntryKey.prefix(ofUnknownTermsIn: bucket)
-        return firstRecord(from: unknown, group)?.starts(with: unknown) != true
+        return groups.allSatisfy { firstRecord(from: unknown, $0)?.starts(with: unknown) != true }
     }
 
     private func isBuilt(_ group: Group) -> Bool { backlog.map { group < $0.group } ?? true }

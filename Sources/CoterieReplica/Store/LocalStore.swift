@@ -34,6 +34,8 @@ package final class LocalStore: NodePart {
     package let clocks: ReplicaClocks
     let engine: ObjectStore
     package let entries: IndexEntries
+    package let tallies: KeyTallies
+    package var counterSums = CounterSums()
     private let events: EventQueue<ReplicaEvent>
     package internal(set) var minter: Minter
     package private(set) var lost = LostRecords()
@@ -55,6 +57,7 @@ package final class LocalStore: NodePart {
         self.engine = ObjectStore(
             engine, largeBytes: node.settings.largeObjectBytes, knownBytes: node.settings.knownObjectBytes)
         entries = IndexEntries(view, engine: engine)
+        tallies = KeyTallies(self.engine, clocks)
         clocks.restore(from: engine, view.layout)
         minter = Minter(member: node.me, nonce: node.nonce)
         if omits(.incarnation) {
@@ -256,16 +259,21 @@ package final class LocalStore: NodePart {
     func record(_ changes: [MetadataChange]) throws(StorageFailure) { try engine.apply(Batch(metadata: changes)) }
 
     /// Stores an object, with the events that are newly handled by it. `encoded` and `event` are those of `ObjectStore.put`.
+    /// - Parameter stored: what the key holds now.
     func apply(
-        _ object: CausalObject, encoded: ByteBuffer? = nil, by event: CausalEvent? = nil, _ fresh: [Dot],
-        _ group: Group, _ key: ObjectKey
+        _ object: CausalObject, over stored: CausalObject, encoded: ByteBuffer? = nil, by event: CausalEvent? = nil,
+        _ fresh: [Dot], _ group: Group, _ key: ObjectKey
     ) throws(StorageFailure) {
         if isDropped(key), !object.siblings.isEmpty || encoded != nil || event != nil {
-            return try apply(object.keeping([]), fresh, group, key)
+            return try apply(object.keeping([]), over: stored, fresh, group, key)
         }
-        if lost.contains(key) { try record(clocks.losses(in: group)) }
+        if lost.contains(key) {
+            try record(clocks.losses(in: group))
+            tallies.forget(group)
+        }
         guard fresh.count <= ClockAnnotation.maxDots else {
-            try apply(object, encoded: encoded, by: event, Array(fresh[..<ClockAnnotation.maxDots]), group, key)
+            let first = Array(fresh[..<ClockAnnotation.maxDots])
+            try apply(object, over: stored, encoded: encoded, by: event, first, group, key)
             // Dots that cannot be recorded now are handled when anti-entropy brings them.
             for part in ClockAnnotation.parts(of: fresh).dropFirst() { try? record(handled: part, of: key, group) }
             return
@@ -274,6 +282,7 @@ package final class LocalStore: NodePart {
         try engine.put(
             object, encoded, by: event, note: note, with: entries.changes(storing: object, key, group), group, key.bytes
         ) { view.rule(of: key).hashOrdered }
+        if let type = view.rule(of: key).counting { tallies.replaced(stored, by: object, of: key, group, type) }
         clocks.handle(fresh, of: key.bytes, in: group)
         recordReturn(of: fresh, in: group)
         changed(key, to: .object(object))
@@ -335,6 +344,7 @@ package final class LocalStore: NodePart {
     /// Removes records of a partition that this node has lost.
     package func removeLeftovers(_ keys: [ByteBuffer], in group: Group) throws(StorageFailure) {
         try engine.apply(Batch(keys.map { Change(group: group, key: $0, action: .remove) }))
+        tallies.forget(group)
         for key in keys { if let key = ObjectKey(encoded: key) { changed(key, to: .absent) } }
     }
 
@@ -346,8 +356,9 @@ package final class LocalStore: NodePart {
         kept.retain { !deleted.contains($0.dot) }
         if kept.siblings.isEmpty, clock.hasLastDots(of: kept.context) {
             try remove(key, covered: kept.context, group)
+            tallies.forget(group)
         } else {
-            try apply(kept, clocks.unhandled(kept.namedDots, in: group), group, key)
+            try apply(kept, over: object, clocks.unhandled(kept.namedDots, in: group), group, key)
         }
     }
 
@@ -355,7 +366,11 @@ package final class LocalStore: NodePart {
     package func tidy() { if layout.moves.isEmpty { engine.tidyUp() } else { engine.putOffTidying() } }
 
     /// In a new epoch the owners may be others, and tell anew what they have.
-    func followLayout() { clocks.forgetHeard() }
+    func followLayout() {
+        clocks.forgetHeard()
+        // The keys of a dropped type are emptied without its rule.
+        if !layout.droppedTypes.isEmpty { tallies.forgetAll() }
+    }
 
     // MARK: Dropped bucket types
 
@@ -367,7 +382,7 @@ package final class LocalStore: NodePart {
 
     /// Makes the stored object a tombstone. That takes no dot, because every replica does the same.
     package func empty(_ object: CausalObject, of key: ObjectKey, _ group: Group) throws(StorageFailure) {
-        try apply(object.keeping([]), [], group, key)
+        try apply(object.keeping([]), over: object, [], group, key)
     }
 
     // MARK: Lost records
@@ -384,7 +399,10 @@ package final class LocalStore: NodePart {
     func recordIsLost(_ key: ObjectKey, _ fault: RecordFault, _ effects: inout Effects) {
         let group = layout.group(of: key)
         // The copy in memory would hide the loss, and would be patched.
-        if let group { engine.forget(group, key.bytes) }
+        if let group {
+            engine.forget(group, key.bytes)
+            tallies.forget(group)
+        }
         pins[key]? = .corrupt
         guard !lost.contains(key) else { return }
         let key = key.detached
@@ -409,6 +427,7 @@ package final class LocalStore: NodePart {
     /// Puts bytes that are no object in the place of the key's record, so that every reader finds the record lost.
     package func markLost(_ key: ObjectKey, _ group: Group) throws(StorageFailure) {
         try engine.apply(Batch([Change(group: group, key: key.bytes, action: .put(ByteBuffer(bytes: [0xff])))]))
+        tallies.forget(group)
         changed(key, to: .corrupt)
     }
 
@@ -422,8 +441,9 @@ package final class LocalStore: NodePart {
             renewIdentity("a record that it minted on may be lost at all owners", &effects)
         }
         clocks.takeBack(key.bytes, notIn: object, in: group)
+        tallies.forget(group)
         guard object.isEmpty else {
-            return try apply(object, clocks.unhandled(object.namedDots, in: group), group, key)
+            return try apply(object, over: CausalObject(), clocks.unhandled(object.namedDots, in: group), group, key)
         }
         try record(clocks.losses(in: group))
         try remove(key, covered: VersionVector(), group)

@@ -1,6 +1,7 @@
 // Somebody lists buckets while all else goes on, a few items at a time, so that walks over keys begin and end anywhere. What comes
 // must be keys of the run, in their order. And in the end, when all owners hold the same, every bucket is listed whole, as doors
 // do it: each key that is there once, and no other. So is its index: the terms of the values that a read shows, and no others.
+// And the owners' count of a Redis bucket is the number of its listed keys.
 
 import CoterieCausality
 import CoterieHistory
@@ -32,6 +33,10 @@ struct Listings {
         var progress: ListingProgress
         /// As they came.
         var found: [ListedPage.Item] = []
+        /// Follows the listing, unless the type has no counts or the number of keys is a matter of time.
+        var counting: CountProgress?
+
+        var next: ListPage? { progress.next ?? counting?.next }
     }
 
     /// Parts that are not answered yet, by token.
@@ -86,7 +91,7 @@ extension World {
             preconditionFailure("a listing is answered twice, or was never asked for")
         }
         guard case .items(var items, let next) = status else {
-            probes.reach(.listingRefused)
+            if case .refused = status { probes.reach(.listingRefused) } else if asked.isOfAll { take(status) }
             return
         }
         probes.reach(.listed)
@@ -116,10 +121,10 @@ extension World {
                 guard keys.contains(where: { $0.isIn(place) }) else {
                     return "\(String(buffer: item.name)) is no bucket"
                 }
-            case .keys(let bucket), .terms(let bucket, _):
+            case .keys(let bucket), .count(let bucket), .terms(let bucket, _):
                 // Its type need not be in the newest layout: a forced one lacks what only the lost members knew then.
                 let key = ObjectKey(in: bucket, key: item.name)
-                guard keys.contains(key), newest.group(for: key, n: Int(page.group.n)) == page.group
+                guard keys.contains(key), page.groups.contains(newest.group(for: key, n: Int(page.group.n)))
                 else { return "\(String(buffer: item.name)) is no key of \(page.group)" }
                 if let term = item.term, let fault = fault(inEntry: term, key, next, of: page) { return fault }
                 if item.term != nil { continue }
@@ -160,7 +165,7 @@ extension World {
             listings.left = wholeBuckets
         }
         guard let bucket = listings.left?.last else { return true }
-        if !listings.asked.values.contains(where: \.isOfAll), var page = bucket.progress.next,
+        if !listings.asked.values.contains(where: \.isOfAll), var page = bucket.next,
             let node = listingDraws.pick(members), node.state == .up
         {
             page.maxItems = UInt32(1 + listingDraws.below(4))
@@ -193,15 +198,32 @@ extension World {
 
     private func whole(_ type: BucketType, _ prefix: ByteBuffer, isOfTerms: Bool) -> Listings.Whole {
         let question: ListingQuestion = isOfTerms ? .terms(bucket: prefix, Self.allTerms) : .keys(bucket: prefix)
-        return Listings.Whole(
+        var whole = Listings.Whole(
             type: type, prefix: prefix, read: convergence?.found ?? [:], isOfTerms: isOfTerms,
             progress: ListingProgress(question, of: type, in: newest))
+        // About what its pages will be cut to.
+        whole.progress.pageSize = 4
+        let isTimeless = keys.indices.allSatisfy { place in
+            !keys[place].isIn(prefix) || whole.read[place].flatMap { isThere($0, type.kind) } != nil
+        }
+        if type.kind.rawValue == RedisUnion.name, isTimeless {
+            whole.counting = CountProgress(of: prefix, in: 0 ..< newest.partitionCount, n: UInt8(type.n))
+        }
+        return whole
     }
 
     private func take(_ status: ListedPage.Status) {
-        guard var bucket = listings.left?.popLast(), let items = try? bucket.progress.take(status) else { return }
-        bucket.found += items
-        if bucket.progress.next != nil {
+        guard var bucket = listings.left?.popLast() else { return }
+        do throws(Failure) {
+            if bucket.progress.next == nil {
+                try bucket.counting?.take(status)
+            } else {
+                bucket.found += try bucket.progress.take(status)
+            }
+        } catch {
+            return end(with: Violation(.listings, key: nil, records: [], error.message))
+        }
+        if bucket.next != nil {
             listings.left?.append(bucket)
         } else if let fault = difference(bucket) {
             if isAsItWasRead(bucket) { return end(with: Violation(.listings, key: nil, records: [], fault)) }
@@ -233,7 +255,8 @@ extension World {
                 return "\(key) \(isThere ? "is there" : "is gone"), and was listed \(items.count) times: \(object)"
             }
         }
-        return nil
+        guard let count = bucket.counting?.count, count != bucket.found.count else { return nil }
+        return "\(count) keys of the type \(bucket.type.name) were counted, and \(bucket.found.count) were listed"
     }
 
     /// Of the values that a read shows, ascending.

@@ -100,10 +100,13 @@ public enum ReplicatedCounter: ReplicatedType {
         try CounterRange.value(of: try sum(of: object))
     }
 
-    private static func sum(of object: CausalObject) throws(TypeFault) -> Int128 {
-        var (counted, sum, left) = (try taken(in: object), 0 as Int128, object.siblings.count)
+    static func sum(of object: CausalObject) throws(TypeFault) -> Int128 { try sum(of: object.siblings, in: object) }
+
+    /// What some entries add to the value. With each addition they must have all others of its name.
+    static func sum(of entries: SiblingList, in object: CausalObject) throws(TypeFault) -> Int128 {
+        var (counted, sum, left) = (try taken(in: object), 0 as Int128, entries.count)
         // They ascend by dot: of equal ids the least dot counts. The last one need not be remembered.
-        try object.siblings.visit { (sibling) throws(TypeFault) in
+        try entries.visit { (sibling) throws(TypeFault) in
             left -= 1
             let amount = try CounterEntry(sibling).amount(in: object) { name in
                 guard left > 0 else { return !counted.contains(name) }
@@ -127,7 +130,7 @@ public enum ReplicatedCounter: ReplicatedType {
     /// Named operations that resets took. Nothing else is decoded.
     static func taken(in object: CausalObject) throws(TypeFault) -> Set<OperationID> {
         var taken = Set<OperationID>()
-        try object.siblings.visit { (sibling) throws(TypeFault) in
+        try object.siblings.candidates(kinds: noAddition, by: Self.self).visit { (sibling) throws(TypeFault) in
             if CounterEntry.isTaken(sibling) { taken.formUnion(try CounterEntry(sibling).names) }
         }
         return taken
@@ -225,5 +228,5 @@ extension CounterEntry {
         return Int64(zigzag: amount).magnitude
     }
 
-    fileprivate static func isTaken(_ sibling: Sibling) -> Bool { sibling.kind == 7 }
+    static func isTaken(_ sibling: Sibling) -> Bool { sibling.kind == 7 }
 }

@@ -23,6 +23,7 @@ public final class AnyReplicatedType: Sendable {
     package let outageFolding: (any OutageFolding.Type)?
     package let removalRecording: (any RemovalRecording.Type)?
     package let leavingPages: (any LeavingPages.Type)?
+    package let counting: (any KeyCounting.Type)?
     let summarizing: (any Summarizing.Type)?
     private let inParts: (any SettlingInParts.Type)?
     private let inspecting: @Sendable (ByteBuffer) throws(TypeFault) -> OperationTraits
@@ -72,6 +73,7 @@ public final class AnyReplicatedType: Sendable {
         outageFolding = type as? any OutageFolding.Type
         removalRecording = type as? any RemovalRecording.Type
         leavingPages = type as? any LeavingPages.Type
+        counting = type as? any KeyCounting.Type
         summarizing = type as? any Summarizing.Type
         inParts = type as? any SettlingInParts.Type
         (self.inspecting, self.applying) = (inspecting, applying)

@@ -10,6 +10,7 @@ extension ListPage: ProtobufConvertible {
             switch proto.question {
             case .buckets(let type): .buckets(type: ByteBuffer(proto: type))
             case .keys(let bucket): .keys(bucket: ByteBuffer(proto: bucket))
+            case .count(let bucket): .count(bucket: ByteBuffer(proto: bucket))
             case .terms(let terms):
                 .terms(
                     bucket: ByteBuffer(proto: terms.bucket),
@@ -23,6 +24,12 @@ extension ListPage: ProtobufConvertible {
             question: question, start: ByteBuffer(proto: proto.start), maxItems: narrow(proto.maxItems, "max_items"),
             unlessInArrears: proto.unlessInArrears)
         listing = proto.listing
+        morePartitions = try proto.morePartitions.map { (number) throws(ProtobufError) in
+            try PartitionIndex(proto: number)
+        }
+        guard zip([group.partition] + morePartitions, morePartitions).allSatisfy(<) else {
+            throw .invalid("the partitions of a page do not ascend")
+        }
     }
 
     package func fill(_ proto: inout ProtoListPage) {
@@ -30,7 +37,9 @@ extension ListPage: ProtobufConvertible {
         (proto.partition, proto.n) = group.proto
         (proto.start, proto.maxItems) = (start.proto, UInt64(maxItems))
         (proto.unlessInArrears, proto.listing) = (unlessInArrears, listing)
+        proto.morePartitions = morePartitions.map(\.proto)
         switch question {
+        case .count(let bucket): proto.count = bucket.proto
         case .buckets(let type): proto.buckets = type.proto
         case .keys(let bucket): proto.keys = bucket.proto
         case .terms(let bucket, let range):

@@ -31,6 +31,14 @@ extension TestCluster {
         #expect(call(1, ClientRequest(key: key(name), operation: put, options: options)).isStored)
     }
 
+    /// The answer to one question of a listener.
+    func list(_ page: ListPage, at node: Int) throws -> ListedPage.Status {
+        let token = newToken()
+        feed(.list(token, page), to: self[node].member)
+        settle()
+        return try #require(listed[token])
+    }
+
     /// One page as "term key", and its continuation.
     func page(of range: IndexRange, at node: Int = 1, limit: Int? = nil, after: String? = nil) throws -> (
         entries: [String], continuation: String?
@@ -39,13 +47,7 @@ extension TestCluster {
         var query = try #require(
             IndexQuery(
                 range, in: key("k").prefixes.bucket, of: type, in: layout, maxResults: limit, continuation: after))
-        while let page = query.next {
-            let token = newToken()
-            feed(.list(token, page), to: self[node].member)
-            settle()
-            let status = try #require(listed[token])
-            try query.take(status)
-        }
+        while let page = query.next { try query.take(try list(page, at: node)) }
         let (items, continuation) = query.result()
         return (items.map { "\(String(buffer: $0.term ?? ByteBuffer())) \(String(buffer: $0.name))" }, continuation)
     }

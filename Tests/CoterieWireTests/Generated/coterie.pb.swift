@@ -1980,11 +1980,42 @@ nonisolated struct ProtoListedPage: Sendable {
     set {status = .refused(newValue)}
   }
 
+  /// the groups cannot be listed as one now
+  var tooWide: Bool {
+    get {
+      if case .tooWide(let v)? = status {return v}
+      return false
+    }
+    set {status = .tooWide(newValue)}
+  }
+
+  var count: UInt64 {
+    get {
+      if case .count(let v)? = status {return v}
+      return 0
+    }
+    set {status = .count(newValue)}
+  }
+
+  /// the count is not known yet: ask again
+  var counting: Bool {
+    get {
+      if case .counting(let v)? = status {return v}
+      return false
+    }
+    set {status = .counting(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Status: Equatable, Sendable {
     case items(ProtoListedPage.Items)
     case refused(CoterieProtobuf.ProtoErrorCode)
+    /// the groups cannot be listed as one now
+    case tooWide(Bool)
+    case count(UInt64)
+    /// the count is not known yet: ask again
+    case counting(Bool)
 
   }
 
@@ -5103,7 +5134,7 @@ nonisolated extension ProtoOffer.OfferedObject: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension ProtoListedPage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ListedPage"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}items\0\u{1}refused\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}exchange\0\u{1}epoch\0\u{1}items\0\u{1}refused\0\u{3}too_wide\0\u{1}count\0\u{1}counting\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5134,6 +5165,30 @@ nonisolated extension ProtoListedPage: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.status = .refused(v)
         }
       }()
+      case 5: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.status != nil {try decoder.handleConflictingOneOf()}
+          self.status = .tooWide(v)
+        }
+      }()
+      case 6: try {
+        var v: UInt64?
+        try decoder.decodeSingularUInt64Field(value: &v)
+        if let v = v {
+          if self.status != nil {try decoder.handleConflictingOneOf()}
+          self.status = .count(v)
+        }
+      }()
+      case 7: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.status != nil {try decoder.handleConflictingOneOf()}
+          self.status = .counting(v)
+        }
+      }()
       default: break
       }
     }
@@ -5158,6 +5213,18 @@ nonisolated extension ProtoListedPage: SwiftProtobuf.Message, SwiftProtobuf._Mes
     case .refused?: try {
       guard case .refused(let v)? = self.status else { preconditionFailure() }
       try visitor.visitSingularEnumField(value: v, fieldNumber: 4)
+    }()
+    case .tooWide?: try {
+      guard case .tooWide(let v)? = self.status else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    }()
+    case .count?: try {
+      guard case .count(let v)? = self.status else { preconditionFailure() }
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+    }()
+    case .counting?: try {
+      guard case .counting(let v)? = self.status else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
     }()
     case nil: break
     }
