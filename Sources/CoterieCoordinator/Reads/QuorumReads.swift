@@ -317,7 +317,7 @@ final class QuorumReads: NodePart {
         if machine.isProjected { counters.projectedReads += 1 }
         if machine.isConfirmed { counters.confirmedReads += 1 }
         if machine.projection == nil, !machine.owners.contains(me) { keepAsLastRead(machine, of: coordination.key) }
-        var object = coordination.rule.shown(merged, at: now.wall)
+        var object = replica.store.counterSums.shown(merged, of: coordination.key, coordination.rule, at: now.wall)
         if !machine.isProjected { coordination.omitUnwantedValues(of: &object) }
         var receipt = receipt(coordination, machine, now)
         receipt.expires = coordination.rule.deadline(of: merged, at: now.wall)
