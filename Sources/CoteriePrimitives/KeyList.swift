@@ -11,7 +11,10 @@ package struct KeyList {
 
     package init() {}
 
-    package init(_ keys: [ObjectKey]) { for key in keys { add(key) } }
+    /// Of equal keys, the first counts.
+    package init(_ keys: [ObjectKey]) {
+        if keys.count < 2 { self.keys = keys } else { for key in keys { add(key) } }
+    }
 
     package var isEmpty: Bool { keys.isEmpty }
 

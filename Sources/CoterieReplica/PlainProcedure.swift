@@ -28,7 +28,7 @@ struct PlainProcedure {
         guard let runner = view.node.procedures else { throw ClusterView.noProcedures }
         let terms = view.terms(of: intent.key, in: intent.group, occasion)
         let first = Dot(occasion.minter, local.context[occasion.minter] + 1)
-        let space = MemorySpace([intent.key: local], terms, .oneChange, first: first)
+        let space = MemorySpace([local], of: [intent.key], terms, .oneChange, first: first)
         do throws(ProcedureHalt) {
             let result = try runner.run(procedure, isWrite: true, in: space)
             guard let change = space.lastChange, !result.isVoid else { return .answers(result.answer) }

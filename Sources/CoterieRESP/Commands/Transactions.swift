@@ -118,7 +118,7 @@ extension RESPClient {
             return try self.announce(answer) { .answer(.array(self.replies(to: whole, data: $0))) }
         }
         if all.isEmpty, !data.contains(where: { $0.command.group == .scripting || $0.command.isWrite }),
-            let answer = try requests.evaluate(data.map(\.arguments), over: [:])
+            let answer = try requests.evaluate(data.map(\.arguments))
         {
             return try finish(answer)
         }

@@ -30,8 +30,7 @@ struct DataCall: Sendable {
         (self.command, self.arguments, self.client, places) = (
             command, arguments, client, command.keys.places(in: arguments)
         )
-        let all = places.map { client.database.key(arguments[$0]) }
-        keys = all.count < 2 ? all : KeyList(all).keys
+        keys = KeyList(places.map { client.database.key(arguments[$0]) }).keys
     }
 
     var requests: Requests { client.requests }
@@ -76,7 +75,7 @@ struct DataCall: Sendable {
         switch command.access {
         case .writes(let route): return route(arguments).map { write($0, then) } ?? order(then)
         case .reads(.holder): return order(then)
-        case .reads where keys.isEmpty: return try finish(requests.evaluate([arguments], over: [:]), then)
+        case .reads where keys.isEmpty: return try finish(requests.evaluate([arguments]), then)
         case .reads where keys.count > 1 || client.loop.isPaged(KeyMark(home)):
             return .ask(requests.running(procedure, at: home, isWrite: false, .read)) { (reply) throws(RESPError) in
                 guard let answer = try Requests.answer(reply, isWrite: false) else { return read(then) }
@@ -113,8 +112,9 @@ struct DataCall: Sendable {
         let omitsValues = need == .outline || need == .namedLengths
         let reads = keys.map { requests.reading($0, names: names, needsValues: !omitsValues) }
         let evaluate: @Sendable ([ClientReply]) throws(RESPError) -> Step = { (replies) throws(RESPError) in
-            let objects = Dictionary(uniqueKeysWithValues: zip(keys, try replies.map(Requests.object)))
-            guard let answer = try requests.evaluate([arguments], over: objects, omitsValues: omitsValues) else {
+            let objects = try replies.map(Requests.object)
+            guard let answer = try requests.evaluate([arguments], over: objects, of: keys, omitsValues: omitsValues)
+            else {
                 return try otherwise()
             }
             return try then(answer.replies[0])

@@ -233,6 +233,10 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             answer(ticket, .array(frames.map(RESPValue.array)))
         case .write(let request, let then): if ask(request, ticket, then) { release(ticket) }
         case .askAll(let requests, let then):
+            for request in requests.prefix(Prefetch.keysAtOnce) {
+                session.roster.expect(request.key, isWrite: request.operation.isWrite)
+            }
+            session.roster.announce()
             ask(Gathering(requests, hold: session.hold, limit: longestAnswer), ticket, then)
         case .logIn(let login, let then):
             access.logIn(login, on: session.roster.eventLoop) { refusal in

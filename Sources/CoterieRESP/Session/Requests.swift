@@ -56,16 +56,16 @@ struct Requests: Sendable {
     var seed: UInt64 { UInt64(client.draw(.max)) }
 
     /// Runs commands that only read, over the objects that reads have found. Nil if they need more.
-    func evaluate(_ commands: [Arguments], over objects: [ObjectKey: CausalObject], omitsValues: Bool = false)
-        throws(RESPError) -> ProcedureAnswer?
-    {
-        var terms = terms(home: objects.keys.first ?? client.database.key(ByteBuffer()))
+    func evaluate(
+        _ commands: [Arguments], over objects: [CausalObject] = [], of keys: [ObjectKey] = [], omitsValues: Bool = false
+    ) throws(RESPError) -> ProcedureAnswer? {
+        var terms = terms(home: keys.first ?? client.database.key(ByteBuffer()))
         terms.omitsValues = omitsValues
         let answer: ProcedureAnswer
         do throws(ProcedureHalt) {
             answer = try client.loop.runner.run(
                 RedisProcedure(.commands(commands), seed: seed), rights: .all, isWrite: false,
-                in: MemorySpace(objects, terms, .oneChange))
+                in: MemorySpace(objects, of: keys, terms, .oneChange))
         } catch {
             switch error {
             case .needsClock: throw .unconfirmedClock
@@ -79,8 +79,9 @@ struct Requests: Sendable {
     /// What a command whose only argument is a key answers for this object. It must be one that needs no pages.
     func reply(of command: String, to object: CausalObject, omitsValues: Bool = false) throws(RESPError) -> RESPValue {
         let arguments = Arguments([ByteBuffer(string: command), ByteBuffer()])
-        let objects = [client.database.key(ByteBuffer()): object]
-        guard let reply = try evaluate([arguments], over: objects, omitsValues: omitsValues)?.replies[0] else {
+        let key = client.database.key(ByteBuffer())
+        guard let reply = try evaluate([arguments], over: [object], of: [key], omitsValues: omitsValues)?.replies[0]
+        else {
             preconditionFailure("\(command) needs more than its key's object")
         }
         if case .error(let error) = reply { throw error }
