@@ -109,16 +109,15 @@ package final class Merger: NodePart {
     package func apply(
         _ write: OrderedBatch.Write, round: UInt64, in group: Group, _ now: Now, _ effects: inout Effects
     ) {
-        let key = write.key
-        if case .corrupt = store.pinned(key) { return }
+        let (key, local) = (write.key, store.pinned(write.key))
+        if case .corrupt = local { return }
         guard !view.isTooOld(round) else { return }
         if let bytes = write.object, let object = write.decodedObject {
             let incoming = Store(
                 exchange: 0, epoch: layout.epoch, round: round, group: group, key: key, object: bytes, event: nil,
                 durable: false)
-            _ = merge(
-                object, into: store.pinned(key).known, incoming, also: write.runs.flatMap(\.dots), isOwed: true, me,
-                now, &effects)
+            let dots = write.runs.count == 1 ? write.runs[0].dots : write.runs.flatMap(\.dots)
+            _ = merge(object, into: local.known, incoming, also: dots, isOwed: true, me, now, &effects)
         }
         for event in write.decodedEvents {
             guard case .object(let own) = store.pinned(key), own.context.descends(event.base) else { return }
@@ -324,7 +323,7 @@ package final class Merger: NodePart {
     /// of anti-entropy that it holds or covers.
     private func fresh(in merged: CausalObject, _ incoming: Store, _ dots: [Dot]) -> [Dot] {
         var candidates = incoming.event.map { $0.count == 1 ? store.clocks.list(of: $0.dot) : $0.run.dots } ?? []
-        if !dots.isEmpty { candidates += dots }
+        if candidates.isEmpty { candidates = dots } else { candidates += dots }
         // Rule 6.
         if !omits(.provenEvents), !candidates.allSatisfy(merged.holdsOrCovers) {
             candidates.removeAll { !merged.holdsOrCovers($0) }

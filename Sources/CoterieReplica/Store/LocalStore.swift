@@ -94,7 +94,7 @@ package final class LocalStore: NodePart {
     package func load(
         _ group: Group, _ key: ObjectKey, _ effects: inout Effects, touched: (any HashOrdered.Type) -> HashRanges?
     ) -> LocalObject {
-        guard engine.takesExcerpts(group, key.bytes), pins[key] == nil,
+        guard engine.takesExcerpts(group, key.bytes), !pins.contains(key),
             let hashes = view.rule(of: key).hashOrdered.flatMap(touched)
         else { return load(group, key, &effects) }
         return load(.entries(hashes), group, key, &effects)
@@ -207,7 +207,7 @@ package final class LocalStore: NodePart {
         var current = result
         if case .found(let bytes) = result, let hashes = Excerpt(decoding: bytes)?.hashes {
             // A pin keeps what is written, which must be whole. A dropped bucket type has no order any more.
-            if pins[entry.key] != nil || isDropped(entry.key) || lost.contains(entry.key) {
+            if pins.contains(entry.key) || isDropped(entry.key) || lost.contains(entry.key) {
                 current = engine.get(entry.group, entry.key.bytes)
             } else if !entry.isCurrent {
                 current = engine.get(hashes, entry.group, entry.key.bytes)
@@ -225,19 +225,19 @@ package final class LocalStore: NodePart {
 
     /// Keeps the key's record at hand until `unpin`. False while it is read: the token then comes in `ReplicaEvent.loaded`.
     package func pin(_ key: ObjectKey, in group: Group, for token: WaitToken, _ effects: inout Effects) -> Bool {
-        if let known = pins[key] { if case .pending = known { return false } else { return true } }
+        if let isPending = pins.isPending(key) { return !isPending }
         let local = load(group, key, &effects)
-        pins[key] = local
-        guard case .pending(let ticket) = local else { return true }
-        awaitLoad(ticket, group, key, for: token)
-        return false
+        let ticket: LoadTicket? = if case .pending(let ticket) = local { ticket } else { nil }
+        pins.add(local, for: key)
+        if let ticket { awaitLoad(ticket, group, key, for: token) }
+        return ticket == nil
     }
 
     /// Takes the result of that read.
     package func pin(_ key: ObjectKey, loaded result: ReadResult, _ effects: inout Effects) {
-        guard case .pending = pins[key] else { return }
+        guard pins.isPending(key) == true else { return }
         let local = interpret(result, key, &effects)
-        pins[key] = local
+        pins.replace(key) { local }
     }
 
     /// Traps unless `pin` has returned true.
@@ -246,12 +246,12 @@ package final class LocalStore: NodePart {
         return local
     }
 
-    package func unpin(_ key: ObjectKey) { pins[key] = nil }
+    package func unpin(_ key: ObjectKey) { pins.remove(key) }
 
     @inline(__always)
     private func changed(_ key: ObjectKey, to local: @autoclosure () -> LocalObject) {
         loads.changed(key)
-        if !pins.isEmpty { pins[key]? = local() }
+        pins.replace(key, by: local)
     }
 
     // MARK: Writing
@@ -403,7 +403,7 @@ package final class LocalStore: NodePart {
             engine.forget(group, key.bytes)
             tallies.forget(group)
         }
-        pins[key]? = .corrupt
+        pins.replace(key) { .corrupt }
         guard !lost.contains(key) else { return }
         let key = key.detached
         let isNewLoss = lost.foundInPresentLoss == 0

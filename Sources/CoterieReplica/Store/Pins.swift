@@ -8,25 +8,39 @@ struct Pins {
     /// By the places of their keys.
     private var records: [LocalObject] = []
 
-    var isEmpty: Bool { records.isEmpty }
+    subscript(key: ObjectKey) -> LocalObject? { keys.place(of: key).map { records[$0] } }
 
-    subscript(key: ObjectKey) -> LocalObject? {
-        get { keys.place(of: key).map { records[$0] } }
-        set {
-            guard let record = newValue else { return remove(key) }
-            if let place = keys.place(of: key) {
-                records[place] = record
-            } else {
-                keys.add(key)
-                records.append(record)
-            }
-        }
+    func contains(_ key: ObjectKey) -> Bool { keys.place(of: key) != nil }
+
+    /// Nil if the key is not there.
+    func isPending(_ key: ObjectKey) -> Bool? { keys.place(of: key).map { records[$0].isPending } }
+
+    /// The key must be new.
+    mutating func add(_ record: consuming LocalObject, for key: ObjectKey) {
+        let isNew = keys.add(key)
+        precondition(isNew, "\(key) is pinned twice")
+        records.append(record)
     }
 
-    private mutating func remove(_ key: ObjectKey) {
+    /// Does nothing if the key is not there.
+    @inline(__always)
+    mutating func replace(_ key: ObjectKey, by record: () -> LocalObject) {
+        if !records.isEmpty, let place = keys.place(of: key) { records[place] = record() }
+    }
+
+    mutating func remove(_ key: ObjectKey) {
         guard let place = keys.place(of: key) else { return }
         keys.remove(at: place)
         records.swapAt(place, records.count - 1)
         records.removeLast()
+    }
+}
+
+extension LocalObject {
+    fileprivate var isPending: Bool {
+        switch self {
+        case .pending: true
+        case .object, .absent, .corrupt: false
+        }
     }
 }

@@ -18,9 +18,9 @@ extension LogEngine {
             write(batch.changes[place], flags: left == 0 ? flags | RecordHead.last : flags)
             flags = 0
         }
-        for change in batch.metadata {
+        for place in batch.metadata.indices {
             left -= 1
-            write(change, flags: left == 0 ? flags | RecordHead.last : flags)
+            write(batch.metadata[place], flags: left == 0 ? flags | RecordHead.last : flags)
             flags = 0
         }
         if compaction.quietRests > 0, !batch.changes.isEmpty { compaction.wake(settings) }
@@ -196,10 +196,10 @@ extension Batch {
         }
         try limits.check(changeBytes: total)
         // Metadata is the node's own, and no caller's: only the format bounds it.
-        for change in metadata {
-            let name = change.name.utf8.count
+        for place in metadata.indices {
+            let name = metadata[place].name.utf8.count
             guard name <= limits.maxKeyBytes else { throw .keyTooLarge(bytes: name, limit: limits.maxKeyBytes) }
-            total += LogFormat.recordHeadLength + name + change.value.readableBytes
+            total += LogFormat.recordHeadLength + name + metadata[place].value.readableBytes
         }
         guard total <= StorageLimits.longestBatch else {
             throw .valueTooLarge(bytes: total, limit: StorageLimits.longestBatch)
