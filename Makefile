@@ -29,6 +29,7 @@
 # make redis-libraries   redis-py, Flask-Limiter, Django, RQ and Celery; a queue while nodes are killed (LIBRARIES_FLAGS=--help)
 # make secure-hosts three hosts with TLS and passwords, and those clients (network namespaces need root)
 # make backup       five nodes under load are saved, destroyed and restored into three (BACKUP_FLAGS="--calm --keys 1000000")
+# make contexts     the model of retiring identities, and a context's length over 50 restarts
 # make feed         a watcher is restarted while nodes die and join, and ends with the bucket (FEED_FLAGS="--keys 1000000")
 # make alerts       a real Prometheus scrapes three nodes, and an alert fires when two die
 # make check-package   the Debian package, unpacked outside the checkout, runs the demo
@@ -280,6 +281,11 @@ secure-hosts: release
 backup: release
 	@$(NEED) python3
 	@$(SCRIPTS)/unprivileged python3 Tests/Operations/backup.py $(COTERIE) $(BACKUP_FLAGS)
+
+contexts: release
+	@$(NEED) python3
+	@python3 Tests/Models/retirement.py
+	@$(SCRIPTS)/unprivileged python3 Tests/Operations/contexts.py $(COTERIE)
 
 feed: release
 	@$(NEED) python3

@@ -94,6 +94,15 @@ public struct CausalObject: Hashable, Sendable {
     /// The same of these dots, which ascend, without a look at the others.
     package mutating func drop(_ dots: [Dot]) { siblings.replace(dots) }
 
+    /// Marks an entry of the context, none of whose dots may be live.
+    package mutating func mark(_ last: Dot) { context.mark(last) }
+
+    /// See `VersionVector.retiring`. An entry with a live dot stays, whatever marks a client has made up.
+    package mutating func retire(where retires: (ReplicaID) -> Bool) {
+        let marked = context.marked
+        context = context.retiring { retires($0) && liveDot(of: $0, after: 0).map(marked.covers) != true }
+    }
+
     /// The object with only these of its siblings, which ascend. O(1).
     package func keeping(_ siblings: [Sibling]) -> CausalObject { CausalObject(context: context, siblings: siblings) }
 }

@@ -26,8 +26,8 @@ public struct PartitionClock: Hashable, Sendable {
     /// The identities of which an event was handled, ascending.
     public var replicas: [ReplicaID] { dots.replicas }
 
-    /// Whether the event was handled. O(log replicas + log ranges).
-    public func contains(_ dot: Dot) -> Bool { dots.contains(dot) }
+    /// Whether the event was handled. A mark is no event, so no clock lacks it. O(log replicas + log ranges).
+    public func contains(_ dot: Dot) -> Bool { dots.contains(dot) || dot.replica.isMark }
 
     /// Marks an event as handled; false where it was already. O(log replicas) where it continues its replica's base.
     @discardableResult

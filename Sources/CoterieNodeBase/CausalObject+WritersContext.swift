@@ -11,6 +11,8 @@ extension CausalObject {
     /// Each entry ends at an event of this key. The event just below an unseen sibling may be another key's, and a replica that got it in
     /// a context would take it for handled (rule 4).
     package func context(forWriterOf run: DotRun?, whoObserved observed: VersionVector) -> VersionVector {
+        // What the write has retired would otherwise come back with each further write of this client.
+        let observed = observed.hasMarks ? observed.retiring { context[$0] == 0 } : observed
         if siblings.count <= 1, !siblings.anySatisfy({ run?.contains($0.dot) != true }) {
             return context.merged(with: observed)
         }
@@ -22,6 +24,10 @@ extension CausalObject {
                 unseen = liveDot(of: replica, after: max(run.last.counter, observed[replica]))
             }
             if unseen == nil { seen.observe(Dot(replica, last)) }
+        }
+        // A mark comes with its entry, also where a later sibling of that identity is unseen.
+        for last in context.marked.lastDots where context.covers(last) {
+            if liveDot(of: last.replica, after: 0).map({ $0 > last }) ?? true { seen.observe(last) }
         }
         return seen
     }

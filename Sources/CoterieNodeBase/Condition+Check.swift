@@ -35,7 +35,7 @@ extension Condition {
             return found.siblings.isEmpty ? refusal(.absent, "notfound: there is no value") : nil
         case .unmodified(let context, _):
             if found.siblings.isEmpty { return refusal(.absent, "notfound: there is no value") }
-            return found.context == context
+            return found.context.unmarked == context.unmarked
                 ? nil : refusal(.modified, "modified: the object's context is another one now")
         case .anyVtag(let wanted):
             // A client that names only some siblings has not seen the others, and would replace them.

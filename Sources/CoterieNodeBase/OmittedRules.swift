@@ -33,6 +33,8 @@ public struct OmittedRules: OptionSet, Hashable, Sendable {
     public static let absence = OmittedRules(rawValue: 16)
     /// Rule 13: a fallback goes on minting under an identity of which a hint was delivered.
     public static let fallbackIdentity = OmittedRules(rawValue: 1 << 18)
+    /// Rule 15: a marked entry leaves its context before every owner has the mark.
+    public static let restOfMarks = OmittedRules(rawValue: 1 << 111)
     /// Rule 16: a rebuild keeps values that its source has handled and no longer has.
     public static let dropping = OmittedRules(rawValue: 32)
     /// Section 7, rule 3: reads ask a slot's successor before it has everything.

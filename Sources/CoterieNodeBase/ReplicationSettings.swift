@@ -78,6 +78,8 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var allowanceBytes = 8 << 20
     /// Counters, maps with counters, `max`, `min` and `hll` are folded once they have this many live entries.
     public var foldedEntries = 32
+    /// Entries of ended identities are retired from a value's context once it has this many; 0: never.
+    public var retiredEntries = 8
     /// Rules that mutation tests switch off.
     public var omitted: OmittedRules = []
     /// A read asks only as many owners as it needs. It asks the others after this time, or after three times what most reads take if that
@@ -124,6 +126,7 @@ public struct ReplicationSettings: Hashable, Sendable {
         if knownObjectBytes < 0 { return "knownObjectBytes must be 0 or more, not \(knownObjectBytes)" }
         if lastReadBytes < 0 { return "lastReadBytes must be 0 or more, not \(lastReadBytes)" }
         if foldedEntries < 1 { return "foldedEntries must be 1 or more, not \(foldedEntries)" }
+        if retiredEntries < 0 { return "retiredEntries must be 0 or more, not \(retiredEntries)" }
         if markersRemembered < 1 { return "markersRemembered must be 1 or more, not \(markersRemembered)" }
         if endingsRemembered < 1 { return "endingsRemembered must be 1 or more, not \(endingsRemembered)" }
         if exchangeEvents < 1 { return "exchangeEvents must be 1 or more, not \(exchangeEvents)" }

@@ -153,6 +153,10 @@ package final class RepairMachine: NodePart {
             antiEntropy.tick(now, &effects)
             reclaimer.folder.tick(now)
             reclaimer.tick(now, &effects)
+            replica.retirement.tick()
+            if replica.retirement.wantedRound > view.rounds.wanted {
+                events.append(.roundWanted(replica.retirement.wantedRound))
+            }
         }
         reclaimer.wantRound()
     }

@@ -33,11 +33,12 @@ package final class Merger: NodePart {
     private let state: ServiceState
     private let disk: DiskHealth
     private let answers: Acknowledger
+    private let retirement: Retirement
     var memory: MergeMemory
 
     init(
         _ view: ClusterView, _ events: EventQueue<ReplicaEvent>, _ store: LocalStore, _ barriers: Barriers,
-        _ state: ServiceState, _ disk: DiskHealth, _ answers: Acknowledger
+        _ state: ServiceState, _ disk: DiskHealth, _ answers: Acknowledger, _ retirement: Retirement
     ) {
         self.view = view
         self.events = events
@@ -46,6 +47,7 @@ package final class Merger: NodePart {
         self.state = state
         self.disk = disk
         self.answers = answers
+        self.retirement = retirement
         memory = MergeMemory(limit: view.node.settings.mergesRemembered)
     }
 
@@ -284,6 +286,10 @@ package final class Merger: NodePart {
     ) throws(StorageFailure) -> Bool {
         let (group, rule) = (incoming.group, view.rule(of: incoming.key))
         var merged = own.merged(with: object)
+        if retirement.yields(own, to: object, merged: merged, incoming.key, group) {
+            try retirement.record(replacing: own, by: object, incoming.key, group)
+            merged = object
+        }
         let joinedCount = merged.siblings.count
         // Also if the key is new here: a hint may bring several values that nobody has settled.
         var discarded = rule.settle(&merged)

@@ -112,6 +112,7 @@ package final class Minting: NodePart {
     private let disk: DiskHealth
     private let hints: HintStore
     private let merger: Merger
+    private let retirement: Retirement
     /// How many clients' writes were minted here as an owner.
     package private(set) var ownWrites: UInt64 = 0
     /// The bytes of the last write have mostly left by the next one.
@@ -119,7 +120,7 @@ package final class Minting: NodePart {
 
     init(
         _ view: ClusterView, _ events: EventQueue<ReplicaEvent>, _ store: LocalStore, _ disk: DiskHealth,
-        _ hints: HintStore, _ merger: Merger
+        _ hints: HintStore, _ merger: Merger, _ retirement: Retirement
     ) {
         self.view = view
         self.events = events
@@ -127,6 +128,7 @@ package final class Minting: NodePart {
         self.disk = disk
         self.hints = hints
         self.merger = merger
+        self.retirement = retirement
     }
 
     // MARK: Entries
@@ -252,6 +254,7 @@ package final class Minting: NodePart {
         throws(StorageFailure) -> AppliedWrite
     {
         let object = draft.object
+        try retirement.record(replacing: local, by: object, key, group)
         let event = event(of: draft, minted: store.minter.mint(draft.run.count, in: group), over: local)
         var fresh = event.count == 1 || omits(.wholeRuns) ? store.clocks.list(of: event.dot) : event.run.dots
         // All that a delete covers must be everywhere before its tombstone goes, also what only its client had seen.
@@ -323,6 +326,7 @@ package final class Minting: NodePart {
             try view.checkAge(of: id)
         }
         try checkSize(of: draft.object, over: local, rule, intent.key, &effects)
+        retirement.revise(&draft.object, writing: draft.run.first, over: local, intent, asFallback: asFallback)
         // An ordered write waits for room at its acceptors.
         if let demand = disk.roomLacking(for: draft.object, over: local, intent.key),
             !draft.run.replica.isOrdered || !disk.willFit(demand)

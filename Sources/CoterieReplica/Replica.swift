@@ -21,6 +21,7 @@ package final class Replica: NodePart {
     package let state: ServiceState
     package let disk: DiskHealth
     package let hints: HintStore
+    package let retirement: Retirement
     package let merger: Merger
     package let writer: Minting
     package let reader: Reader
@@ -41,8 +42,9 @@ package final class Replica: NodePart {
         disk = DiskHealth(view, store, barriers, acceptors)
         acknowledger = Acknowledger(view, events, store, barriers, state, disk)
         hints = HintStore(view, events, store, barriers, state, disk, acknowledger)
-        merger = Merger(view, events, store, barriers, state, disk, acknowledger)
-        writer = Minting(view, events, store, disk, hints, merger)
+        retirement = Retirement(view, store)
+        merger = Merger(view, events, store, barriers, state, disk, acknowledger, retirement)
+        writer = Minting(view, events, store, disk, hints, merger, retirement)
         reader = Reader(view, store, state, disk, acceptors)
     }
 

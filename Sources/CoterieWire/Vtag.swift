@@ -23,7 +23,7 @@ public func vtag(of dot: Dot) -> String {
 
 /// The entity tag of an object with several siblings: a function of all that its context has seen.
 public func vtag(ofContext context: VersionVector) -> String {
-    CausalContext(context).encoded().withUnsafeReadableBytes {
+    CausalContext(context.unmarked).encoded().withUnsafeReadableBytes {
         base62(stableHash128($0, domain: 0x636f_6e74_6578_7420))
     }
 }

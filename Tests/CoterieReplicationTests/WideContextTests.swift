@@ -56,7 +56,9 @@ import Testing
     @Test func aContextBeyondTheLimitIsTakenWhereTheKeyHasIt() throws {
         var limits = Limits()
         limits.maxContextEntries = 10
-        let cluster = try TestCluster(nodes: 5, settings: .fastRounds(), limits: limits)
+        var settings = ReplicationSettings.fastRounds()
+        settings.retiredEntries = 0
+        let cluster = try TestCluster(nodes: 5, settings: settings, limits: limits)
         let owner = cluster.owners("k")[0]
         var context: VersionVector?
         for _ in 0 ..< 15 {

@@ -249,6 +249,11 @@ final class QuorumReads: NodePart {
         _ effects: inout Effects
     ) {
         if machine.needsWhole { return readWhole(coordination, now, &effects) }
+        if purpose == .answer, !machine.isDecided,
+            replica.retirement.outlasts(machine.merged, readSince: machine.round, coordination.rule)
+        {
+            return readWhole(coordination, now, &effects)
+        }
         var asksItself = false
         if !machine.isDecided, purpose.needsQuorum {
             if purpose == .catchUp, machine.quorum.verdict != .waiting {

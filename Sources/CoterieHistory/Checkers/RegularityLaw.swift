@@ -12,9 +12,10 @@ enum RegularityLaw {
         var found = Findings(.regularity, history)
         for (place, owed) in history.obligations where !history.answers[place].context.descends(owed.seen) {
             let answer = history.answers[place]
-            guard answer.record != nil, !found.isFull else { continue }
+            let seen = history.withoutRetired(owed.seen, by: answer)
+            guard answer.record != nil, !found.isFull, !answer.context.descends(seen) else { continue }
             let missed = history.acknowledged(before: answer) { write in
-                write.dot.map { owed.seen.covers($0) && !answer.context.covers($0) } ?? false
+                write.dot.map { seen.covers($0) && !answer.context.covers($0) } ?? false
             }
             found.add(
                 answer.ids + (missed.map { [$0.record.id] } ?? []),
@@ -22,7 +23,7 @@ enum RegularityLaw {
                     + (missed.map {
                         "\($0.record.id) (\($0.dot.map(\.description) ?? "")), acknowledged by \($0.strength) of them "
                             + "before it began"
-                    } ?? "\(owed.seen), acknowledged before it began"))
+                    } ?? "\(seen), acknowledged before it began"))
         }
         return found.violations
     }

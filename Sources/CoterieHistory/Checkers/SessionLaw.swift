@@ -23,7 +23,8 @@ enum SessionLaw {
             history.promise.reclaimsMarkers ? Dotless(history.writes.filter { $0.value == nil }, all: true) : nil
         for answer in history.answers where answer.strength > 0 {
             guard let record = answer.record, let floor = record.floor else { continue }
-            guard let missing = lacking(of: floor, in: answer, forgotten: deletes, history) else { continue }
+            let owed = history.withoutRetired(floor, by: answer)
+            guard let missing = lacking(of: owed, in: answer, forgotten: deletes, history) else { continue }
             found.add(
                 answer.ids,
                 "\(answer.name) asked for \(floor) as a floor and was answered \(answer.context): \(missing) is missing"

@@ -51,7 +51,7 @@ public struct Judge: Sendable {
             case .linearizability: found += LinearizabilityLaw.check(part)
             case .siblings: found += SiblingsLaw.check(part)
             case .receipts: found += ReceiptLaw.check(part, cluster)
-            case .convergence, .layouts, .space, .listings, .pages: break
+            case .convergence, .layouts, .space, .listings, .pages, .retirement: break
             }
         }
         return found

@@ -79,6 +79,9 @@ final class KeyHistory {
     private(set) lazy var discards = Discards(writes, lanes)
     /// Each read and the end of the run, by its place among the answers, with what it must have seen; in the order of their calls.
     private(set) lazy var obligations = QuorumSweep.obligations(self)
+    private lazy var marked = answers.reduce(promise.marked[key] ?? VersionVector()) {
+        $0.merged(with: $1.context.marked)
+    }
 
     /// O(records × log records), times the entries of a context.
     init(key: ObjectKey, rule: BucketRule, promise: Promise, records: [SharedRecord], end: Reply?) {
@@ -94,6 +97,15 @@ final class KeyHistory {
         learnDotsFromValues()
         learnDotsFromReceipts()
         lanes = Lanes(writes, isLastWriterWins: rule.kind == .lww, times: seenTimes())
+    }
+
+    /// The entries that an answer must cover: all but marks, and marked entries that it may have retired. `ResurrectionLaw` still
+    /// checks that their values do not show.
+    func withoutRetired(_ owed: VersionVector, by answer: Answer) -> VersionVector {
+        if marked.isEmpty { return owed }
+        let named = answer.context.unmarked
+        return VersionVector(
+            owed.lastDots.filter { !$0.replica.isMark && (named[$0.replica] > 0 || !marked.covers($0)) })
     }
 
     /// Whether a put replaces, beside what its client had seen, every write that a majority had acknowledged before it began.

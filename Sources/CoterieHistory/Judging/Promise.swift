@@ -1,6 +1,9 @@
 // What the store promised in a run. What a fault may take away, the store did not promise: whoever injects the faults
 // derives the promise from them, and the checkers hold the store to exactly that.
 
+import CoterieCausality
+import CoteriePrimitives
+
 /// What a run is held to. The initial values are the strictest that hold under crashes, partitions, delays, loss,
 /// duplication and skewed clocks.
 public struct Promise: Hashable, Sendable {
@@ -32,6 +35,8 @@ public struct Promise: Hashable, Sendable {
     public var countsFallbacks = false
     /// Whether markers are reclaimed: then a context may begin anew after a delete.
     public var reclaimsMarkers = false
+    /// Entries that were marked in a key's context, and so may be retired, beside those whose marks the history shows.
+    public var marked: [ObjectKey: VersionVector] = [:]
     public var sessions = Sessions.floors
     /// How many siblings a key may have.
     public var maximumSiblings = 100

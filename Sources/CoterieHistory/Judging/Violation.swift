@@ -22,6 +22,7 @@ public enum Checker: String, Hashable, Sendable, CaseIterable {
     case listings
     case space
     case pages
+    case retirement
 }
 
 /// A law that was broken.

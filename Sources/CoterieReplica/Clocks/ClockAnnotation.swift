@@ -7,6 +7,7 @@
 //     kind 3: the record's own key is gone, with this context; rest: version vector
 //     kind 4: handled, of a key that is gone: nothing is left that could be offered; rest: dots
 //     kind 5: of a partition that was taken over; rest: its tenure (8 bytes, big-endian), annotation of another kind
+//     kind 6: these entries have left a key's context; rest: as of kind 2
 
 import CoterieCausality
 import CoteriePrimitives
@@ -21,6 +22,8 @@ package struct ClockAnnotation: Equatable {
         case gone(VersionVector)
         /// Events of a key that is gone were handled.
         case handledAbsent([Dot])
+        /// These entries have left the key's context. Nothing is left of the events that they cover.
+        case retired(VersionVector, key: ByteBuffer)
     }
 
     let kind: Kind
@@ -51,6 +54,7 @@ package struct ClockAnnotation: Equatable {
             write(3, nil, [], into: &out)
             out.writeVersionVector(context)
         case .handledAbsent(let dots): write(4, nil, dots, into: &out)
+        case .retired(let entries, let key): write(6, key, entries.lastDots, into: &out)
         }
     }
 
@@ -90,11 +94,11 @@ package struct ClockAnnotation: Equatable {
         case 1:
             guard let dots = Self.dots(&bytes) else { return nil }
             kind = .handled(dots)
-        case 2:
+        case 2, 6:
             guard let length = bytes.readVarint(), let key = bytes.readSlice(length: Int(clamping: length)),
                 let dots = Self.dots(&bytes)
             else { return nil }
-            kind = .handled(dots, key: key)
+            kind = number == 2 ? .handled(dots, key: key) : .retired(VersionVector(dots), key: key)
         case 3:
             guard let context = bytes.withUnsafeReadableBytes({ $0.wholeVector }) else { return nil }
             kind = .gone(context)

@@ -54,7 +54,7 @@ package struct GroupClocks {
 
     /// Whether every event up to this one is handled. The last one alone is not enough. A client's context may end at another key's event,
     /// just below a sibling that it has not seen, and an event that it has seen may have been lost with a log tail.
-    func lacksNothing(upTo last: Dot) -> Bool { clock.base(of: last.replica) >= last.counter }
+    func lacksNothing(upTo last: Dot) -> Bool { clock.base(of: last.replica) >= last.counter || last.replica.isMark }
 
     /// Adds an event of this key to the clock and the index.
     mutating func handle(_ dot: Dot, of key: ByteBuffer) {

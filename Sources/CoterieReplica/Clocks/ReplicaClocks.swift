@@ -381,7 +381,7 @@ private struct ReplayedNotes {
     typealias Gone = (key: ByteBuffer, context: VersionVector)
 
     var groups: [Group: GroupClocks] = [:]
-    /// Keys that were removed. Other annotations and summaries may still name their events.
+    /// Keys that were removed, and entries that were retired. Other annotations and summaries may still name their events.
     var gone: [Group: [Gone]] = [:]
 
     mutating func add(_ note: ClockAnnotation, of record: ReplayedRecord) {
@@ -394,6 +394,8 @@ private struct ReplayedNotes {
         case .gone(let context):
             let key = own.detached
             gone[group, default: []].append((key, context))
+        case .retired(let entries, let key):
+            gone[group, default: []].append((key.detached, entries))
         }
     }
 }

@@ -318,7 +318,7 @@ package final class LocalStore: NodePart {
         recordReturn(of: dots, in: group)
     }
 
-    private func annotate(_ kind: ClockAnnotation.Kind, _ group: Group) throws(StorageFailure) {
+    func annotate(_ kind: ClockAnnotation.Kind, _ group: Group) throws(StorageFailure) {
         let note = clocks.note(kind, in: group)
         try engine.apply(Batch([Change(group: group, key: ClockAnnotation.bareKey, action: .remove, note: note)]))
     }

@@ -22,7 +22,7 @@ extension RiakProtocol {
             return try Self.answer(.get, object, key, type, withValues: !request.options.given.head) { out in
                 // Of a key that is not there only a delete that is still known is told, and only to who asks.
                 if object.siblings.isEmpty { return request.wantsDeleted && object.isTombstone }
-                guard let known, known == object.context else { return true }
+                guard let known, known.unmarked == object.context.unmarked else { return true }
                 out.writePresent(3, bool: true)
                 return false
             }

@@ -199,6 +199,9 @@ public enum SettingsTable {
         .count(
             "replication.foldedEntries", \.replication.foldedEntries, 1 ... 1 << 30,
             "Counters, maps with counters, max, min and hll are compacted at this many live entries."),
+        .count(
+            "replication.retiredEntries", \.replication.retiredEntries, 0 ... 1 << 30,
+            "Entries of earlier starts leave a value's context once it has this many; 0: never."),
         .span(
             "replication.hedgeAfter", \.replication.hedgeAfter, .zero ... .seconds(60),
             "A read asks the remaining owners after this long without a quorum; 0s: it asks all at once."),

@@ -115,6 +115,9 @@ public struct PlantedBug: Sendable {
                 plan.workload.returnBody = 0
                 return plan
             },
+            PlantedBug("earlyRetirement", within: 60) {
+                try RetirementRun(seed: $0, without: .restOfMarks).run().report.outcome == .safety(.retirement)
+            },
         ] + ofRanks + ofZones + ofDirectories + ofExpiry + ofOrdering + ofIndexes + ofFeeds
 }
 

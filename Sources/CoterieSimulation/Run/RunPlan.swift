@@ -34,7 +34,12 @@ public struct RunPlan: Hashable, Sendable {
     public var bucketTypes: [BucketType] = []
     /// Whether Redis' database 0 is placed as in a new cluster. Only runs of transactions draw it.
     public var placesRedisBySlot = false
-    public var replication = ReplicationSettings()
+    public var replication: ReplicationSettings = {
+        var settings = ReplicationSettings()
+        // Only `RetirementRun` tells the checkers of marks that no client has seen.
+        settings.retiredEntries = 0
+        return settings
+    }()
     public var limits = Limits()
     public var storage: LogEngine.Settings = {
         var settings = LogEngine.Settings()

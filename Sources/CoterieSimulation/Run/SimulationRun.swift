@@ -1,5 +1,6 @@
 // One run: a plan, a world, a verdict.
 
+import CoterieCausality
 import CoterieHistory
 import CoteriePrimitives
 import CoterieRing
@@ -74,9 +75,10 @@ public struct SimulationRun: Sendable {
 
 extension World {
     /// Judges what has happened so far; meant for the end.
-    public func report() -> RunReport {
+    /// - Parameter marked: see `Promise.marked`.
+    public func report(marked: [ObjectKey: VersionVector] = [:]) -> RunReport {
         statistics.virtualTime = now
-        let verdict = verdict()
+        let verdict = verdict(marked: marked)
         let outcome: RunOutcome =
             switch verdict {
             case .ok: .ok
@@ -88,7 +90,7 @@ extension World {
             history: history, faultsDrawn: faults.drawn, unmet: unmetExpectations, trace: trace.lines)
     }
 
-    private func verdict() -> Verdict {
+    private func verdict(marked: [ObjectKey: VersionVector]) -> Verdict {
         if let broken { return .safety([broken]) }
         let versions = versions
         let owners: @Sendable (ObjectKey, Epoch) -> [MemberNumber]? = { key, epoch in
@@ -99,7 +101,9 @@ extension World {
         }
         var cluster = KnownCluster(epochs: Set(versions.map(\.epoch)), owners: owners)
         cluster.zone = { member, epoch in versions.first { $0.epoch == epoch }?.member(member)?.zone }
-        var judge = Judge(promise: plan.promise, cluster: cluster)
+        var promise = plan.promise
+        promise.marked = marked
+        var judge = Judge(promise: promise, cluster: cluster)
         // The other checkers look at one key's objects, which a procedure's answer does not show.
         if transactions != nil { judge.checkers = [.receipts] }
         let found = judge.judge(history, final: isEqual ? finalState : nil).map { (violation: $0, isMixed: false) }
