@@ -211,7 +211,7 @@ let package = Package(
             ],
             [
                 nioCore, nioPosix, logging, tracing, .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "Hummingbird", package: "hummingbird"), deque,
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"), deque,
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ]),
         module(

@@ -8,7 +8,7 @@ import CoterieTransport
 import CoterieWire
 import NIOCore
 
-/// The node as an operator sees it. Any thread: HTTP serves each request in a task.
+/// The node as an operator sees it. Any thread: HTTP calls it on its connections' event loops, and in tasks.
 public protocol AdminGateway: NodeGateway {
     /// What is to become of members, and is not committed yet: the same list on every node.
     func stagedChanges() async -> [StagedChange]

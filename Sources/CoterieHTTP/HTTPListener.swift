@@ -1,5 +1,5 @@
-// The HTTP listener: Riak's conventions on Hummingbird's server. It takes requests off connections, gives them to `Routes`,
-// and writes what comes back. No router: `Target` splits paths before it decodes them.
+// The HTTP listener: Riak's conventions on SwiftNIO's decoder. Each connection is an `HTTPConnection`, which gives its requests to
+// `Routes`.
 
 import CoterieAccess
 import CoterieGateway
@@ -7,18 +7,11 @@ import CoteriePrimitives
 import CoterieRing
 import CoterieTransport
 import CoterieWire
-import Hummingbird
-import HummingbirdCore
 import Logging
 import NIOCore
 import NIOPosix
+import ServiceLifecycle
 import Tracing
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Darwin)
-    import Darwin
-#endif
 
 /// A node's HTTP server. `run` once.
 public struct HTTPListener: Sendable {
@@ -66,8 +59,9 @@ public struct HTTPListener: Sendable {
     ///   - bind: where to listen; port 0 takes a free one.
     ///     At `settings.adminPort` the listener serves `/admin`, and at another port the rest.
     ///   - users: nil on a node without credentials.
-    ///   - group: the event loops of its connections.
-    ///   - tracer: reads whose span a request belongs to from its headers; the gateway finds it in the task. Nil: nobody traces.
+    ///   - group: the event loops of its connections. The gateway is called there.
+    ///   - tracer: reads whose span a request belongs to from its headers; the gateway finds it in `ServiceContext.current`.
+    ///     Nil: nobody traces.
     public init(
         gateway: any AdminGateway, bind: Endpoint, settings: Settings = Settings(), control: AccessControl = .open,
         users: AccountsKeeper? = nil,
@@ -103,76 +97,46 @@ public struct HTTPListener: Sendable {
     /// - Parameter onListening: called once, when connections are taken, with the address and its real port.
     /// - Throws: `HTTPListenError` where it cannot listen.
     public func run(onListening: @escaping @Sendable (Endpoint) async -> Void = { _ in }) async throws {
-        let registry = ConnectionRegistry(limit: settings.maxConnections)
-        let application = application(registry, onListening)
-        let ending = Ending()
-        let serving = Task {
-            do {
-                ending.end(.success(try await application.run()))
-            } catch {
-                ending.end(.failure(error))
-            }
-        }
-        let stopTimeout = settings.stopTimeout
+        let service = HTTPConnection.Service(settings: settings, limits: gateway.limits, tracer: tracer, logger: logger)
+        let listener = ClientListener(
+            maxConnections: settings.maxConnections, refusal: ResponseEncoding.tooManyConnections)
+        let port: Int
         do {
-            try await withTaskCancellationHandler {
-                try await ending.wait()
-            } onCancel: {
-                registry.stop()
-                Task {
-                    try? await Task.sleep(for: .nanoseconds(stopTimeout.nanoseconds))
-                    registry.closeAll()
-                    serving.cancel()
-                    ending.end(.success(()))
-                }
+            port = try await listener.listen(host: bind.host, port: bind.port, on: group, limits: service.limits) { _ in
+                { try HTTPConnection(on: $0, service: service, logins: logins(of: $0, service.tasks)) }
             }
         } catch {
-            // The server says that it ended before it was told to; it was told by closing its listening channel.
-            if registry.isStopping { return }
             throw HTTPListenError(bind: bind, error)
         }
+        await onListening(Endpoint(host: bind.host, port: port))
+        await withTaskCancellationHandler {
+            try? await gracefulShutdown()
+        } onCancel: {
+            service.tasks.stop()
+        }
+        service.tasks.stop()
+        // A task of its own, because this one may be cancelled.
+        await Task { [timeout = settings.stopTimeout] in
+            let deadline = ContinuousClock.now + .nanoseconds(timeout.nanoseconds)
+            await listener.stop(within: timeout)
+            await service.tasks.wait(until: deadline)
+        }.value
     }
 
-    private func application(
-        _ registry: ConnectionRegistry, _ onListening: @escaping @Sendable (Endpoint) async -> Void
-    ) -> Application<RouteResponder> {
-        let bind = bind
-        var decoder = HTTP1Channel.Configuration.DecoderConfiguration()
-        decoder.maxHeaderFieldSize = settings.maxHeaderBytes
-        decoder.maxHeaderListSize = settings.maxHeaderBytes
-        decoder.maxHeaderFieldCount = settings.maxHeaderFields
-        let (held, limits) = (ByteBudget(limit: gateway.limits.maxHeldBytes), gateway.limits)
-        var quiet = logger
-        // The server tells at `info` that it listens; who runs the listener tells that with the node's readiness.
-        if quiet.logLevel < .notice { quiet.logLevel = .notice }
+    /// Puts a new connection under guard, if the node has credentials.
+    private func logins(of channel: any Channel, _ tasks: RouteTasks) throws -> ConnectionLogins {
+        let connection = try control.guardConnection(channel)
+        let address = channel.remoteAddress.map { "\($0.endpoint)" } ?? ""
+        let sites = TrustedSites(settings, listenHost: bind.host)
         let served: RouteSet =
             settings.adminPort == 0
             ? .all : settings.adminPort == bind.port ? .admin : .data(adminPort: settings.adminPort)
-        return Application(
-            responder: RouteResponder(
-                routes: Routes(
-                    gateway: gateway, drawName: drawName, sites: TrustedSites(settings, listenHost: bind.host),
-                    served: served, servesCart: settings.servesCartPage, users: users,
-                    isStopping: { [registry] in registry.isStopping }),
-                control: control,
-                settings: settings, registry: registry,
-                budget: ByteBudget(limit: settings.maxBodyBytes, within: held), tracer: tracer),
-            server: .http1(
-                configuration: HTTP1Channel.Configuration(
-                    additionalChannelHandlers: [
-                        RegisteringHandler(registry, ClientHold(budget: held, limits: limits), control)
-                    ],
-                    idleTimeout: .nanoseconds(settings.idleTimeout.nanoseconds), httpDecoderConfiguration: decoder)),
-            configuration: ApplicationConfiguration(
-                address: .hostname(bind.host, port: bind.port), serverName: "Coterie", backlog: 1024),
-            onServerRunning: { channel in
-                // It fails only if the listener is closed already.
-                try? await channel.eventLoop.submit { try AcceptLimit.add(to: channel, connections: registry.limit) }
-                    .get()
-                registry.listen(on: channel)
-                await onListening(Endpoint(host: bind.host, port: channel.localAddress?.port ?? bind.port))
-            },
-            eventLoopGroupProvider: .shared(group), logger: quiet)
+        return ConnectionLogins {
+            Routes(
+                gateway: gateway, drawName: drawName, sites: sites, served: served,
+                servesCart: settings.servesCartPage, users: users, isStopping: { tasks.isStopping },
+                session: AccessSession(control, speaking: "http", address: address, connection: connection))
+        }
     }
 }
 
@@ -188,14 +152,14 @@ public struct HTTPListenError: Error, Hashable, Sendable, CustomStringConvertibl
     public let bind: Endpoint
     public let reason: Reason
 
-    init(bind: Endpoint, _ error: any Error) {
+    init(bind: Endpoint, _ error: ListenError) {
         self.bind = bind
         reason =
-            switch (error as? IOError)?.errnoCode {
-            case EADDRINUSE: .addressInUse
-            case EADDRNOTAVAIL: .addressNotHere
-            case EACCES, EPERM: .notPermitted
-            default: .other(String(describing: error))
+            switch error.reason {
+            case .portBusy: .addressInUse
+            case .noSuchAddress: .addressNotHere
+            case .notPermitted: .notPermitted
+            case .other(let text): .other(text)
             }
     }
 

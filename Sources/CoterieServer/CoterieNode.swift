@@ -251,7 +251,8 @@ public final class CoterieNode: Sendable {
             for port in ports {
                 let http = HTTPListener(
                     gateway: gateway, bind: Endpoint(host: host, port: port), settings: settings.http,
-                    control: security.control, users: users, tracer: settings.activeTracer, logger: logger)
+                    control: security.control, users: users, group: listeners.loops, tracer: settings.activeTracer,
+                    logger: logger)
                 tasks.addTask {
                     do {
                         try await http.run { _ in isListening.yield() }

@@ -31,9 +31,9 @@ import Testing
         _ method: HTTPRequest.Method, _ target: String, as authorization: String?, body: String = "1",
         served: RouteSet = .all, control: AccessControl? = nil
     ) async throws -> Answer {
-        var call = Call(method: method, target: target, headers: [.contentType: "application/json"])
-        call.headers[.authorization] = authorization
-        call.body = { _ in ByteBuffer(string: body) }
+        var headers: HTTPFields = [.contentType: "application/json"]
+        headers[.authorization] = authorization
+        let call = Call(method: method, target: target, headers: headers) { _ in ByteBuffer(string: body) }
         let session = AccessSession(control ?? self.control, speaking: "http", address: "192.0.2.1:1")
         return try await Routes(
             gateway: node, drawName: { "k" }, served: served, servesCart: true, users: keeper, session: session
@@ -132,6 +132,31 @@ import Testing
                 line("POST /admin/users/ann/token", "done"), line("DELETE /admin/users/ann", "forbidden", by: "ann"),
                 line("DELETE /admin/users/ann", "done"),
             ])
+    }
+
+    @Test func eachRequestOfAConnectionHasTheRightsOfItsOwnCredentials() async throws {
+        try await withDoor(node, control: control) { port in
+            try await RawConnection.with(port: port) { connection in
+                func put(as authorization: String?) async throws -> Int {
+                    let headers = ["Content-Type: a/b"] + (authorization.map { ["Authorization: \($0)"] } ?? [])
+                    return try await connection.exchange("PUT /riak/b/k", headers, body: "v").status
+                }
+                let writer = basic("writer")
+                for (authorization, status) in [
+                    (writer, 204), (writer, 204), (nil, 401), (basic("reader"), 403), (writer, 204),
+                    (basic("writer", "correct house"), 401), (writer, 204), (String(writer.dropLast(4)), 401),
+                    (writer, 204),
+                ] {
+                    #expect(try await put(as: authorization) == status, "\(authorization ?? "none")")
+                }
+                try control.apply(.revoke(Grant(.write)), to: "writer")
+                #expect(try await put(as: writer) == 403)
+                try control.apply(.remove, to: "writer")
+                #expect(try await put(as: writer) == 401)
+                try control.apply(.add(PasswordHash(of: Persona.password, cost: 4), [Grant(.write)]), to: "writer")
+                #expect(try await put(as: writer) == 204)
+            }
+        }
     }
 
     @Test func aChangeOfPropertiesIsLogged() async throws {

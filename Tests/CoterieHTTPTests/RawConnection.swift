@@ -1,5 +1,6 @@
 // A client that writes bytes and reads bytes: what goes over the wire is what the test says, and nothing else.
 
+import CoterieAccess
 import CoterieFakeNode
 import CoterieHTTP
 import CoterieRing
@@ -39,6 +40,7 @@ struct RawConnection {
     typealias Stream = NIOAsyncChannel<ByteBuffer, ByteBuffer>
     var inbound: NIOAsyncChannelInboundStream<ByteBuffer>.AsyncIterator
     let outbound: NIOAsyncChannelOutboundWriter<ByteBuffer>
+    let channel: any Channel
     var received = ByteBuffer()
 
     static func with<Result>(
@@ -50,13 +52,20 @@ struct RawConnection {
                 channel.eventLoop.makeCompletedFuture { try Stream(wrappingChannelSynchronously: channel) }
             }
         return try await stream.executeThenClose { inbound, outbound in
-            var connection = RawConnection(inbound: inbound.makeAsyncIterator(), outbound: outbound)
+            var connection = RawConnection(
+                inbound: inbound.makeAsyncIterator(), outbound: outbound, channel: stream.channel)
             return try await body(&connection)
         }
     }
 
     func send(_ text: String) async throws { try await send(ByteBuffer(string: text)) }
     func send(_ bytes: ByteBuffer) async throws { try await outbound.write(bytes) }
+
+    /// Sends the last bytes, and closes this side of the connection.
+    func end(with text: String) async throws {
+        try await channel.writeAndFlush(ByteBuffer(string: text))
+        try await channel.close(mode: .output)
+    }
 
     /// Sends a request, with a Host and, where there is a body, its Content-Length.
     func request(_ line: String, _ headers: [String] = [], body: ByteBuffer? = nil) async throws {
@@ -153,7 +162,7 @@ extension String {
 
 /// Runs a door before `node` on a free port while `body` runs.
 func withDoor<Result: Sendable>(
-    _ node: FakeNode, settings: HTTPListener.Settings = HTTPListener.Settings(),
+    _ node: FakeNode, settings: HTTPListener.Settings = HTTPListener.Settings(), control: AccessControl = .open,
     _ body: (_ port: Int) async throws -> Result
 ) async throws -> Result {
     let (ports, port) = AsyncStream<Int>.makeStream()
@@ -161,7 +170,7 @@ func withDoor<Result: Sendable>(
     var settings = settings
     settings.servesCartPage = true
     let door = HTTPListener(
-        gateway: node, bind: Endpoint(host: "127.0.0.1", port: 0), settings: settings,
+        gateway: node, bind: Endpoint(host: "127.0.0.1", port: 0), settings: settings, control: control,
         group: MultiThreadedEventLoopGroup.singleton, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
         drawName: { names.next() })
     let running = Task { try await door.run { port.yield($0.port) } }

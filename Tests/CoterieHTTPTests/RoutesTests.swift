@@ -19,8 +19,7 @@ extension FakeNode {
         _ method: HTTPRequest.Method, _ target: String, _ headers: HTTPFields = HTTPFields(), body: String = ""
     ) async throws -> Answer {
         let names = NameSource()
-        var call = Call(method: method, target: target, headers: headers)
-        call.body = { _ in ByteBuffer(string: body) }
+        let call = Call(method: method, target: target, headers: headers) { _ in ByteBuffer(string: body) }
         return try await Routes(gateway: self, drawName: { names.next() }).answer(call)
     }
 }

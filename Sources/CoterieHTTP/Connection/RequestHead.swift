@@ -2,38 +2,87 @@
 
 import CoterieRiakConventions
 import HTTPTypes
+import NIOHTTP1
 
-/// A request's head, as far as it concerns the connection.
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
+
+/// A request's head as it was decoded.
 struct RequestHead {
-    private let request: HTTPRequest
-    let details: WireDetails
-
-    init(_ request: HTTPRequest) {
-        self.request = request
-        details = WireDetails(request.headerFields)
-    }
-
-    var isHTTP10: Bool { details.contains(.http10) }
-
+    let method: HTTPRequest.Method
+    /// `/path?query`.
+    let target: String
+    /// All but the first Host.
+    private(set) var fields = HTTPFields()
+    private(set) var host: String?
+    private(set) var contentLength: Int?
+    /// Whether it has a Transfer-Encoding. Any other than `chunked` is a `problem`.
+    private(set) var isChunked = false
     /// Whether the client expects the connection to stay open behind the response (section 9.3).
-    var keepsAlive: Bool {
+    private(set) var keepsAlive: Bool
+    /// Whether the client waits for `100 Continue`. HTTP/1.0 has no such response (RFC 9110, section 10.1.1).
+    private(set) var expectsContinue = false
+    /// Whether some U+FFFD in the head stands for bytes that were not UTF-8.
+    private(set) var hasInvalidUTF8 = false
+    let isHTTP10: Bool
+    private var hasSecondHost = false
+
+    /// Nil where the method is no token.
+    /// - Parameter sent: how many U+FFFD the client has sent in the head.
+    init?(_ head: HTTPRequestHead, replacementCharacters sent: Int) {
+        guard let method = HTTPRequest.Method(head.method.rawValue) else { return nil }
+        self.method = method
+        target = Self.originForm(of: head.uri)
+        isHTTP10 = head.version == .http1_0
+        keepsAlive = !isHTTP10
+        var replaced = head.uri.replacementCharacters
+        var hasOptions = false
+        for (name, value) in head.headers {
+            replaced += value.replacementCharacters
+            guard let name = HTTPField.Name(name) else { continue }
+            switch name.canonicalName {
+            case "host" where host == nil:
+                host = value
+                continue
+            case "host": hasSecondHost = true
+            case "content-length": contentLength = Int(value.trimmed())
+            case "transfer-encoding": isChunked = true
+            case "connection", "expect": hasOptions = true
+            default: break
+            }
+            if fields.isEmpty { fields.reserveCapacity(head.headers.count) }
+            fields.add(name, value)
+        }
+        hasInvalidUTF8 = replaced > sent
+        guard hasOptions else { return }
         let options = list(.connection)
-        return !options.contains("close") && (!isHTTP10 || options.contains("keep-alive"))
+        keepsAlive = !options.contains("close") && (!isHTTP10 || options.contains("keep-alive"))
+        expectsContinue = !isHTTP10 && list(.expect).contains("100-continue")
     }
 
-    /// Whether the client waits for `100 Continue`. HTTP/1.0 has no such response (RFC 9110, section 10.1.1).
-    var expectsContinue: Bool { !isHTTP10 && list(.expect).contains("100-continue") }
+    /// A server accepts a whole URL too (section 3.2.2).
+    private static func originForm(of target: String) -> String {
+        guard target.utf8.first != UInt8(ascii: "/"), let url = URLComponents(string: target), url.scheme != nil
+        else { return target }
+        let path = url.percentEncodedPath
+        return (path.isEmpty ? "/" : path) + (url.percentEncodedQuery.map { "?\($0)" } ?? "")
+    }
+
+    var hasBody: Bool { isChunked || contentLength ?? 0 > 0 }
 
     /// Why the request cannot be served; nil where it can. The connection ends behind such a request.
     var problem: Problem? {
-        var problem = framingProblem ?? hostProblem
-        problem?.closesConnection = true
+        guard var problem = framingProblem ?? hostProblem else { return nil }
+        problem.closesConnection = true
         return problem
     }
 
     /// Section 6.1.
     private var framingProblem: Problem? {
-        guard let sent = request.headerFields[.transferEncoding] else { return nil }
+        guard isChunked, let sent = fields[.transferEncoding] else { return nil }
         if isHTTP10 { return .bad("HTTP/1.0 has no Transfer-Encoding: send Content-Length") }
         if list(.transferEncoding) == ["chunked"] { return nil }
         return Problem(
@@ -42,13 +91,20 @@ struct RequestHead {
                 + "a value that is stored compressed has Content-Encoding")
     }
 
-    /// Section 3.2. The first Host field has become the authority.
+    /// Section 3.2.
     private var hostProblem: Problem? {
-        if request.headerFields.contains(.secondHost) { return .bad("a request has one Host header, not several") }
-        return request.authority == nil && !isHTTP10 ? .bad("an HTTP/1.1 request needs a Host header") : nil
+        if hasSecondHost { return .bad("a request has one Host header, not several") }
+        return host == nil && !isHTTP10 ? .bad("an HTTP/1.1 request needs a Host header") : nil
     }
 
-    private func list(_ name: HTTPField.Name) -> [String] {
-        request.headerFields[name]?.lowercased().parts(between: ",") ?? []
+    private func list(_ name: HTTPField.Name) -> [String] { fields[name]?.lowercased().parts(between: ",") ?? [] }
+}
+
+extension String {
+    /// How often it has U+FFFD.
+    var replacementCharacters: Int {
+        var text = self
+        let hasLeadingByte = text.withUTF8 { $0.contains(0xef) }
+        return hasLeadingByte ? unicodeScalars.count { $0 == "\u{fffd}" } : 0
     }
 }

@@ -1,33 +1,50 @@
-// Dates as HTTP writes them (RFC 9110, section 5.6.7): whole seconds, UTC. Foundation does the calendar. Its `DateFormatter` would
-// link ICU, so the fields are arranged here.
+// Dates as HTTP writes them (RFC 9110, section 5.6.7): whole seconds, UTC. Foundation and the C library do the calendar.
+// `DateFormatter` would link ICU, so the fields are arranged here.
 
 import CoteriePrimitives
+import NIOCore
 
 #if canImport(FoundationEssentials)
     import FoundationEssentials
 #else
     import Foundation
 #endif
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Darwin)
+    import Darwin
+#endif
 
 /// HTTP's form of a wall-clock time.
 enum HTTPDate {
-    /// From 1970-01-01 on.
-    private static let days = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"]
+    private static let days = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"]
     private static let months = [
         "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
     ]
     private static let style = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
 
-    /// `Sun, 06 Nov 1994 08:49:37 GMT`, rounded down to the second. Every read needs one, and `Calendar.dateComponents` takes
-    /// five times as long as the ISO 8601 text whose fields are used here.
+    /// `Sun, 06 Nov 1994 08:49:37 GMT`, rounded down to the second.
     static func format(_ time: WallTime) -> String {
-        let fields = iso8601(time).utf8
-        // Counted from the end of `-11-06T08:49:37.042Z`: the year's length varies.
-        func field(_ fromEnd: Int, _ length: Int) -> Substring { Substring(fields.suffix(fromEnd).prefix(length)) }
-        let day = Int((Double(time.milliseconds) / 86_400_000).rounded(.down))
-        let month = months[(Int(field(19, 2)) ?? 1) - 1]
-        return
-            "\(days[(day % 7 + 7) % 7]), \(field(16, 2)) \(month) \(Substring(fields.dropLast(20))) \(field(13, 8)) GMT"
+        var out = ByteBufferAllocator().buffer(capacity: 32)
+        write(Double(time.milliseconds) / 1_000, to: &out)
+        return String(buffer: out)
+    }
+
+    /// The same of the system's time.
+    static func writeNow(to out: inout ByteBuffer) { write(Date().timeIntervalSince1970, to: &out) }
+
+    /// Every answer needs a date, and Foundation's calendar takes many times as long as `gmtime_r`.
+    private static func write(_ secondsSince1970: Double, to out: inout ByteBuffer) {
+        var (seconds, fields) = (time_t(secondsSince1970.rounded(.down)), tm())
+        gmtime_r(&seconds, &fields)
+        out.writeString(days[Int(fields.tm_wday)])
+        out.write(", ", fields.tm_mday, digits: 2)
+        out.write(" ", months[Int(fields.tm_mon)])
+        out.write(" ", Int(fields.tm_year) + 1900, digits: 4)
+        out.write(" ", fields.tm_hour, digits: 2)
+        out.write(":", fields.tm_min, digits: 2)
+        out.write(":", fields.tm_sec, digits: 2)
+        out.writeStaticString(" GMT")
     }
 
     /// `1994-11-06T08:49:37.042Z`, as JSON shows it.

@@ -25,10 +25,15 @@ struct MediaType: Hashable, Sendable {
     }
 
     /// `type/subtype` in lower case; nil where the text is something else.
-    static func essence(_ text: some StringProtocol) -> String? {
-        let halves = text.split(separator: "/", omittingEmptySubsequences: false)
-        guard halves.count == 2, halves.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy(isToken) }) else { return nil }
-        return text.lowercased()
+    static func essence(_ text: String) -> String? {
+        var text = text
+        let isValid = text.withUTF8 { bytes in
+            guard let slash = bytes.firstIndex(of: UInt8(ascii: "/")), slash > 0, slash < bytes.count - 1
+            else { return false }
+            return bytes[..<slash].allSatisfy(isToken) && bytes[(slash + 1)...].allSatisfy(isToken)
+        }
+        guard isValid else { return nil }
+        return text.utf8.contains { (UInt8(ascii: "A") ... UInt8(ascii: "Z")).contains($0) } ? text.lowercased() : text
     }
 
     /// A parameter's value as a header has it: a token, or else a quoted string (RFC 9110, section 5.6.6).
@@ -67,7 +72,12 @@ struct Accept: Hashable, Sendable {
 
     /// Ranges that cannot be read are passed over; where none can be, or there is no header, everything is accepted.
     init(_ header: String?) {
-        ranges = (header ?? "").parts(between: ",").compactMap { item in
+        // What most clients send says no more than no header does.
+        guard let header, header != "*/*" else {
+            ranges = []
+            return
+        }
+        ranges = header.parts(between: ",").compactMap { item in
             let parts = item.parts(between: ";")
             guard let name = parts.first, let essence = MediaType.essence(name) else { return nil }
             let halves = essence.split(separator: "/")
@@ -76,9 +86,11 @@ struct Accept: Hashable, Sendable {
         }
     }
 
+    var takesAnything: Bool { ranges.isEmpty }
+
     /// The quality of a media type (`type/subtype`, lower case), in thousandths; 0 is not acceptable.
     func quality(of essence: String) -> Int {
-        if ranges.isEmpty { return 1000 }
+        if takesAnything { return 1000 }
         let halves = essence.split(separator: "/")
         guard halves.count == 2 else { return 1000 }
         var best = (closeness: 0, quality: 0)
@@ -133,42 +145,55 @@ struct Accept: Hashable, Sendable {
 
 extension StringProtocol {
     /// The parts between separators that stand neither within quotes nor within `<…>`, trimmed; empty ones are left out.
-    func parts(between separator: Character) -> [String] {
-        var parts: [String] = []
-        var start = startIndex
-        var (isQuoted, isBracketed, isEscaped) = (false, false, false)
-        for index in indices {
-            let character = self[index]
-            if isEscaped {
-                isEscaped = false
-            } else if isQuoted {
-                isEscaped = character == "\\"
-                isQuoted = character != "\""
-            } else if isBracketed {
-                isBracketed = character != ">"
-            } else if character == separator {
-                parts.append(self[start ..< index].trimmed())
-                start = self.index(after: index)
-            } else {
-                isQuoted = character == "\""
-                isBracketed = character == "<"
+    /// The separator is ASCII.
+    func parts(between separator: Unicode.Scalar) -> [String] {
+        var text = String(self)
+        return text.withUTF8 { bytes in
+            var parts: [String] = []
+            var start = 0
+            func endPart(at end: Int) {
+                let part = Self.trimmed(bytes[start ..< end])
+                if !part.isEmpty { parts.append(part) }
+                start = end + 1
             }
+            var (isQuoted, isBracketed, isEscaped) = (false, false, false)
+            for (index, byte) in bytes.enumerated() {
+                if isEscaped {
+                    isEscaped = false
+                } else if isQuoted {
+                    isEscaped = byte == UInt8(ascii: "\\")
+                    isQuoted = byte != UInt8(ascii: "\"")
+                } else if isBracketed {
+                    isBracketed = byte != UInt8(ascii: ">")
+                } else if byte == UInt8(ascii: separator) {
+                    endPart(at: index)
+                } else {
+                    isQuoted = byte == UInt8(ascii: "\"")
+                    isBracketed = byte == UInt8(ascii: "<")
+                }
+            }
+            endPart(at: bytes.count)
+            return parts
         }
-        parts.append(self[start...].trimmed())
-        return parts.filter { !$0.isEmpty }
     }
 
     /// Without spaces and tabs at both ends.
     func trimmed() -> String {
-        let isBlank = { (character: Character) in character == " " || character == "\t" }
-        guard let first = firstIndex(where: { !isBlank($0) }), let last = lastIndex(where: { !isBlank($0) })
-        else { return "" }
-        return String(self[first ... last])
+        var text = String(self)
+        return text.withUTF8 { Self.trimmed($0[...]) }
+    }
+
+    private static func trimmed(_ bytes: Slice<UnsafeBufferPointer<UInt8>>) -> String {
+        let isText = { (byte: UInt8) in byte != UInt8(ascii: " ") && byte != UInt8(ascii: "\t") }
+        guard let first = bytes.firstIndex(where: isText), let last = bytes.lastIndex(where: isText) else { return "" }
+        return String(decoding: UnsafeBufferPointer(rebasing: bytes[first ... last]), as: UTF8.self)
     }
 
     /// The value of `name=value` or `name="value"`, the name in any case; nil where it is another parameter.
     func parameter(_ name: String) -> String? {
-        guard let equals = firstIndex(of: "="), self[..<equals].trimmed().lowercased() == name else { return nil }
+        guard utf8.contains(UInt8(ascii: "=")), let equals = firstIndex(of: "="),
+            self[..<equals].trimmed().lowercased() == name
+        else { return nil }
         let value = self[index(after: equals)...].trimmed()
         guard value.count >= 2, value.hasPrefix("\""), value.hasSuffix("\"") else { return value }
         var rest = value.unicodeScalars.dropFirst().dropLast()

@@ -26,6 +26,7 @@ package enum PercentCoding {
     /// Encodes everything but letters, digits and `- . _ ~`: a space is `%20`, a plus `%2B`, a slash `%2F`.
     package static func encode(_ bytes: some Sequence<UInt8>) -> String {
         var out: [UInt8] = []
+        out.reserveCapacity(bytes.underestimatedCount)
         for byte in bytes {
             if isUnreserved(byte) {
                 out.append(byte)

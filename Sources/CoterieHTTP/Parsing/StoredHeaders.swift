@@ -96,7 +96,9 @@ struct StoredHeaders: Sendable {
     /// What follows a prefix, in the case in which it was sent; nil where the name begins otherwise or ends there.
     private static func suffix(of name: HTTPField.Name, behind prefix: String) -> String? {
         let raw = name.rawName
-        guard raw.utf8.count > prefix.utf8.count, raw.lowercased().hasPrefix(prefix.lowercased()) else { return nil }
+        // Names are ASCII, whose letters differ from their lower case in one bit.
+        guard raw.utf8.count > prefix.utf8.count, raw.utf8.starts(with: prefix.utf8, by: { $0 | 0x20 == $1 | 0x20 })
+        else { return nil }
         return String(raw.dropFirst(prefix.count))
     }
 }
@@ -104,6 +106,7 @@ struct StoredHeaders: Sendable {
 extension [NamedValue] {
     /// Those whose names have the same bytes in that form become one, in the place of the first, as lines of a header do. O(n log n).
     func joinedByName(_ form: (String) -> String = { $0 }) -> Self {
+        guard count > 1 else { return self }
         let groups = Dictionary(grouping: indices) { ByteBuffer(string: form(self[$0].name)) }
         return groups.values.sorted { $0[0] < $1[0] }.map { places in
             NamedValue(self[places[0]].name, places.map { self[$0].value }.joined(separator: ", "))

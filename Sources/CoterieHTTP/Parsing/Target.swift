@@ -8,31 +8,47 @@ import NIOCore
 
 /// The path's decoded segments and the query's decoded pairs.
 struct Target: Hashable, Sendable {
-    let segments: [[UInt8]]
+    let segments: [ByteBuffer]
     let query: Query
 
     /// Takes the target as it stands in the request line: `/path?query`.
     init(parsing text: String) throws(Problem) {
-        let bytes = Array(text.utf8)
-        let end = bytes.firstIndex(of: UInt8(ascii: "#")) ?? bytes.endIndex
-        let mark = bytes[..<end].firstIndex(of: UInt8(ascii: "?")) ?? end
-        guard bytes.first == UInt8(ascii: "/") else { throw .bad("the path must begin with a slash") }
-        var parts = bytes[1 ..< max(mark, 1)].split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+        let bytes = ByteBuffer(string: text)
+        guard text.utf8.first == UInt8(ascii: "/") else { throw .bad("the path must begin with a slash") }
+        let (mark, end) = bytes.withUnsafeReadableBytes { raw in
+            let end = raw.firstIndex(of: UInt8(ascii: "#")) ?? raw.count
+            return (raw[..<end].firstIndex(of: UInt8(ascii: "?")) ?? end, end)
+        }
+        var segments: [ByteBuffer] = []
+        segments.reserveCapacity(6)
+        var start = 1
         // One slash at the end says nothing.
-        if parts.last?.isEmpty == true { parts.removeLast() }
-        var segments: [[UInt8]] = []
-        for part in parts {
-            switch PercentCoding.decode(part) {
-            case .success(let decoded): segments.append(decoded)
-            case .failure(let fault):
-                throw .bad(
-                    "a % in the path must be followed by two hexadecimal digits (%25 is a percent sign): segment "
-                        + "\(segments.count + 1), byte \(fault.offset)")
+        while start < mark {
+            let (stop, isEncoded) = bytes.withUnsafeReadableBytes { raw in
+                let stop = raw[start ..< mark].firstIndex(of: UInt8(ascii: "/")) ?? mark
+                return (stop, raw[start ..< stop].contains { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") })
             }
+            let segment = bytes.getSlice(at: start, length: stop - start) ?? ByteBuffer()
+            segments.append(isEncoded ? try Self.decoded(segment, number: segments.count + 1) : segment)
+            start = stop + 1
         }
         self.segments = segments
-        query = mark < end ? try Query(parsing: bytes[(mark + 1) ..< end]) : Query()
+        query = mark < end ? try Query(parsing: Array(text.utf8)[(mark + 1) ..< end]) : Query()
     }
+
+    private static func decoded(_ segment: ByteBuffer, number: Int) throws(Problem) -> ByteBuffer {
+        switch PercentCoding.decode(Array(buffer: segment)[...]) {
+        case .success(let decoded): return ByteBuffer(bytes: decoded)
+        case .failure(let fault):
+            throw .bad(
+                "a % in the path must be followed by two hexadecimal digits (%25 is a percent sign): segment "
+                    + "\(number), byte \(fault.offset)")
+        }
+    }
+
+    var isAdmin: Bool { segments.first == Self.admin }
+
+    private static let admin = ByteBuffer(string: "admin")
 }
 
 /// A query's parameters, in their order.

@@ -24,7 +24,8 @@ struct Answer: Sendable {
     init(_ status: HTTPResponse.Status, body: ByteBuffer = ByteBuffer(), contentType: String? = nil) {
         self.status = status
         self.body = body
-        if let contentType { headers[.contentType] = contentType }
+        headers.reserveCapacity(10)
+        if let contentType { headers.add(.contentType, contentType) }
     }
 
     /// A body whose length is not known beforehand.
@@ -61,6 +62,11 @@ struct Answer: Sendable {
     }
 }
 
+extension HTTPFields {
+    /// Adds a line without looking for others of that name, as an assignment does.
+    mutating func add(_ name: HTTPField.Name, _ value: String) { append(HTTPField(name: name, value: value)) }
+}
+
 extension HTTPField.Name {
     /// A name of ours that is known to be a token.
     private static func known(_ name: String) -> Self {
@@ -80,6 +86,4 @@ extension HTTPField.Name {
     static let errorCode = known("X-Coterie-Error")
     static let outcome = known("X-Coterie-Outcome")
     static let adminPort = known("X-Coterie-Admin-Port")
-    static let wireDetails = known("X-Coterie-Wire-Details")
-    static let secondHost = known("Host")
 }

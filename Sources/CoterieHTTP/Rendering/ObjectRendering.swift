@@ -17,19 +17,16 @@ struct ObjectRendering: Sendable {
     /// The media types that siblings have, in Riak's order.
     static let siblingTypes = ["text/plain", "multipart/mixed"]
 
-    /// The answer in the form that `accept` asks for; 406 where there is none.
-    func answer(_ values: StoredValues, accept: Accept) throws(Problem) -> Answer {
-        try Self.check(values, accept: accept)
+    /// The answer in the form that `accept` asks for, which has passed `check`.
+    func answer(_ values: StoredValues, accept: Accept) -> Answer {
         var answer = values.values.count == 1 ? single(values.values[0]) : siblings(values.values, accept: accept)
-        answer.headers[.vclock] = values.context.vclock
-        answer.headers[.vary] = "Accept"
-        if let tag = values.tag { answer.headers[.eTag] = "\"\(tag)\"" }
-        if let modified = values.modified { answer.headers[.lastModified] = HTTPDate.format(modified) }
+        answer.describe(values, tag: values.tag)
         return answer
     }
 
     /// Throws 406 where `accept` takes no form of the values.
     static func check(_ values: StoredValues, accept: Accept) throws(Problem) {
+        if accept.takesAnything { return }
         if values.values.count == 1 {
             guard let type = MediaType(parsing: values.values[0].content.contentType),
                 accept.quality(of: type.essence) == 0
@@ -44,7 +41,7 @@ struct ObjectRendering: Sendable {
 
     private func single(_ value: StoredValue) -> Answer {
         var answer = Answer(.ok, body: value.content.value)
-        answer.headers = Self.headers(value.content, in: path)
+        addHeaders(of: value.content, to: &answer.headers)
         return answer
     }
 
@@ -70,7 +67,8 @@ struct ObjectRendering: Sendable {
         body.reserveCapacity(values.reduce(64) { $0 + $1.content.value.readableBytes + 512 })
         for value in values {
             body.writeString("\r\n--\(boundary)\r\n")
-            var headers = Self.headers(value.content, in: path)
+            var headers = HTTPFields()
+            addHeaders(of: value.content, to: &headers)
             // Without quotes, unlike the header of an answer: so Riak writes it, and its clients read it.
             headers[.eTag] = value.vtag
             if let modified = value.modified { headers[.lastModified] = HTTPDate.format(modified) }
@@ -83,29 +81,36 @@ struct ObjectRendering: Sendable {
     }
 
     /// The headers that were stored with a value.
-    static func headers(_ content: Content, in path: BucketPath) -> HTTPFields {
-        var headers = HTTPFields()
+    private func addHeaders(of content: Content, to headers: inout HTTPFields) {
         let type = content.contentType.isEmpty ? Content.defaultContentType : content.contentType
-        headers[.contentType] =
-            content.charset.isEmpty ? type : "\(type); charset=\(MediaType.quotedIfNeeded(content.charset))"
-        if !content.contentEncoding.isEmpty { headers[.contentEncoding] = content.contentEncoding }
-        headers[.expiry] = content.expires.map(HTTPDate.iso8601)
-        for line in LinkHeader.lines(content.links, in: path) {
-            headers.append(HTTPField(name: .link, value: line))
-        }
+        headers.add(
+            .contentType,
+            content.charset.isEmpty ? type : "\(type); charset=\(MediaType.quotedIfNeeded(content.charset))")
+        if !content.contentEncoding.isEmpty { headers.add(.contentEncoding, content.contentEncoding) }
+        if let expires = content.expires { headers.add(.expiry, HTTPDate.iso8601(expires)) }
+        for line in LinkHeader.lines(content.links, in: path) { headers.add(.link, line) }
         for pair in content.metadata {
-            append(StoredHeaders.metadataPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)
+            Self.append(StoredHeaders.metadataPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)
         }
         for pair in content.indexes.joinedByName() {
-            append(StoredHeaders.indexPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)
+            Self.append(StoredHeaders.indexPrefix + MetadataName.encode(pair.name), pair.value, to: &headers)
         }
-        return headers
     }
 
     private static func append(_ name: String, _ value: String, to headers: inout HTTPFields) {
         // An encoded name is a token. A value of before there was a limit may have more headers than an answer can.
         if headers.count < 2 * Content.maxWrittenEntries, let name = HTTPField.Name(name) {
-            headers.append(HTTPField(name: name, value: value))
+            headers.add(name, value)
         }
+    }
+}
+
+extension Answer {
+    /// Adds the headers that every form of an object has.
+    mutating func describe(_ values: StoredValues, tag: String?) {
+        headers.add(.vclock, values.context.vclock)
+        headers.add(.vary, "Accept")
+        if let tag { headers.add(.eTag, "\"\(tag)\"") }
+        if let modified = values.modified { headers.add(.lastModified, HTTPDate.format(modified)) }
     }
 }

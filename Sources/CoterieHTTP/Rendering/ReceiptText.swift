@@ -14,42 +14,51 @@
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
+import NIOCore
 
 /// The text of a receipt.
 struct ReceiptText {
     let layout: Layout
 
     func text(_ receipt: Receipt, kind: RequestKind) -> String {
-        let asked = receipt.asked
-        let isRead = kind == .read
-        var pairs = [local(receipt.coordinator, epoch: receipt.epoch)]
-        let tail =
-            (receipt.position.map { "; ordered=true; position=\($0)" } ?? "") + "; us=\(receipt.duration.microseconds)"
-        // Refused before any replica was asked.
-        guard asked.n > 0 else { return pairs[0] + tail }
-        pairs += ["n=\(asked.n)", "\(isRead ? "r" : "w")=\(asked.quorum)"]
-        if asked.primary > 0 { pairs.append("\(isRead ? "pr" : "pw")=\(asked.primary)") }
-        if asked.durable > 0 { pairs.append("dw=\(asked.durable)") }
-        if asked.nodeConfirms > 0 { pairs.append("node_confirms=\(asked.nodeConfirms)") }
-        pairs += ["met=\(receipt.met)", "primaries=\(receipt.metPrimary)", "durable=\(receipt.metDurable)"]
-        if let zone = receipt.zone {
-            pairs += ["zone=\(zone.name)", "zone_owners=\(zone.owners)", "zone_met=\(zone.met)"]
-        }
-        if !receipt.responders.isEmpty {
-            let answers = receipt.responders.map { responder in
-                "\(name(responder.member)):\(responder.answer.text)"
-                    + (responder.role == .fallback ? ":fallback" : "")
-            }
-            pairs.append("answers=" + answers.joined(separator: ","))
-        }
-        return pairs.joined(separator: "; ") + tail
+        var out = beginning(receipt.coordinator, epoch: receipt.epoch)
+        // With no replicas it was refused before any was asked.
+        if receipt.asked.n > 0 { writeQuorums(of: receipt, isRead: kind == .read, to: &out) }
+        if let position = receipt.position { out.write("; ordered=true; position=", "\(position)") }
+        out.write("; us=", receipt.duration.microseconds)
+        return String(buffer: out)
     }
 
     /// Of an answer that this node gave alone.
-    func local(_ member: MemberNumber) -> String { local(member, epoch: layout.epoch) }
+    func local(_ member: MemberNumber) -> String { String(buffer: beginning(member, epoch: layout.epoch)) }
 
-    private func local(_ member: MemberNumber, epoch: Epoch) -> String {
-        "coordinator=\(name(member)); epoch=\(epoch.rawValue)"
+    private func beginning(_ member: MemberNumber, epoch: Epoch) -> ByteBuffer {
+        var out = ByteBufferAllocator().buffer(capacity: 256)
+        out.write("coordinator=", name(member))
+        out.write("; epoch=", epoch.rawValue)
+        return out
+    }
+
+    private func writeQuorums(of receipt: Receipt, isRead: Bool, to out: inout ByteBuffer) {
+        let asked = receipt.asked
+        out.write("; n=", asked.n)
+        out.write(isRead ? "; r=" : "; w=", asked.quorum)
+        if asked.primary > 0 { out.write(isRead ? "; pr=" : "; pw=", asked.primary) }
+        if asked.durable > 0 { out.write("; dw=", asked.durable) }
+        if asked.nodeConfirms > 0 { out.write("; node_confirms=", asked.nodeConfirms) }
+        out.write("; met=", receipt.met)
+        out.write("; primaries=", receipt.metPrimary)
+        out.write("; durable=", receipt.metDurable)
+        if let zone = receipt.zone {
+            out.write("; zone=", zone.name)
+            out.write("; zone_owners=", zone.owners)
+            out.write("; zone_met=", zone.met)
+        }
+        for (place, responder) in receipt.responders.enumerated() {
+            out.write(place == 0 ? "; answers=" : ",", name(responder.member))
+            out.write(":", responder.answer.text)
+            if responder.role == .fallback { out.writeStaticString(":fallback") }
+        }
     }
 
     func name(_ number: MemberNumber) -> String { layout.member(number)?.name ?? number.description }

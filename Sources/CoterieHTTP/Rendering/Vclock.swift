@@ -6,9 +6,18 @@ import CoterieCausality
 extension CausalContext {
     /// As the header has it.
     var vclock: String {
-        let bytes = text.utf8.map {
-            $0 == UInt8(ascii: "-") ? UInt8(ascii: "+") : $0 == UInt8(ascii: "_") ? UInt8(ascii: "/") : $0
+        var text = text
+        return text.withUTF8 { digits in
+            let length = (digits.count + 3) / 4 * 4
+            return String(unsafeUninitializedCapacity: length) { out in
+                for place in 0 ..< length {
+                    let byte = place < digits.count ? digits[place] : UInt8(ascii: "=")
+                    out[place] =
+                        byte == UInt8(ascii: "-")
+                        ? UInt8(ascii: "+") : byte == UInt8(ascii: "_") ? UInt8(ascii: "/") : byte
+                }
+                return length
+            }
         }
-        return String(decoding: bytes, as: UTF8.self) + String(repeating: "=", count: (4 - bytes.count % 4) % 4)
     }
 }

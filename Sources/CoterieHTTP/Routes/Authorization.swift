@@ -32,9 +32,8 @@ extension Credential {
 }
 
 extension AccessSession {
-    /// Logs in with the request's `Authorization`, if it has one and the node has credentials.
-    func logIn(by headers: HTTPFields) async throws(Problem) {
-        guard control.requiresLogin, let header = headers[.authorization] else { return }
+    /// Logs in with a request's `Authorization`.
+    func logIn(by header: String) async throws(Problem) {
         guard let credential = Credential(authorization: header) else {
             throw unauthenticated("Authorization takes Basic with USER:PASSWORD in base64, or Bearer with a token")
         }

@@ -48,7 +48,7 @@ extension Routes {
         } catch {
             throw Problem(error, receipt: nil, kind: .write)
         }
-        call.auditNote.set(change.users.isEmpty ? "" : "added \(change.users.keys.sorted().joined(separator: ", "))")
+        call.auditNote = change.users.isEmpty ? "" : "added \(change.users.keys.sorted().joined(separator: ", "))"
         return Answer(.ok, json: change)
     }
 }

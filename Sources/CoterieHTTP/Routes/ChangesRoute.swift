@@ -24,7 +24,7 @@ extension Routes {
         } catch {
             throw Problem(error.code.httpStatus, error.code.description, error.message)
         }
-        var answer = Answer(.ok, contentType: "text/event-stream") { write in
+        var answer = Answer(.ok, contentType: "text/event-stream") { [self] write in
             // `EventSource` reconnects by itself, and then sends this id. See `start(of:_:)`.
             try await write(ByteBuffer(string: "id: 0\n\n"))
             try await stream(scope, kind, from: first, to: write)

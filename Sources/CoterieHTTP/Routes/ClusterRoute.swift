@@ -252,7 +252,7 @@ extension Routes {
     /// - Parameter isSecret: the body is not to be logged.
     func body<Body: Decodable>(of call: Call, as type: Body.Type, isSecret: Bool = false) async throws -> Body {
         let bytes = try await call.body(Self.bodyLimit)
-        if !isSecret { call.auditNote.set(String(buffer: bytes)) }
+        if !isSecret { call.auditNote = String(buffer: bytes) }
         do {
             return try JSONDecoder().decode(type, from: Data(bytes.readableBytesView))
         } catch let error as DecodingError {

@@ -47,53 +47,57 @@ extension Routes {
 
     // MARK: Reading
 
-    func readTyped(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
+    func readTyped(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) throws -> Step {
         let (bucketType, type) = try typedBucketType(path.type)
         let includesContext = try RequestParameters.boolean(query, "include_context") ?? true
         let part = try PartQuery(query, of: type)
-        return try await readTyped(call, path, key, query, bucketType, part?.part) {
-            object, objectKey, timeout async throws(Problem) in
-            var members: [String: JSONValue]?
-            if type.name == RedisUnion.name {
-                let value = try await redisValue(of: object, objectKey, timeout: timeout)
-                if value.family != nil { members = RedisJSON.shown(value) }
-            } else if let count = part?.count(in: object) {
-                members = ["count": .integer(count)]
-            } else if part != nil || !object.siblings.isEmpty {
-                members = ["value": try Self.value(of: object, type, part)]
-            }
+        let request = try typedRead(call, path, key, query, bucketType, part?.part)
+        let (objectKey, timeout) = (request.key, request.options.timeout)
+        let show: @Sendable ([String: JSONValue]?, CausalObject) -> Answer = { members, object in
             guard let members else { return Self.nothing(of: type, object, objectKey) }
             return Self.shown(members, object, objectKey, of: type, includesContext: includesContext)
         }
+        return .perform(request) { [self] reply in
+            if type.name == RedisUnion.name, case .object(let object) = reply.result {
+                return try Self.withRedisValue(of: object, objectKey, timeout: timeout) { [self] value in
+                    try answer(toRead: reply) { object throws(Problem) in
+                        let value = try value.get()
+                        return show(value.family == nil ? nil : RedisJSON.shown(value), object)
+                    }
+                }
+            }
+            return try answer(toRead: reply) { object throws(Problem) in
+                if let count = part?.count(in: object) { return show(["count": .integer(count)], object) }
+                if part == nil, object.siblings.isEmpty { return show(nil, object) }
+                return show(["value": try Self.value(of: object, type, part)], object)
+            }
+        }
     }
 
-    /// Reads the object, and shows it.
-    private func readTyped(
+    private func typedRead(
         _ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query, _ bucketType: BucketType,
-        _ part: CollectionPart? = nil,
-        _ show: (CausalObject, ObjectKey, _ timeout: TimeSpan?) async throws(Problem) -> Answer
-    ) async throws -> Answer {
+        _ part: CollectionPart? = nil
+    ) throws(Problem) -> ClientRequest {
         let limits = gateway.limits
         let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
         var options = try RequestParameters(query, n: bucketType.n, limits: limits, isDelete: false).options
         options.returnBody = false
         options.projection = part.flatMap(Projection.init(of:))
         options.floor = try call.headers.context(.minContext, of: objectKey, limits: limits)
-        let reply = await data.perform(ClientRequest(key: objectKey, operation: .get, options: options))
-        let answer: Result<Answer, Problem>
-        do throws(Problem) {
-            switch reply.result {
-            case .object(let object):
-                var shown = try await show(object, objectKey, options.timeout)
-                shown.headers[.expiry] = reply.receipt.expires.map(HTTPDate.iso8601)
-                answer = .success(shown)
-            case .failed(let failure): throw Problem(failure, receipt: reply.receipt, kind: .read)
-            case .stored: throw Self.wrongReply("a read")
-            }
-        } catch {
-            answer = .failure(error)
-        }
-        return try receipted(ReceiptText(layout: gateway.layout).text(reply.receipt, kind: .read), call, answer.get)
+        return ClientRequest(key: objectKey, operation: .get, options: options)
+    }
+
+    /// Shows the object that was read.
+    private func answer(
+        toRead reply: ClientReply, _ show: (CausalObject) throws(Problem) -> Answer
+    ) throws(Problem) -> Step {
+        let receipt = ReceiptText(layout: gateway.layout).text(reply.receipt, kind: .read)
+        return .answer(
+            try receipted(receipt) { () throws(Problem) in
+                var shown = try show(Self.object(in: reply))
+                if let expires = reply.receipt.expires { shown.headers.add(.expiry, HTTPDate.iso8601(expires)) }
+                return shown
+            })
     }
 
     /// `{"type":"set","value":["a"],"context":"…"}`.
@@ -142,7 +146,7 @@ extension Routes {
     // MARK: Updating
 
     /// Updates a key; a generated one where `key` is nil.
-    func updateTyped(_ call: Call, _ path: BucketPath, _ key: ByteBuffer?, _ query: Query) async throws -> Answer {
+    func updateTyped(_ call: Call, _ path: BucketPath, _ key: ByteBuffer?, _ query: Query) throws -> Step {
         let (bucketType, type) = try typedBucketType(path.type)
         let includesContext = try RequestParameters.boolean(query, "include_context") ?? true
         let sent = call.headers[.contentType] ?? ""
@@ -152,44 +156,47 @@ extension Routes {
                 "updates are sent with Content-Type: application/json, "
                     + (sent.isEmpty ? "and there is none" : "not \"\(printable(sent))\""))
         }
-        let body = try await call.body(updateLimit)
-        let update: TypeUpdate
-        do {
-            update = try TypeJSON.update(body, of: type.name)
-        } catch {
-            throw Problem.bad(error.description)
+        return .body(updateLimit) { [self] body in
+            let sent: TypeUpdate
+            do throws(TypeJSONError) {
+                sent = try TypeJSON.update(body, of: type.name)
+            } catch {
+                throw Problem.bad(error.description)
+            }
+            let name = try key ?? generatedKey(call)
+            let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: name)
+            var context = try call.headers.context(.vclock, of: objectKey, limits: gateway.limits)
+            if let text = sent.context, !text.isEmpty {
+                context = try VersionVector(context: text, of: objectKey, from: "context", limits: gateway.limits)
+            }
+            let location = key == nil ? path.path(key: name.readableBytesView, kind: "datatypes") : nil
+            return try update(call, objectKey, query, bucketType, sent.operation, context, createdAt: location) {
+                object throws(Problem) in
+                Self.shown(
+                    ["value": try Self.value(of: object, type)], object, objectKey, of: type,
+                    includesContext: includesContext)
+            }
         }
-        let name = try key ?? generatedKey(call)
-        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: name)
-        var context = try call.headers.context(.vclock, of: objectKey, limits: gateway.limits)
-        if let text = update.context, !text.isEmpty {
-            context = try VersionVector(context: text, of: objectKey, from: "context", limits: gateway.limits)
-        }
-        var answer = try await self.update(
-            call, path, name, query, bucketType, update.operation, context
-        ) { object, objectKey throws(Problem) in
-            Self.shown(
-                ["value": try Self.value(of: object, type)], object, objectKey, of: type,
-                includesContext: includesContext)
-        }
-        if key == nil {
-            answer.status = .created
-            answer.headers[.location] = path.path(key: name.readableBytesView, kind: "datatypes")
-        }
-        return answer
     }
 
     var updateLimit: Call.BodyLimit {
         Call.BodyLimit(bytes: gateway.limits.maxValueBytes, what: "the update", name: "limits.maxValueBytes")
     }
 
-    /// Reads the key for a removal whose client has not.
-    private func context(
-        for removal: BlindRemoval, of key: ObjectKey, _ options: RequestOptions
-    ) async throws(Problem) -> VersionVector {
+    /// Reads the key for a removal whose client has not, and goes on with the context.
+    private func withContext(
+        for removal: BlindRemoval, of key: ObjectKey, _ options: RequestOptions,
+        then next: @escaping @Sendable (VersionVector) -> Step
+    ) -> Step {
         let read = removal.read(of: key, before: options)
-        var reply = await data.perform(read)
-        if let again = removal.confirmation(of: read, answeredBy: reply) { reply = await data.perform(again) }
+        let take: @Sendable (ClientReply) throws -> Step = { [self] in next(try context(for: removal, in: $0)) }
+        return .perform(read) { reply in
+            guard let again = removal.confirmation(of: read, answeredBy: reply) else { return try take(reply) }
+            return .perform(again, then: take)
+        }
+    }
+
+    private func context(for removal: BlindRemoval, in reply: ClientReply) throws(Problem) -> VersionVector {
         var problem: Problem
         switch reply.result {
         case .object(let object):
@@ -204,37 +211,45 @@ extension Routes {
     }
 
     /// Performs an operation, and shows the object where the client wants it.
+    /// - Parameter location: the path of a key that was generated.
     private func update(
-        _ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query, _ bucketType: BucketType,
-        _ operation: ByteBuffer, _ context: VersionVector?, _ show: (CausalObject, ObjectKey) throws(Problem) -> Answer
-    ) async throws -> Answer {
+        _ call: Call, _ key: ObjectKey, _ query: Query, _ bucketType: BucketType, _ operation: ByteBuffer,
+        _ context: VersionVector?, createdAt location: String? = nil,
+        _ show: @escaping @Sendable (CausalObject) throws(Problem) -> Answer
+    ) throws(Problem) -> Step {
         let parameters = try RequestParameters(query, n: bucketType.n, limits: gateway.limits, isDelete: false)
-        let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
-        guard try Conditions(call.headers, key: objectKey, limits: gateway.limits).ofWrite() == nil else {
+        guard try Conditions(call.headers, key: key, limits: gateway.limits).ofWrite() == nil else {
             throw Problem.bad("an update of a data type takes no condition: it acts on what its context has seen")
         }
         var options = parameters.options
         options.operationID = try call.headers.operationID()
-        var context = context
-        // An update with an id may be a retry, whose first attempt has removed the element.
-        if context == nil, options.operationID == nil,
-            let removal = BlindRemoval(operation, type: bucketType.kind.rawValue)
-        {
-            context = try await self.context(for: removal, of: objectKey, options)
+        let showsObject = parameters.returnBody != false
+        let perform: @Sendable (VersionVector?) -> Step = { [self, options] context in
+            let update = Operation.update(operation, context: context, id: nil)
+            return .perform(ClientRequest(key: key, operation: update, options: options)) { [self] reply in
+                var answer = try answer(toUpdate: reply, of: key, showsObject: showsObject, show)
+                if let location { answer.markCreated(at: location) }
+                return .answer(answer)
+            }
         }
-        let reply = await data.perform(
-            ClientRequest(
-                key: objectKey, operation: .update(operation, context: context, id: nil), options: options))
-        let names = ReceiptText(layout: gateway.layout)
-        return try receipted(names.text(reply.receipt, kind: .write), call) { () throws(Problem) in
+        // An update with an id may be a retry, whose first attempt has removed the element.
+        guard context == nil, options.operationID == nil,
+            let removal = BlindRemoval(operation, type: bucketType.kind.rawValue)
+        else { return perform(context) }
+        return withContext(for: removal, of: key, options, then: perform)
+    }
+
+    private func answer(
+        toUpdate reply: ClientReply, of key: ObjectKey, showsObject: Bool,
+        _ show: (CausalObject) throws(Problem) -> Answer
+    ) throws(Problem) -> Answer {
+        try receipted(ReceiptText(layout: gateway.layout).text(reply.receipt, kind: .write)) { () throws(Problem) in
             switch reply.result {
             case .failed(let failure): throw Problem(failure, receipt: reply.receipt, kind: .write)
             case .object: throw Self.wrongReply("an update")
             case .stored(let context, let object):
-                let wanted = parameters.returnBody == false ? nil : object
-                var answer =
-                    try wanted.map { object throws(Problem) in try show(object, objectKey) } ?? Answer(.noContent)
-                answer.headers[.minContext] = CausalContext(reply.receipt.floor(context), of: objectKey).text
+                var answer = if let object, showsObject { try show(object) } else { Answer(.noContent) }
+                answer.addFloor(context, of: key, reply.receipt)
                 return answer
             }
         }
@@ -257,27 +272,33 @@ extension Routes {
     }
 
     /// A plain integer.
-    func readCounter(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
+    func readCounter(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) throws -> Step {
         let (bucketType, type) = try counterType(path)
-        return try await readTyped(call, path, key, query, bucketType) { object, objectKey, _ throws(Problem) in
-            if object.siblings.isEmpty { throw Self.notFound(object, objectKey) }
-            return Answer(.ok, text: try Self.value(of: object, type).line)
+        let request = try typedRead(call, path, key, query, bucketType)
+        return .perform(request) { [self, key = request.key] reply in
+            try answer(toRead: reply) { object throws(Problem) in
+                if object.siblings.isEmpty { throw Self.notFound(object, key) }
+                return Answer(.ok, text: try Self.value(of: object, type).line)
+            }
         }
     }
 
     /// Adds the integer in the body; `returnvalue=true` answers with the sum.
-    func updateCounter(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
+    func updateCounter(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) throws -> Step {
         let (bucketType, type) = try counterType(path)
         let returnsValue = try RequestParameters.boolean(query, "returnvalue") ?? false
-        let body = String(buffer: try await call.body(updateLimit)).trimmed()
-        guard let amount = Int64(body) else {
-            throw Problem.bad("the body is a whole number of 64 bits, such as 5 or -3, not \"\(printable(body))\"")
-        }
-        var query = query
-        if returnsValue { query.set("returnbody", "true") }
-        let operation = CounterOperation.add(amount).canonicalBytes()
-        return try await update(call, path, key, query, bucketType, operation, nil) { object, _ throws(Problem) in
-            Answer(.ok, text: try Self.value(of: object, type).line)
+        return .body(updateLimit) { [self] body in
+            let text = String(buffer: body).trimmed()
+            guard let amount = Int64(text) else {
+                throw Problem.bad("the body is a whole number of 64 bits, such as 5 or -3, not \"\(printable(text))\"")
+            }
+            var query = query
+            if returnsValue { query.set("returnbody", "true") }
+            let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
+            let operation = CounterOperation.add(amount).canonicalBytes()
+            return try update(call, objectKey, query, bucketType, operation, nil) { object throws(Problem) in
+                Answer(.ok, text: try Self.value(of: object, type).line)
+            }
         }
     }
 }

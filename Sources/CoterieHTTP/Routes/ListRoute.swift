@@ -36,7 +36,7 @@ extension Routes {
         var progress = ListingProgress(question, prefix: prefix, of: type, in: gateway.layout)
         switch query[name] {
         case "stream":
-            return Answer(.ok, contentType: "application/json") { [progress] write in
+            return Answer(.ok, contentType: "application/json") { [self, progress] write in
                 var progress = progress
                 do {
                     while let items = try await next(&progress, deadline) {

@@ -13,7 +13,7 @@ import HTTPTypes
 import NIOCore
 
 extension Routes {
-    func read(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
+    func read(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) throws -> Step {
         let type = try bucketType(path.type)
         let limits = gateway.limits
         let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: key)
@@ -22,34 +22,40 @@ extension Routes {
         var options = parameters.options
         options.returnBody = false
         options.floor = try call.headers.context(.minContext, of: objectKey, limits: limits)
-        let reply = await data.perform(ClientRequest(key: objectKey, operation: .get, options: options))
-        let names = ReceiptText(layout: gateway.layout)
-        let receipt = await receiptText(reply.receipt, .read, path, parameters)
-        return try receipted(receipt, call) { () throws(Problem) in
-            let object: CausalObject
-            switch reply.result {
-            case .object(let found): object = found
-            case .failed(let failure): throw Problem(failure, receipt: reply.receipt, kind: .read)
-            case .stored: throw Self.wrongReply("a read")
+        let (vtag, wantsFreshness) = (parameters.vtag, parameters.wantsFreshness)
+        return .perform(ClientRequest(key: objectKey, operation: .get, options: options)) { [self] reply in
+            try receipted(reply.receipt, .read, path, wantsFreshness: wantsFreshness) { () throws(Problem) in
+                let object = try Self.object(in: reply)
+                // Of a replicated type only what is not there can be said.
+                if type.isTyped, !object.siblings.isEmpty { _ = try contentType(path.type) }
+                var values = try Self.values(of: object, objectKey, type)
+                if let vtag, !values.values.isEmpty { values = try Self.sibling(vtag, of: values) }
+                // Conditions count only where the request would succeed without them (RFC 9110, section 13.2.1).
+                guard let valueTag = values.tag else { throw Self.notFound(object, objectKey) }
+                let accept = Accept(call.headers[.accept])
+                let isEnvelope = accept.prefersEnvelope
+                if !isEnvelope { try ObjectRendering.check(values, accept: accept) }
+                let tag = isEnvelope ? valueTag + ObjectJSON.tagSuffix : valueTag
+                switch conditions.verdict(tag: tag, modified: values.modified) {
+                case .proceed where isEnvelope:
+                    return Self.json(values, objectKey, reply.receipt, .read, ReceiptText(layout: gateway.layout))
+                case .proceed: return ObjectRendering(path: path, boundary: drawName).answer(values, accept: accept)
+                case .notModified: return Self.notModified(values, tag: tag)
+                case .failed(let header):
+                    throw Problem(
+                        .preconditionFailed, ErrorCode.preconditionFailed.description,
+                        "\(header) is not met: the entity tag is \"\(tag)\"")
+                }
             }
-            // Of a replicated type only what is not there can be said.
-            if !object.siblings.isEmpty { _ = try contentType(path.type) }
-            var values = try Self.values(of: object, objectKey, type)
-            if let vtag = parameters.vtag, !values.values.isEmpty { values = try Self.sibling(vtag, of: values) }
-            // Conditions count only where the request would succeed without them (RFC 9110, section 13.2.1).
-            guard let valueTag = values.tag else { throw Self.notFound(object, objectKey) }
-            let accept = Accept(call.headers[.accept])
-            if !accept.prefersEnvelope { try ObjectRendering.check(values, accept: accept) }
-            let tag = accept.prefersEnvelope ? valueTag + ObjectJSON.tagSuffix : valueTag
-            switch conditions.verdict(tag: tag, modified: values.modified) {
-            case .proceed where accept.prefersEnvelope: return Self.json(values, objectKey, reply.receipt, .read, names)
-            case .proceed: return try ObjectRendering(path: path, boundary: drawName).answer(values, accept: accept)
-            case .notModified: return Self.notModified(values, tag: tag)
-            case .failed(let header):
-                throw Problem(
-                    .preconditionFailed, ErrorCode.preconditionFailed.description,
-                    "\(header) is not met: the entity tag is \"\(tag)\"")
-            }
+        }
+    }
+
+    /// What a read has found.
+    static func object(in reply: ClientReply) throws(Problem) -> CausalObject {
+        switch reply.result {
+        case .object(let object): return object
+        case .failed(let failure): throw Problem(failure, receipt: reply.receipt, kind: .read)
+        case .stored: throw wrongReply("a read")
         }
     }
 
@@ -76,19 +82,13 @@ extension Routes {
     ) -> Answer {
         let envelope = ObjectJSON(values, key: key, receipt: receipt, kind: kind, names: names)
         var answer = Answer(status, json: envelope, contentType: ObjectJSON.mediaType)
-        answer.headers[.vclock] = values.context.vclock
-        answer.headers[.vary] = "Accept"
-        if let tag = values.tag { answer.headers[.eTag] = "\"\(tag)\(ObjectJSON.tagSuffix)\"" }
-        if let modified = values.modified { answer.headers[.lastModified] = HTTPDate.format(modified) }
+        answer.describe(values, tag: values.tag.map { $0 + ObjectJSON.tagSuffix })
         return answer
     }
 
     private static func notModified(_ values: StoredValues, tag: String) -> Answer {
         var answer = Answer(.notModified)
-        answer.headers[.vclock] = values.context.vclock
-        answer.headers[.vary] = "Accept"
-        answer.headers[.eTag] = "\"\(tag)\""
-        if let modified = values.modified { answer.headers[.lastModified] = HTTPDate.format(modified) }
+        answer.describe(values, tag: tag)
         return answer
     }
 
@@ -111,10 +111,10 @@ extension Routes {
     }
 
     /// Gives an answer its receipt, a problem too.
-    func receipted(_ receipt: String, _ call: Call, _ body: () throws(Problem) -> Answer) throws(Problem) -> Answer {
+    func receipted(_ receipt: String, _ body: () throws(Problem) -> Answer) throws(Problem) -> Answer {
         do {
             var answer = try body()
-            answer.headers[.receipt] = receipt
+            answer.headers.add(.receipt, receipt)
             return answer
         } catch {
             var problem = error

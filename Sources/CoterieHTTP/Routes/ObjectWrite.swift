@@ -16,7 +16,7 @@ import NIOCore
 
 extension Routes {
     /// Stores a value; under a generated key where `key` is nil.
-    func store(_ call: Call, _ path: BucketPath, _ key: ByteBuffer?, _ query: Query) async throws -> Answer {
+    func store(_ call: Call, _ path: BucketPath, _ key: ByteBuffer?, _ query: Query) throws -> Step {
         let type = try contentType(path.type)
         let limits = gateway.limits
         let stored = try StoredHeaders(call.headers, bucket: path.bucket, hasInvalidUTF8: call.hasInvalidUTF8)
@@ -25,32 +25,31 @@ extension Routes {
         let objectKey = ObjectKey(type: path.type, bucket: path.bucket, key: name)
         let context = try call.headers.context(.vclock, of: objectKey, limits: limits)
         let condition = try Conditions(call.headers, key: objectKey, limits: limits).ofWrite()
-        var options = parameters.options
-        options.operationID = try call.headers.operationID()
-        let value = try await call.body(
-            Call.BodyLimit(bytes: limits.maxValueBytes, what: "the value", name: "limits.maxValueBytes"))
-
-        let operation = Operation.put(stored.content(value), context: context, condition: condition)
-        let reply = await data.perform(ClientRequest(key: objectKey, operation: operation, options: options))
-        let receipt = await receiptText(reply.receipt, .write, path, parameters)
-        return try receipted(receipt, call) { () throws(Problem) in
-            switch reply.result {
-            case .failed(let failure): throw Self.refused(failure, reply.receipt, condition)
-            case .object: throw Self.wrongReply("a store")
-            case .stored(let context, let object):
-                var answer: Answer
-                if let object, parameters.returnBody != false {
-                    let values = try Self.values(of: object, objectKey, type)
-                    answer = try shown(values, call, path, objectKey, reply.receipt)
-                } else {
-                    answer = Answer(.noContent)
+        let operationID = try call.headers.operationID()
+        let limit = Call.BodyLimit(bytes: limits.maxValueBytes, what: "the value", name: "limits.maxValueBytes")
+        let (isGenerated, returnBody, wantsFreshness) = (key == nil, parameters.returnBody, parameters.wantsFreshness)
+        return .body(limit) { [self] value in
+            var options = parameters.options
+            options.operationID = operationID
+            let operation = Operation.put(stored.content(value), context: context, condition: condition)
+            return .perform(ClientRequest(key: objectKey, operation: operation, options: options)) { [self] reply in
+                try receipted(reply.receipt, .write, path, wantsFreshness: wantsFreshness) { () throws(Problem) in
+                    switch reply.result {
+                    case .failed(let failure): throw Self.refused(failure, reply.receipt, condition)
+                    case .object: throw Self.wrongReply("a store")
+                    case .stored(let context, let object):
+                        var answer =
+                            if let object, returnBody != false {
+                                try shown(
+                                    Self.values(of: object, objectKey, type), call, path, objectKey, reply.receipt)
+                            } else {
+                                Answer(.noContent)
+                            }
+                        answer.addFloor(context, of: objectKey, reply.receipt)
+                        if isGenerated { answer.markCreated(at: path.path(key: name.readableBytesView)) }
+                        return answer
+                    }
                 }
-                answer.headers[.minContext] = CausalContext(reply.receipt.floor(context), of: objectKey).text
-                if key == nil {
-                    answer.status = .created
-                    answer.headers[.location] = path.path(key: name.readableBytesView)
-                }
-                return answer
             }
         }
     }
@@ -63,22 +62,19 @@ extension Routes {
     /// The object behind a store, in the form of a read.
     private func shown(
         _ values: StoredValues, _ call: Call, _ path: BucketPath, _ key: ObjectKey, _ receipt: Receipt
-    ) throws(Problem) -> Answer {
+    ) -> Answer {
         if values.values.isEmpty { return Answer(.noContent) }
         let accept = Accept(call.headers[.accept])
         if accept.prefersEnvelope {
             return Self.json(values, key, receipt, .write, ReceiptText(layout: gateway.layout))
         }
-        let rendering = ObjectRendering(path: path, boundary: drawName)
-        do {
-            return try rendering.answer(values, accept: accept)
-        } catch  where error.status == .notAcceptable {
-            // The write is done: what the client does not accept in its answer is no reason to call it refused.
-            return try rendering.answer(values, accept: Accept(nil))
-        }
+        // The write is done: what the client does not accept in its answer is no reason to call it refused.
+        let isAcceptable = (try? ObjectRendering.check(values, accept: accept)) != nil
+        return ObjectRendering(path: path, boundary: drawName).answer(
+            values, accept: isAcceptable ? accept : Accept(nil))
     }
 
-    func delete(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) async throws -> Answer {
+    func delete(_ call: Call, _ path: BucketPath, _ key: ByteBuffer, _ query: Query) throws -> Step {
         let type = try bucketType(path.type)
         let limits = gateway.limits
         let parameters = try RequestParameters(query, n: type.n, limits: limits, isDelete: true)
@@ -88,24 +84,32 @@ extension Routes {
         var options = parameters.options
         options.returnBody = false
         options.operationID = try call.headers.operationID()
-        var reply = await data.perform(
-            ClientRequest(key: objectKey, operation: .delete(context: context, condition: condition), options: options))
-        if context == nil, call.headers.contains(.ifMatch), reply.result.failure?.code == .preconditionFailed {
-            // The delete of an absent key is 404 with a condition as without (RFC 9110, section 13.2.1).
-            (options.operationID, options.decidesWrite) = (nil, true)
-            let read = await data.perform(ClientRequest(key: objectKey, operation: .get, options: options))
-            if case .object(let object) = read.result, object.siblings.isEmpty { reply.result = read.result }
+        let request = ClientRequest(
+            key: objectKey, operation: .delete(context: context, condition: condition), options: options)
+        let answer: @Sendable (ClientReply) throws -> Step = {
+            [self, wantsFreshness = parameters.wantsFreshness] reply in
+            try receipted(reply.receipt, .write, path, wantsFreshness: wantsFreshness) { () throws(Problem) in
+                switch reply.result {
+                case .failed(let failure): throw Self.refused(failure, reply.receipt, condition)
+                case .object(let object) where object.siblings.isEmpty: throw Self.notFound(object, objectKey)
+                case .object: throw Self.wrongReply("a delete")
+                case .stored(let context, _):
+                    var answer = Answer(.noContent)
+                    answer.addFloor(context, of: objectKey, reply.receipt)
+                    return answer
+                }
+            }
         }
-        let receipt = await receiptText(reply.receipt, .write, path, parameters)
-        return try receipted(receipt, call) { () throws(Problem) in
-            switch reply.result {
-            case .failed(let failure): throw Self.refused(failure, reply.receipt, condition)
-            case .object(let object) where object.siblings.isEmpty: throw Self.notFound(object, objectKey)
-            case .object: throw Self.wrongReply("a delete")
-            case .stored(let context, _):
-                var answer = Answer(.noContent)
-                answer.headers[.minContext] = CausalContext(reply.receipt.floor(context), of: objectKey).text
-                return answer
+        guard context == nil, call.headers.contains(.ifMatch) else { return .perform(request, then: answer) }
+        // The delete of an absent key is 404 with a condition as without (RFC 9110, section 13.2.1).
+        (options.operationID, options.decidesWrite) = (nil, true)
+        let read = ClientRequest(key: objectKey, operation: .get, options: options)
+        return .perform(request) { reply in
+            guard reply.result.failure?.code == .preconditionFailed else { return try answer(reply) }
+            return .perform(read) { found in
+                var reply = reply
+                if case .object(let object) = found.result, object.siblings.isEmpty { reply.result = found.result }
+                return try answer(reply)
             }
         }
     }
@@ -116,5 +120,18 @@ extension Routes {
         var problem = Problem(failure, receipt: receipt, kind: .write)
         if failure.code == .preconditionFailed, case .unmodified = condition { problem.status = .conflict }
         return problem
+    }
+}
+
+extension Answer {
+    /// Adds what a later read sends to see this write.
+    mutating func addFloor(_ context: VersionVector, of key: ObjectKey, _ receipt: Receipt) {
+        headers.add(.minContext, CausalContext(receipt.floor(context), of: key).text)
+    }
+
+    /// For a write under a generated key.
+    mutating func markCreated(at location: String) {
+        status = .created
+        headers.add(.location, location)
     }
 }

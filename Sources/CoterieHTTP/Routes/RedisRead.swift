@@ -11,17 +11,27 @@ import CoterieWire
 import HTTPTypes
 
 extension Routes {
-    /// What a key holds now. The key's holder is asked if the object that was read does not tell.
-    func redisValue(of object: CausalObject, _ key: ObjectKey, timeout: TimeSpan?) async throws(Problem) -> RedisValue {
+    /// Goes on with what a key holds now. The key's holder is asked if the object that was read does not tell.
+    static func withRedisValue(
+        of object: CausalObject, _ key: ObjectKey, timeout: TimeSpan?,
+        then next: @escaping @Sendable (Result<RedisValue, Problem>) throws -> Step
+    ) throws -> Step {
+        let lasting: RedisValue?
         do {
-            if let value = try RedisValue(lasting: object) { return value }
+            lasting = try RedisValue(lasting: object)
         } catch {
-            throw Problem(.internalServerError, ErrorCode.corrupt.description, "\(error)")
+            return try next(.failure(Problem(.internalServerError, ErrorCode.corrupt.description, "\(error)")))
         }
+        if let lasting { return try next(.success(lasting)) }
         var options = RequestOptions()
         (options.procedure, options.ordered) = (Procedure(RedisProcedure(.dump).canonicalBytes()), .all)
         options.timeout = timeout
-        let reply = await data.perform(ClientRequest(key: key, operation: .get, options: options))
+        return .perform(ClientRequest(key: key, operation: .get, options: options)) { reply in
+            try next(Result { () throws(Problem) in try dumpedValue(in: reply) })
+        }
+    }
+
+    private static func dumpedValue(in reply: ClientReply) throws(Problem) -> RedisValue {
         if case .failed(let failure) = reply.result { throw Problem(failure, receipt: reply.receipt, kind: .read) }
         switch reply.answer.flatMap({ try? ProcedureAnswer(decoding: $0, as: "an answer") })?.replies.last {
         case .bulk(let bytes):

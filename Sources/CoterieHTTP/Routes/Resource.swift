@@ -86,14 +86,38 @@ enum Resource: Hashable, Sendable {
         + "/admin/recover, /admin/lost, /admin/background, /admin/users, /admin/requests, /admin/records, "
         + "/admin/catalog, /live, /ready, /metrics, /ui"
 
-    init(_ segments: [[UInt8]]) throws(Problem) {
-        let words = segments.map { String(decoding: $0, as: UTF8.self) }
+    private static let defaultType = ByteBuffer(string: BucketType.defaultName)
+
+    init(_ segments: [ByteBuffer]) throws(Problem) {
+        let words = segments.map { String(buffer: $0) }
         func name(_ index: Int, _ what: String) throws(Problem) -> ByteBuffer {
-            guard !segments[index].isEmpty else { throw .bad("the \(what) in the path is empty") }
-            return ByteBuffer(bytes: segments[index])
+            guard segments[index].readableBytes > 0 else { throw .bad("the \(what) in the path is empty") }
+            return segments[index]
         }
-        let none = ByteBuffer(string: BucketType.defaultName)
+        let none = Self.defaultType
         switch words.first {
+        case "types" where words.count == 3 && words[2] == "props":
+            self = .typeProperties(try name(1, "bucket type"))
+        case "types" where words.count == 3 && words[2] == "buckets": self = .buckets(try name(1, "bucket type"))
+        case "buckets" where words.count == 1: self = .buckets(none)
+        case "types" where words.count > 3 && words[2] == "buckets":
+            let bucket = BucketPath(type: try name(1, "bucket type"), bucket: try name(3, "bucket"), form: .typed)
+            self = try Self.within(bucket, words, at: 4) { index, what throws(Problem) in try name(index, what) }
+        case "buckets" where words.count > 1:
+            if words.count == 4, words[2] == "counters" {
+                let counters = BucketPath(
+                    type: ByteBuffer(string: RiakConventions.typeOfOldCounters), bucket: try name(1, "bucket"),
+                    form: .plain)
+                self = .oldCounter(counters, key: try name(3, "key"))
+                return
+            }
+            let bucket = BucketPath(type: none, bucket: try name(1, "bucket"), form: .plain)
+            self = try Self.within(bucket, words, at: 2) { index, what throws(Problem) in try name(index, what) }
+        case "riak" where words.count == 2:
+            self = .oldestBucket(BucketPath(type: none, bucket: try name(1, "bucket"), form: .oldest))
+        case "riak" where words.count == 3:
+            self = .object(
+                BucketPath(type: none, bucket: try name(1, "bucket"), form: .oldest), key: try name(2, "key"))
         case nil: self = .root
         case "ping" where words.count == 1: self = .ping
         case "stats" where words.count == 1: self = .stats
@@ -122,28 +146,6 @@ enum Resource: Hashable, Sendable {
         case "admin" where words.starts(with: ["admin", "users"]) && words.count <= 4:
             guard let part = UserPart(rawValue: words.dropFirst(3).joined()) else { throw Self.unknown }
             self = .adminUser(words[2], part)
-        case "riak" where words.count == 2:
-            self = .oldestBucket(BucketPath(type: none, bucket: try name(1, "bucket"), form: .oldest))
-        case "riak" where words.count == 3:
-            self = .object(
-                BucketPath(type: none, bucket: try name(1, "bucket"), form: .oldest), key: try name(2, "key"))
-        case "types" where words.count == 3 && words[2] == "props":
-            self = .typeProperties(try name(1, "bucket type"))
-        case "types" where words.count == 3 && words[2] == "buckets": self = .buckets(try name(1, "bucket type"))
-        case "buckets" where words.count == 1: self = .buckets(none)
-        case "types" where words.count > 3 && words[2] == "buckets":
-            let bucket = BucketPath(type: try name(1, "bucket type"), bucket: try name(3, "bucket"), form: .typed)
-            self = try Self.within(bucket, words, at: 4) { index, what throws(Problem) in try name(index, what) }
-        case "buckets" where words.count > 1:
-            if words.count == 4, words[2] == "counters" {
-                let counters = BucketPath(
-                    type: ByteBuffer(string: RiakConventions.typeOfOldCounters), bucket: try name(1, "bucket"),
-                    form: .plain)
-                self = .oldCounter(counters, key: try name(3, "key"))
-                return
-            }
-            let bucket = BucketPath(type: none, bucket: try name(1, "bucket"), form: .plain)
-            self = try Self.within(bucket, words, at: 2) { index, what throws(Problem) in try name(index, what) }
         default: throw Self.unknown
         }
     }

@@ -8,21 +8,27 @@ import CoterieWire
 import NIOCore
 
 extension Routes {
-    /// The receipt as text, with the prediction if it is wanted. The quorum that the request does not have is the bucket's.
-    func receiptText(
-        _ receipt: Receipt, _ kind: RequestKind, _ path: BucketPath, _ parameters: RequestParameters
-    ) async -> String {
+    /// The last step of a request on a value: its answer with the receipt, and with the prediction if that is wanted.
+    func receipted(
+        _ receipt: Receipt, _ kind: RequestKind, _ path: BucketPath, wantsFreshness: Bool,
+        _ body: () throws(Problem) -> Answer
+    ) throws(Problem) -> Step {
         let text = ReceiptText(layout: gateway.layout).text(receipt, kind: kind)
-        let n = receipt.asked.n
-        guard parameters.wantsFreshness, n > 0 else { return text }
+        guard wantsFreshness, receipt.asked.n > 0 else { return .answer(try receipted(text, body)) }
+        let answer = Result(catching: body)
+        return .task { [self] in .answer(try receipted(text + (await prediction(receipt, kind, path)), answer.get)) }
+    }
+
+    /// The quorum that the request does not have is the bucket's.
+    private func prediction(_ receipt: Receipt, _ kind: RequestKind, _ path: BucketPath) async -> String {
         // The prediction knows no zones.
         guard receipt.zone == nil, let forecast = await forecast(receipt.asked, kind, path) else {
-            return text + "; stale=unknown"
+            return "; stale=unknown"
         }
         let tenThousandths = Int((forecast.stale * 10_000).rounded())
         let digits = tenThousandths % 100
         let percent = "\(tenThousandths / 100).\(digits < 10 ? "0" : "")\(digits)"
-        return text + "; stale=\(percent)%; fresh_after_us=\(Int((forecast.freshAfterMilliseconds * 1_000).rounded()))"
+        return "; stale=\(percent)%; fresh_after_us=\(Int((forecast.freshAfterMilliseconds * 1_000).rounded()))"
     }
 
     private func forecast(

@@ -14,6 +14,8 @@ struct TrustedSites: Sendable {
     private let allowsAnyHost: Bool
     private let origins: [Origin]
     private let listenHost: String?
+    /// The last Host header that passes whatever the layout is. A connection sends the same one with every request.
+    private var passed: String?
 
     init(_ settings: HTTPListener.Settings = HTTPListener.Settings(), listenHost: String? = nil) {
         hosts = settings.allowedHosts.compactMap { Authority(parsing: $0) }
@@ -23,14 +25,17 @@ struct TrustedSites: Sendable {
     }
 
     /// Refuses a Host header that does not name this cluster. Browsers always send one, so a request without passes.
-    func check(host header: String?, in layout: @autoclosure () -> Layout) throws(Problem) {
-        guard let header, !header.isEmpty else { return }
+    mutating func check(host header: String?, in layout: @autoclosure () -> Layout) throws(Problem) {
+        guard let header, !header.isEmpty, header != passed else { return }
         guard let named = Authority(parsing: header) else {
             throw .bad(
                 "the Host header is a host name or an address, with or without a port, not \"\(printable(header))\"")
         }
-        if allowsAnyHost || named.isLoopback || named.isIPAddress || named.host == listenHost { return }
-        if hosts.contains(where: { $0.host == named.host }) { return }
+        let isOwn = named.isLoopback || named.isIPAddress || named.host == listenHost
+        if allowsAnyHost || isOwn || hosts.contains(where: { $0.host == named.host }) {
+            passed = header
+            return
+        }
         let isNamed = { (endpoint: Endpoint) in Authority(host: endpoint.host, port: nil).host == named.host }
         if layout().members.contains(where: { isNamed($0.http) || isNamed($0.peer) }) { return }
         throw Problem(

@@ -43,7 +43,7 @@ extension Routes {
                 if let problem = Accounts.problem(ofPassword: wanted.password) { throw Problem.bad(problem) }
                 let hash = try await session.control.hash(wanted.password)
                 change = part == .whole ? .add(hash, wanted.grants ?? []) : .password(hash)
-                call.auditNote.set(wanted.grants?.map(\.description).joined(separator: ", ") ?? "")
+                call.auditNote = wanted.grants?.map(\.description).joined(separator: ", ") ?? ""
             case (.token, true): change = .token(nil)
             case (.token, false):
                 let new = Credential.newToken(of: name)

@@ -18,7 +18,8 @@ struct BinaryListeners: Sendable {
     private let resp: RESPListener
     /// Nil where the node has one event loop.
     private let ownLoops: MultiThreadedEventLoopGroup?
-    private let loops: any EventLoopGroup
+    /// HTTP's connections run here too.
+    let loops: any EventLoopGroup
 
     init(core: NodeCore, settings: NodeSettings, control: AccessControl, logger: Logger) {
         self.core = core

@@ -1,4 +1,4 @@
-// The node as HTTP's tasks see it: each call hops to the machine's event loop, and calls back there.
+// The node as HTTP sees it: each call runs on the machine's event loop, and calls back there.
 
 import CoterieAccess
 import CoterieCausality
@@ -40,13 +40,14 @@ final class HTTPGateway: AdminGateway {
     var now: WallTime { core.clock.now }
     var isClockAgreed: Bool { core.clock.isAgreed }
 
-    /// The request's span is a child of the calling task's.
+    /// The request's span is a child of `ServiceContext.current`.
     func perform(
         _ request: consuming ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void
     ) -> Bool {
         let context = ServiceContext.current
         // The node reads its users through this gateway too.
         let speaking: ClientProtocol? = request.key == Accounts.key ? nil : .http
+        if core.eventLoop.inEventLoop { return core.ask(request, from: client, speaking: speaking, in: context, done) }
         core.eventLoop.execute { [core, request] in
             core.ask(request, from: client, speaking: speaking, in: context, done)
         }

@@ -61,7 +61,7 @@ public enum SettingsTable {
             "Under a heavy write load, how long writes may wait to share an fsync; 0s: never."),
         .count(
             "eventLoops", \.eventLoops, 1 ... 64,
-            "Event loop threads. Those after the first serve RESP and protobuf connections."),
+            "Event loop threads. Those after the first serve HTTP, RESP and protobuf connections."),
         .optionalText(
             "listenHost", \.listenHost, "a host or address",
             "The address to listen on, if not the one in the cluster's definition (0.0.0.0 for all)."),

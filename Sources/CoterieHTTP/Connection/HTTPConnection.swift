@@ -1,0 +1,337 @@
+// One client's connection behind SwiftNIO's decoder: when to read, when to begin a request, when to flush and when to close.
+//
+// Requests run one after the other, so a pipelined request sees what the one before it wrote. None begins while the client does not take
+// its answers, and nothing more is read while decoded parts wait: a client that sends without end holds a bounded amount of memory.
+
+import CoterieAccess
+import CoteriePrimitives
+import CoterieTransport
+import CoterieWire
+import DequeModule
+import Logging
+import NIOCore
+import NIOHTTP1
+import Tracing
+
+/// The last handler of a connection. Confined to its event loop, but for its `async` methods.
+final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
+    typealias InboundIn = HTTPServerRequestPart
+    typealias OutboundIn = ByteBuffer
+    typealias OutboundOut = ByteBuffer
+    typealias BodyReceiver = (Result<ByteBuffer, any Error>) -> Void
+
+    /// What the connections of a listener share.
+    final class Service: Sendable {
+        let settings: HTTPListener.Settings
+        let limits: Limits
+        /// Nil where nobody traces.
+        let tracer: (any Tracer)?
+        let logger: Logger
+        let tasks = RouteTasks()
+        /// What all clients together make the node hold, and the part of it that bodies may take.
+        let held: ByteBudget
+        let bodies: ByteBudget
+
+        init(settings: HTTPListener.Settings, limits: Limits, tracer: (any Tracer)?, logger: Logger) {
+            self.settings = settings
+            self.limits = limits
+            self.tracer = tracer
+            self.logger = logger
+            held = ByteBudget(limit: limits.maxHeldBytes)
+            bodies = ByteBudget(limit: settings.maxBodyBytes, within: held)
+        }
+    }
+
+    private enum Part {
+        case head(RequestHead)
+        case body(ByteBuffer)
+        case end
+        case malformed
+    }
+
+    private enum Phase {
+        /// Can transition to: answering, closing.
+        case idle
+        /// A route or the node is at work. Can transition to: collecting, idle, closing.
+        case answering
+        /// A route waits for the body. Can transition to: answering.
+        case collecting(BodyReceiver)
+        /// No further request begins, and what the client still sends is thrown away.
+        case closing
+    }
+
+    let service: Service
+    let eventLoop: any EventLoop
+    private let bytes = RequestBytesHandler()
+    private let hold: ClientHold
+    private var logins: ConnectionLogins
+    private var body: RequestBodyReader
+    private var context: ChannelHandlerContext?
+    private var phase = Phase.idle
+    private var parts = Deque<Part>()
+    private var isInputClosed = false
+    private var isQuiescing = false
+    private var isAdvancing = false
+    private var needsFlush = false
+    private var wantsRead = false
+    /// When a part of a request last came, or an answer ended.
+    private var lastActive: NIODeadline
+    private var idleTimer: Scheduled<Void>?
+    /// The body's deadline, or while closing the end of the linger time.
+    private var deadline: Scheduled<Void>?
+    /// A stream that waits until the client has taken its last piece.
+    private var blockedStream: EventLoopPromise<Void>?
+
+    /// Reading pauses while so many parts wait.
+    private static let mostParts = 10
+
+    /// Adds the decoder to the channel. The caller adds this handler behind it.
+    init(on channel: any Channel, service: Service, logins: ConnectionLogins) throws {
+        self.service = service
+        self.logins = logins
+        eventLoop = channel.eventLoop
+        hold = ClientHold(budget: service.held, limits: service.limits)
+        body = RequestBodyReader(budget: service.bodies)
+        lastActive = eventLoop.now
+        var limits = NIOHTTPDecoderLimitConfiguration()
+        limits.maxHeaderFieldSize = service.settings.maxHeaderBytes
+        limits.maxHeaderListSize = service.settings.maxHeaderBytes
+        limits.maxHeaderFieldCount = service.settings.maxHeaderFields
+        // All that one read brings is decoded at once, and takes many times its size then.
+        try channel.syncOptions?.setOption(
+            .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 2_048, maximum: 64 << 10))
+        // Behind a request for an upgrade the decoder parses nothing more, and only keeps what comes.
+        let decoder = ByteToMessageHandler(
+            HTTPRequestDecoder(limitConfiguration: limits), maximumBufferSize: limits.maxHeaderListSize + (1 << 20))
+        try channel.pipeline.syncOperations.addHandlers(bytes, decoder)
+    }
+
+    // MARK: The channel
+
+    func handlerAdded(context: ChannelHandlerContext) {
+        self.context = context
+        watchIdleness()
+    }
+
+    func channelInactive(context: ChannelHandlerContext) { tearDown() }
+
+    /// A channel that never became active does not become inactive either.
+    func handlerRemoved(context: ChannelHandlerContext) { tearDown() }
+
+    private func tearDown() {
+        (context, isInputClosed) = (nil, true)
+        idleTimer.take()?.cancel()
+        deadline.take()?.cancel()
+        blockedStream.take()?.fail(ChannelError.ioOnClosedChannel)
+        hold.end()
+        advance()
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        switch unwrapInboundIn(data) {
+        case .head(let decoded):
+            let head = RequestHead(decoded, replacementCharacters: bytes.replacementCharacters)
+            bytes.headEnded(bodyBytes: head?.contentLength ?? 0)
+            parts.append(head.map(Part.head) ?? .malformed)
+        case .body(let piece): parts.append(.body(piece))
+        case .end:
+            bytes.requestEnded()
+            parts.append(.end)
+        }
+        lastActive = eventLoop.now
+    }
+
+    /// A request begins only now: a short body has come with its head then, and needs no deadline.
+    func channelReadComplete(context: ChannelHandlerContext) { advance() }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        // The decoder reports every read that follows its error.
+        if case ByteToMessageDecoderError.dataReceivedInErrorState = error { return parts.append(.malformed) }
+        service.logger.debug("a client's connection failed", metadata: ["error": "\(error)"])
+        guard error is HTTPParserError else { return abort() }
+        parts.append(.malformed)
+        advance()
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if event is ChannelShouldQuiesceEvent {
+            isQuiescing = true
+        } else if case .some(.inputClosed) = event as? ChannelEvent {
+            isInputClosed = true
+        } else {
+            return context.fireUserInboundEventTriggered(event)
+        }
+        if case .closing = phase, deadline != nil { return abort() }
+        advance()
+    }
+
+    func read(context: ChannelHandlerContext) {
+        if parts.count < Self.mostParts { context.read() } else { wantsRead = true }
+    }
+
+    func channelWritabilityChanged(context: ChannelHandlerContext) {
+        guard hold.holdsAnswers(in: context.channel) else { return abort() }
+        guard context.channel.isWritable else { return }
+        lastActive = eventLoop.now
+        blockedStream.take()?.succeed()
+        advance()
+    }
+
+    private var isWritable: Bool { context?.channel.isWritable == true }
+
+    // MARK: Requests
+
+    /// Takes the parts whose turn it is. All answers that this gives leave with one flush.
+    private func advance() {
+        guard !isAdvancing else { return }
+        isAdvancing = true
+        while takePart() {}
+        isAdvancing = false
+        flush()
+        if wantsRead, parts.count < Self.mostParts {
+            wantsRead = false
+            context?.read()
+        }
+    }
+
+    /// - Returns: whether to go on.
+    private func takePart() -> Bool {
+        switch phase {
+        case .idle: return beginRequest()
+        case .collecting: return takeBodyPart()
+        case .answering: return false
+        case .closing:
+            parts.removeAll()
+            return false
+        }
+    }
+
+    private func beginRequest() -> Bool {
+        guard isWritable else { return false }
+        switch parts.popFirst() {
+        case .head(let head):
+            phase = .answering
+            body.begin(head)
+            CallRunner(head, routes: logins.routes(for: head.fields), on: self).begin()
+        // The end of a request whose route has not asked for a body.
+        case .body, .end: break
+        case .malformed: refuseMalformed()
+        case nil:
+            guard isInputClosed || isQuiescing else { return false }
+            phase = .closing
+            context?.closeBehindWrites()
+        }
+        return true
+    }
+
+    // MARK: Bodies
+
+    var isBodyAsked: Bool { body.isAsked }
+
+    /// Reads the body of the request in progress. Fails with a `Problem`, or with `RequestBodyReader.CutOff`.
+    func collectBody(_ limit: Call.BodyLimit, then receiver: @escaping BodyReceiver) {
+        do { try body.ask(limit) } catch { return receiver(.failure(error)) }
+        if body.expectsContinue { write(ResponseEncoding.proceed) }
+        phase = .collecting(receiver)
+        advance()
+    }
+
+    /// The same for a route's task.
+    func body(within limit: Call.BodyLimit) async throws -> ByteBuffer {
+        try await withCheckedThrowingContinuation { done in
+            eventLoop.execute { self.collectBody(limit) { done.resume(with: $0) } }
+        }
+    }
+
+    private func takeBodyPart() -> Bool {
+        switch parts.popFirst() {
+        case .body(let piece): do { try body.add(piece) } catch { endBody(.failure(error)) }
+        case .end: endBody(.success(body.whole()))
+        case nil where !isInputClosed:
+            // A client that sends byte by byte is never idle: the whole body has one deadline.
+            if deadline == nil { deadline = schedule(in: service.settings.bodyTimeout.timeAmount, abort) }
+            return false
+        case .head, .malformed, nil: endBody(.failure(RequestBodyReader.CutOff()))
+        }
+        return true
+    }
+
+    private func endBody(_ result: Result<ByteBuffer, any Error>) {
+        deadline.take()?.cancel()
+        if case .collecting(let receiver) = exchange(&phase, with: .answering) { receiver(result) }
+    }
+
+    // MARK: Answers
+
+    func write(_ bytes: ByteBuffer) {
+        needsFlush = true
+        context?.write(wrapOutboundOut(bytes), promise: nil)
+    }
+
+    func flush() {
+        if exchange(&needsFlush, with: false) { context?.flush() }
+    }
+
+    /// Sends a piece of a stream, and returns when the client can take more. Throws once the connection has ended.
+    func send(_ piece: ByteBuffer) async throws {
+        try await eventLoop.flatSubmit { [self] () -> EventLoopFuture<Void> in
+            write(piece)
+            flush()
+            if context == nil { return eventLoop.makeFailedFuture(ChannelError.ioOnClosedChannel) }
+            if isWritable { return eventLoop.makeSucceededVoidFuture() }
+            let taken = eventLoop.makePromise(of: Void.self)
+            blockedStream = taken
+            return taken.futureResult
+        }.get()
+    }
+
+    /// The answer to the request in progress is written.
+    func endAnswer(closing: Bool) {
+        body.end()
+        lastActive = eventLoop.now
+        phase = closing ? .closing : .idle
+        if closing { linger() }
+        advance()
+    }
+
+    func refuseMalformed() {
+        write(ResponseEncoding.malformed)
+        endAnswer(closing: true)
+    }
+
+    /// The answer cannot be completed. Only the end of the connection can tell the client.
+    func abandonAnswer() {
+        abort()
+        endAnswer(closing: true)
+    }
+
+    // MARK: Ending
+
+    /// Closes at once, whatever is unsent.
+    private func abort() { context?.close(promise: nil) }
+
+    /// Ends the output behind the last answer, and the input a while later. A close with unread input would reset the connection, and
+    /// the client might lose the answer.
+    private func linger() {
+        guard let context else { return }
+        let written = eventLoop.makePromise(of: Void.self)
+        written.futureResult.assumeIsolated().whenComplete { [self] _ in
+            guard let context = self.context, !isInputClosed, !isQuiescing else { return abort() }
+            deadline = schedule(in: service.settings.lingerTimeout.timeAmount, abort)
+            context.close(mode: .output, promise: nil)
+        }
+        context.writeAndFlush(wrapOutboundOut(ByteBuffer()), promise: written)
+    }
+
+    /// A client that waits for the node is not idle. One that does not take its answers is timed by `ClientHold`.
+    private func watchIdleness() {
+        let timeout = service.settings.idleTimeout.timeAmount
+        let waitsForClient = if case .answering = phase { false } else { isWritable }
+        let left = waitsForClient ? lastActive + timeout - eventLoop.now : timeout
+        if left > .zero { idleTimer = schedule(in: left, watchIdleness) } else { abort() }
+    }
+
+    private func schedule(in delay: TimeAmount, _ fire: @escaping () -> Void) -> Scheduled<Void> {
+        eventLoop.assumeIsolated().scheduleTask(in: delay, fire)
+    }
+}
