@@ -102,8 +102,12 @@ public struct HTTPListener: Sendable {
             maxConnections: settings.maxConnections, refusal: ResponseEncoding.tooManyConnections)
         let port: Int
         do {
-            port = try await listener.listen(host: bind.host, port: bind.port, on: group, limits: service.limits) { _ in
-                { try HTTPConnection(on: $0, service: service, logins: logins(of: $0, service.tasks)) }
+            port = try await listener.listen(host: bind.host, port: bind.port, on: group, limits: service.limits) {
+                loop in
+                let turns = YieldQueue(on: loop)
+                return {
+                    try HTTPConnection(on: $0, service: service, logins: logins(of: $0, service.tasks), turns: turns)
+                }
             }
         } catch {
             throw HTTPListenError(bind: bind, error)

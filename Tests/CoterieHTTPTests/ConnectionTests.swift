@@ -35,17 +35,19 @@ import Testing
         }
     }
 
-    /// The listing takes a task, and the requests around it do not.
+    /// The listing takes a task, and the requests around it do not. The pings are more than a connection decodes at once.
     @Test(arguments: ["", "GET /pi", "no request\r\n\r\n"])
     func aClientThatClosesItsSideGetsTheAnswersToItsWholeRequests(rest: String) async throws {
         let get = { (target: String) in "GET \(target) HTTP/1.1\r\nHost: localhost\r\n\r\n" }
         try await withConnection { connection in
             try await connection.end(
                 with: "PUT /riak/b/k HTTP/1.1\r\nHost: localhost\r\nContent-Type: a/b\r\nContent-Length: 1\r\n\r\nv"
-                    + get("/buckets/b/keys?keys=stream") + get("http://localhost/riak/b/k?r=1") + rest)
+                    + get("/buckets/b/keys?keys=stream") + get("http://localhost/riak/b/k?r=1")
+                    + String(repeating: get("/ping"), count: 100) + rest)
             #expect(try await connection.answer().status == 204)
             #expect(try await connection.answer().text == "{\"keys\":[\"k\"]}\n{\"keys\":[]}\n")
             #expect(try await connection.answer().text == "v")
+            for _ in 0 ..< 100 { #expect(try await connection.answer().text == "OK") }
             if !rest.isEmpty { #expect(try await connection.answer().status == 400) }
             #expect(try await connection.isAtEnd())
         }

@@ -14,9 +14,8 @@ import NIOHTTP1
 import Tracing
 
 /// The last handler of a connection. Confined to its event loop, but for its `async` methods.
-final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
+final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
     typealias InboundIn = HTTPServerRequestPart
-    typealias OutboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
     typealias BodyReceiver = (Result<ByteBuffer, any Error>) -> Void
 
@@ -63,6 +62,8 @@ final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
     let service: Service
     let eventLoop: any EventLoop
     private let bytes = RequestBytesHandler()
+    /// Where a long pipeline waits for its next turn. Shared by the connections of the event loop.
+    private let turns: YieldQueue
     private let hold: ClientHold
     private var logins: ConnectionLogins
     private var body: RequestBodyReader
@@ -73,7 +74,7 @@ final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
     private var isQuiescing = false
     private var isAdvancing = false
     private var needsFlush = false
-    private var wantsRead = false
+    private var isPaused = false
     /// When a part of a request last came, or an answer ended.
     private var lastActive: NIODeadline
     private var idleTimer: Scheduled<Void>?
@@ -82,11 +83,12 @@ final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
     /// A stream that waits until the client has taken its last piece.
     private var blockedStream: EventLoopPromise<Void>?
 
-    /// Reading pauses while so many parts wait.
+    /// Decoding and reading pause when so many parts wait, until all are taken.
     private static let mostParts = 10
 
     /// Adds the decoder to the channel. The caller adds this handler behind it.
-    init(on channel: any Channel, service: Service, logins: ConnectionLogins) throws {
+    init(on channel: any Channel, service: Service, logins: ConnectionLogins, turns: YieldQueue) throws {
+        self.turns = turns
         self.service = service
         self.logins = logins
         eventLoop = channel.eventLoop
@@ -97,7 +99,7 @@ final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
         limits.maxHeaderFieldSize = service.settings.maxHeaderBytes
         limits.maxHeaderListSize = service.settings.maxHeaderBytes
         limits.maxHeaderFieldCount = service.settings.maxHeaderFields
-        // All that one read brings is decoded at once, and takes many times its size then.
+        // A connection that pauses keeps what its last reads have brought, outside every budget.
         try channel.syncOptions?.setOption(
             .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 2_048, maximum: 64 << 10))
         // Behind a request for an upgrade the decoder parses nothing more, and only keeps what comes.
@@ -132,13 +134,20 @@ final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
         case .head(let decoded):
             let head = RequestHead(decoded, replacementCharacters: bytes.replacementCharacters)
             bytes.headEnded(bodyBytes: head?.contentLength ?? 0)
-            parts.append(head.map(Part.head) ?? .malformed)
-        case .body(let piece): parts.append(.body(piece))
+            add(head.map(Part.head) ?? .malformed)
+        case .body(let piece): add(.body(piece))
         case .end:
             bytes.requestEnded()
-            parts.append(.end)
+            add(.end)
         }
         lastActive = eventLoop.now
+    }
+
+    private func add(_ part: consuming Part) {
+        parts.append(part)
+        guard parts.count >= Self.mostParts else { return }
+        isPaused = true
+        bytes.pause()
     }
 
     /// A request begins only now: a short body has come with its head then, and needs no deadline.
@@ -146,10 +155,10 @@ final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         // The decoder reports every read that follows its error.
-        if case ByteToMessageDecoderError.dataReceivedInErrorState = error { return parts.append(.malformed) }
+        if case ByteToMessageDecoderError.dataReceivedInErrorState = error { return add(.malformed) }
         service.logger.debug("a client's connection failed", metadata: ["error": "\(error)"])
         guard error is HTTPParserError else { return abort() }
-        parts.append(.malformed)
+        add(.malformed)
         advance()
     }
 
@@ -163,10 +172,6 @@ final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
         }
         if case .closing = phase, deadline != nil { return abort() }
         advance()
-    }
-
-    func read(context: ChannelHandlerContext) {
-        if parts.count < Self.mostParts { context.read() } else { wantsRead = true }
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
@@ -188,9 +193,10 @@ final class HTTPConnection: ChannelDuplexHandler, @unchecked Sendable {
         while takePart() {}
         isAdvancing = false
         flush()
-        if wantsRead, parts.count < Self.mostParts {
-            wantsRead = false
-            context?.read()
+        guard parts.isEmpty, exchange(&isPaused, with: false) else { return }
+        turns.run {
+            self.bytes.resume()
+            self.advance()
         }
     }
 

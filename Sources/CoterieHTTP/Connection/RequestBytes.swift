@@ -1,16 +1,26 @@
-// Looks at a connection's bytes before the HTTP decoder does.
+// Feeds a connection's bytes to the HTTP decoder, up to each place where a head or a message can end: an empty line, or the end of a
+// body of known length. That serves two ends.
 //
-// The decoder turns bytes that are not UTF-8 into U+FFFD, so its output cannot tell them from a U+FFFD that the client
-// sent. This handler counts the real ones in each request head. To know which bytes belong to a head, it feeds the decoder
-// up to each place where a head or a message can end: an empty line, or the end of a body of known length.
+// The decoder cannot pause. Given one read's bytes, it would decode thousands of pipelined requests at once, on the node's event loop.
+//
+// The decoder turns bytes that are not UTF-8 into U+FFFD, so its output cannot tell them from a U+FFFD that the client sent. This
+// handler counts the real ones in each request head.
 
+import DequeModule
 import NIOCore
 
-/// Counts the U+FFFD characters in the request head that is being decoded.
-final class RequestBytesHandler: ChannelInboundHandler, RemovableChannelHandler {
+/// Stands before the decoder.
+final class RequestBytesHandler: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
+    typealias OutboundIn = ByteBuffer
 
+    private var context: ChannelHandlerContext?
+    private var unfed = Deque<ByteBuffer>()
+    private var isPaused = false
+    private var wantsRead = false
+    /// Whether the input has ended behind `unfed`.
+    private var owesEnd = false
     /// Encoded U+FFFD characters since the previous request ended.
     private(set) var replacementCharacters = 0
     /// Bytes of the current body that pass without a look.
@@ -24,11 +34,46 @@ final class RequestBytesHandler: ChannelInboundHandler, RemovableChannelHandler 
 
     func requestEnded() { replacementCharacters = 0 }
 
+    /// Feeds and reads nothing more until `resume`.
+    func pause() { isPaused = true }
+
+    func resume() {
+        guard let context else { return }
+        isPaused = false
+        while !isPaused, let bytes = unfed.popFirst() {
+            if let rest = feed(bytes, context) { unfed.prepend(rest) }
+        }
+        if unfed.isEmpty, exchange(&owesEnd, with: false) {
+            context.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
+        }
+        if !isPaused, exchange(&wantsRead, with: false) { context.read() }
+    }
+
+    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+    func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
+
+    func read(context: ChannelHandlerContext) {
+        if isPaused { wantsRead = true } else { context.read() }
+    }
+
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        var bytes = unwrapInboundIn(data)
-        while bytes.readableBytes > 0, let piece = bytes.readSlice(length: nextPiece(of: bytes)) {
+        if let rest = feed(unwrapInboundIn(data), context) { unfed.append(rest) }
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if case .some(.inputClosed) = event as? ChannelEvent, !unfed.isEmpty {
+            owesEnd = true
+        } else {
+            context.fireUserInboundEventTriggered(event)
+        }
+    }
+
+    /// - Returns: what a pause has left of the bytes.
+    private func feed(_ bytes: consuming ByteBuffer, _ context: ChannelHandlerContext) -> ByteBuffer? {
+        while !isPaused, bytes.readableBytes > 0, let piece = bytes.readSlice(length: nextPiece(of: bytes)) {
             context.fireChannelRead(wrapInboundOut(piece))
         }
+        return bytes.readableBytes > 0 ? bytes : nil
     }
 
     /// How many of the bytes the decoder gets next.
