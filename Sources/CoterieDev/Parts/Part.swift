@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoteriePrimitives
 import CoterieRESP
+import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieReplication
 import CoterieRiak
@@ -57,6 +58,7 @@ extension Part {
         },
         writes("put") { ClientRequest(key: key($0), operation: .put(Content(value), context: nil, condition: nil)) },
         writes("update: a SET", set),
+        writes("ordered: an INCR", increment),
         ofAField("hash of 1,000: HGET") { _ in .get },
         ofAField("hash of 1,000: HSET") { assigning([$0]) },
     ]
@@ -65,6 +67,16 @@ extension Part {
         ClientRequest(
             key: key(number, type: RedisUnion.name),
             operation: .update(RedisOperation.assign(value).canonicalBytes(), context: nil, id: nil))
+    }
+
+    private static func increment(_ number: Int) -> ClientRequest {
+        let key = key(number, type: RedisUnion.name)
+        var options = RequestOptions()
+        options.ordered = .all
+        let command = Arguments([ByteBuffer(string: "INCR"), key.key])
+        options.procedure = Procedure(RedisProcedure(.commands([command])).canonicalBytes())
+        let operation = RedisOperation.procedure(.conditional).canonicalBytes()
+        return ClientRequest(key: key, operation: .update(operation, context: nil, id: nil), options: options)
     }
 
     private static func assigning(_ names: [ByteBuffer]) -> CoterieWire.Operation {
