@@ -19,8 +19,8 @@ final class RESPClient: @unchecked Sendable {
     let loop: LoopState
     /// Counts connections.
     let id: Int
-    /// For the commands that choose at random. The system's generator would take a system call for each command.
-    private var random = SeededGenerator(seed: .random(in: 0 ... .max))
+    /// Draws a number from 0 up to one below the given one.
+    let draw: (Int) -> Int
 
     var version = RESPVersion.two
     var name = ByteBuffer()
@@ -41,15 +41,23 @@ final class RESPClient: @unchecked Sendable {
 
     init(
         node: ClientGateway, statistics: ListenerStatistics, loop: LoopState, id: Int,
-        timeout: TimeSpan = RESPListener.Settings().requestTimeout
+        timeout: TimeSpan = RESPListener.Settings().requestTimeout,
+        draw: @escaping (Int) -> Int = RESPClient.randomDraws()
     ) {
         self.node = node
         self.statistics = statistics
         self.loop = loop
         self.id = id
+        self.draw = draw
         var options = RequestOptions()
         options.timeLimit = timeout
         (self.options, defaultOptions) = (options, options)
+    }
+
+    /// Each command draws its seed, and the system's generator would take a system call for that.
+    static func randomDraws() -> (Int) -> Int {
+        var generator = SeededGenerator(seed: .random(in: 0 ... .max))
+        return { generator.below($0) }
     }
 
     /// As it was when it came.
@@ -77,9 +85,6 @@ final class RESPClient: @unchecked Sendable {
         let call = DataCall(data, arguments, for: self)
         return data.timeout == nil ? try call.begin() : try Waiter.begin(call)
     }
-
-    /// Draws a number from 0 up to one below the bound.
-    func draw(_ bound: Int) -> Int { random.below(bound) }
 
     var requests: Requests { Requests(client: self) }
 }
