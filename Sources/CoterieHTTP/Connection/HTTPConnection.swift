@@ -66,6 +66,11 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
     private let turns: YieldQueue
     private let hold: ClientHold
     private var logins: ConnectionLogins
+    private var decoder: ByteToMessageHandler<HTTPRequestDecoder>
+    /// Of the request that was decoded last. Java's client and `curl --http2` offer HTTP/2.
+    private var offersUpgrade = false
+    /// SwiftNIO's decoder parses nothing behind such a request, so a new one takes its place.
+    private var isDecoderSpent = false
     private var body: RequestBodyReader
     private var context: ChannelHandlerContext?
     private var phase = Phase.idle
@@ -95,17 +100,20 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         hold = ClientHold(budget: service.held, limits: service.limits)
         body = RequestBodyReader(budget: service.bodies)
         lastActive = eventLoop.now
-        var limits = NIOHTTPDecoderLimitConfiguration()
-        limits.maxHeaderFieldSize = service.settings.maxHeaderBytes
-        limits.maxHeaderListSize = service.settings.maxHeaderBytes
-        limits.maxHeaderFieldCount = service.settings.maxHeaderFields
+        decoder = Self.makeDecoder(service.settings)
         // A connection that pauses keeps what its last reads have brought, outside every budget.
         try channel.syncOptions?.setOption(
             .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 512, initial: 2_048, maximum: 64 << 10))
-        // Behind a request for an upgrade the decoder parses nothing more, and only keeps what comes.
-        let decoder = ByteToMessageHandler(
-            HTTPRequestDecoder(limitConfiguration: limits), maximumBufferSize: limits.maxHeaderListSize + (1 << 20))
         try channel.pipeline.syncOperations.addHandlers(bytes, decoder)
+    }
+
+    private static func makeDecoder(_ settings: HTTPListener.Settings) -> ByteToMessageHandler<HTTPRequestDecoder> {
+        var limits = NIOHTTPDecoderLimitConfiguration()
+        limits.maxHeaderFieldSize = settings.maxHeaderBytes
+        limits.maxHeaderListSize = settings.maxHeaderBytes
+        limits.maxHeaderFieldCount = settings.maxHeaderFields
+        return ByteToMessageHandler(
+            HTTPRequestDecoder(limitConfiguration: limits), maximumBufferSize: limits.maxHeaderListSize + (1 << 20))
     }
 
     // MARK: The channel
@@ -134,20 +142,38 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         case .head(let decoded):
             let head = RequestHead(decoded, replacementCharacters: bytes.replacementCharacters)
             bytes.headEnded(bodyBytes: head?.contentLength ?? 0)
+            offersUpgrade = head?.offersUpgrade == true
             add(head.map(Part.head) ?? .malformed)
         case .body(let piece): add(.body(piece))
         case .end:
             bytes.requestEnded()
             add(.end)
+            isDecoderSpent = offersUpgrade
+            if isDecoderSpent { pause() }
         }
         lastActive = eventLoop.now
     }
 
     private func add(_ part: consuming Part) {
         parts.append(part)
-        guard parts.count >= Self.mostParts else { return }
+        if parts.count >= Self.mostParts { pause() }
+    }
+
+    private func pause() {
         isPaused = true
         bytes.pause()
+    }
+
+    private func resume() {
+        guard exchange(&isDecoderSpent, with: false), let pipeline = context?.pipeline.syncOperations else {
+            bytes.resume()
+            return advance()
+        }
+        pipeline.removeHandler(decoder).assumeIsolated().whenSuccess { [self] in
+            decoder = Self.makeDecoder(service.settings)
+            do { try pipeline.addHandler(decoder, position: .after(bytes)) } catch { return abort() }
+            resume()
+        }
     }
 
     /// A request begins only now: a short body has come with its head then, and needs no deadline.
@@ -194,10 +220,7 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         isAdvancing = false
         flush()
         guard parts.isEmpty, exchange(&isPaused, with: false) else { return }
-        turns.run {
-            self.bytes.resume()
-            self.advance()
-        }
+        turns.run { self.resume() }
     }
 
     /// - Returns: whether to go on.

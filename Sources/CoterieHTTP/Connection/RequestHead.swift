@@ -28,6 +28,8 @@ struct RequestHead {
     /// Whether some U+FFFD in the head stands for bytes that were not UTF-8.
     private(set) var hasInvalidUTF8 = false
     let isHTTP10: Bool
+    /// Whether the client offers to go on in another protocol. No offer is taken (RFC 9110, section 7.8).
+    private(set) var offersUpgrade: Bool
     private var hasSecondHost = false
 
     /// Nil where the method is no token.
@@ -38,6 +40,7 @@ struct RequestHead {
         target = Self.originForm(of: head.uri)
         isHTTP10 = head.version == .http1_0
         keepsAlive = !isHTTP10
+        offersUpgrade = method == .connect
         var replaced = head.uri.replacementCharacters
         var hasOptions = false
         for (name, value) in head.headers {
@@ -50,6 +53,7 @@ struct RequestHead {
             case "host": hasSecondHost = true
             case "content-length": contentLength = Int(value.trimmed())
             case "transfer-encoding": isChunked = true
+            case "upgrade": offersUpgrade = true
             case "connection", "expect": hasOptions = true
             default: break
             }
