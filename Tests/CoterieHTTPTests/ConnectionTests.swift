@@ -35,6 +35,37 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        ["Connection: Upgrade, HTTP2-Settings", "Upgrade: h2c", "HTTP2-Settings: AAMAAABk"], ["Upgrade: h2c"],
+    ])
+    func anOfferToUpgradeIsIgnored(offer: [String]) async throws {
+        try await withConnection { connection in
+            #expect(try await connection.exchange("GET /ping", offer).text == "OK")
+            for index in 0 ..< 20 {
+                try await connection.request(
+                    "PUT /riak/b/k\(index)", offer + ["Content-Type: a/b"], body: ByteBuffer(string: "v\(index)"))
+                try await connection.request("GET /riak/b/k\(index)", offer)
+            }
+            for index in 0 ..< 20 {
+                #expect(try await connection.answer().status == 204)
+                #expect(try await connection.answer().text == "v\(index)")
+            }
+        }
+    }
+
+    @Test func eachRequestHasItsOwnAcceptHeader() async throws {
+        try await withConnection { connection in
+            _ = try await connection.exchange("PUT /riak/b/k", ["Content-Type: a/b"], body: "v")
+            let accepts = [
+                (["Accept: a/b"], 200), (["Accept: a/c"], 406), (["Accept: a/c", "Accept: */*"], 200),
+                (["Accept: a/b;q=0, */*"], 406), ([], 200),
+            ]
+            for (headers, status) in accepts {
+                #expect(try await connection.exchange("GET /riak/b/k", headers).status == status, "\(headers)")
+            }
+        }
+    }
+
     /// The listing takes a task, and the requests around it do not. The pings are more than a connection decodes at once.
     @Test(arguments: ["", "GET /pi", "no request\r\n\r\n"])
     func aClientThatClosesItsSideGetsTheAnswersToItsWholeRequests(rest: String) async throws {

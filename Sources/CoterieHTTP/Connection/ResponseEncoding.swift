@@ -1,6 +1,7 @@
 // An answer as bytes (RFC 9112, sections 4 to 7). SwiftNIO's encoder would need the headers copied into its own type, and sends the
 // head and the body as two buffers. `HTTPField` has already removed what a header must not contain.
 
+import CoteriePrimitives
 import HTTPTypes
 import NIOCore
 import NIOHTTP1
@@ -40,11 +41,7 @@ enum ResponseEncoding {
         var out = ByteBufferAllocator().buffer(capacity: 768 + (isCopied ? length : 0))
         out.write(framing == .endOfConnection ? "HTTP/1.0 " : "HTTP/1.1 ", answer.status.code)
         out.write(" ", status.reasonPhrase)
-        for field in answer.headers {
-            out.write("\r\n", field.name.rawName)
-            out.writeStaticString(": ")
-            field.withUnsafeBytesOfValue { _ = out.writeBytes(UnsafeRawBufferPointer($0)) }
-        }
+        for field in answer.headers { append(field, to: &out) }
         if case .length(let length) = framing, status.mayHaveResponseBody { out.write("\r\nContent-Length: ", length) }
         out.writeStaticString("\r\nDate: ")
         HTTPDate.writeNow(to: &out)
@@ -54,6 +51,23 @@ enum ResponseEncoding {
         if let body, isCopied { out.writeImmutableBuffer(body) }
         write(out)
         if let body, !isCopied { write(body) }
+    }
+
+    /// Ends the line before, and writes the field.
+    private static func append(_ field: HTTPField, to out: inout ByteBuffer) {
+        var name = field.name.rawName
+        name.withUTF8 { name in
+            field.withUnsafeBytesOfValue { value in
+                out.write(atMost: name.count + value.count + 4) {
+                    $0.byte(UInt8(ascii: "\r"))
+                    $0.byte(UInt8(ascii: "\n"))
+                    $0.raw(UnsafeRawBufferPointer(name))
+                    $0.byte(UInt8(ascii: ":"))
+                    $0.byte(UInt8(ascii: " "))
+                    $0.raw(UnsafeRawBufferPointer(value))
+                }
+            }
+        }
     }
 
     /// An empty piece gives nothing: an empty chunk would end the body.

@@ -55,13 +55,13 @@ struct MediaType: Hashable, Sendable {
 /// What a client can take, by its Accept header.
 struct Accept: Hashable, Sendable {
     private struct Range: Hashable, Sendable {
-        let type: Substring
-        let subtype: Substring
+        let type: String
+        let subtype: String
         /// Thousandths.
         let quality: Int
 
         /// How closely it describes a media type: 0 not at all, 3 by name.
-        func closeness(_ type: Substring, _ subtype: Substring) -> Int {
+        func closeness(_ type: String, _ subtype: String) -> Int {
             if self.type == "*" { return 1 }
             guard self.type == type else { return 0 }
             return self.subtype == "*" ? 2 : self.subtype == subtype ? 3 : 0
@@ -80,18 +80,21 @@ struct Accept: Hashable, Sendable {
         ranges = header.parts(between: ",").compactMap { item in
             let parts = item.parts(between: ";")
             guard let name = parts.first, let essence = MediaType.essence(name) else { return nil }
-            let halves = essence.split(separator: "/")
+            let halves = essence.parts(between: "/")
             let quality = parts.dropFirst().compactMap { $0.parameter("q") }.first.map(Self.quality) ?? 1000
             return Range(type: halves[0], subtype: halves[1], quality: quality)
         }
     }
 
-    var takesAnything: Bool { ranges.isEmpty }
+    /// Whether every media type is acceptable.
+    var refusesNothing: Bool {
+        ranges.isEmpty || ranges.contains { $0.type == "*" } && ranges.allSatisfy { $0.quality > 0 }
+    }
 
     /// The quality of a media type (`type/subtype`, lower case), in thousandths; 0 is not acceptable.
     func quality(of essence: String) -> Int {
-        if takesAnything { return 1000 }
-        let halves = essence.split(separator: "/")
+        if ranges.isEmpty { return 1000 }
+        let halves = essence.parts(between: "/")
         guard halves.count == 2 else { return 1000 }
         var best = (closeness: 0, quality: 0)
         for range in ranges {
@@ -116,7 +119,7 @@ struct Accept: Hashable, Sendable {
     var prefersJSON: Bool {
         let isJSON = { (range: Range) in
             range.type == "application"
-                && ["json", "problem+json", ObjectJSON.subtype].contains(String(range.subtype))
+                && ["json", "problem+json", ObjectJSON.subtype].contains(range.subtype)
         }
         guard let json = ranges.filter(isJSON).map(\.quality).max(), json > 0 else { return false }
         return ranges.allSatisfy { isJSON($0) || $0.quality < json }

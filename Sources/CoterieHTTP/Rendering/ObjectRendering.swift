@@ -26,7 +26,7 @@ struct ObjectRendering: Sendable {
 
     /// Throws 406 where `accept` takes no form of the values.
     static func check(_ values: StoredValues, accept: Accept) throws(Problem) {
-        if accept.takesAnything { return }
+        if accept.refusesNothing { return }
         if values.values.count == 1 {
             guard let type = MediaType(parsing: values.values[0].content.contentType),
                 accept.quality(of: type.essence) == 0

@@ -32,7 +32,7 @@ extension Routes {
                 if let vtag, !values.values.isEmpty { values = try Self.sibling(vtag, of: values) }
                 // Conditions count only where the request would succeed without them (RFC 9110, section 13.2.1).
                 guard let valueTag = values.tag else { throw Self.notFound(object, objectKey) }
-                let accept = Accept(call.headers[.accept])
+                let accept = accept(of: call)
                 let isEnvelope = accept.prefersEnvelope
                 if !isEnvelope { try ObjectRendering.check(values, accept: accept) }
                 let tag = isEnvelope ? valueTag + ObjectJSON.tagSuffix : valueTag

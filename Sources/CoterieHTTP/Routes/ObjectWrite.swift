@@ -64,7 +64,7 @@ extension Routes {
         _ values: StoredValues, _ call: Call, _ path: BucketPath, _ key: ObjectKey, _ receipt: Receipt
     ) -> Answer {
         if values.values.isEmpty { return Answer(.noContent) }
-        let accept = Accept(call.headers[.accept])
+        let accept = accept(of: call)
         if accept.prefersEnvelope {
             return Self.json(values, key, receipt, .write, ReceiptText(layout: gateway.layout))
         }

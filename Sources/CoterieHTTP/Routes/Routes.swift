@@ -34,6 +34,8 @@ final class Routes: @unchecked Sendable {
     let session: AccessSession
     /// Keys, listings and properties, as far as the call's user may have them.
     let data: ClientGateway
+    /// A client sends the same Accept header with each request.
+    private var accepted = (fields: [HTTPField](), parsed: Accept(nil))
 
     init(
         gateway: any AdminGateway, drawName: @escaping @Sendable () -> String, sites: TrustedSites = TrustedSites(),
@@ -78,9 +80,16 @@ final class Routes: @unchecked Sendable {
         }
     }
 
+    func accept(of call: Call) -> Accept {
+        if !call.headers.lazy.filter({ $0.name == .accept }).elementsEqual(accepted.fields) {
+            accepted = (call.headers[fields: .accept], Accept(call.headers[.accept]))
+        }
+        return accepted.parsed
+    }
+
     /// The answer to a call whose last step has thrown.
     func answer(_ call: Call, with problem: Problem) -> Answer {
-        answer(call, with: problem.answer(asJSON: Accept(call.headers[.accept]).prefersJSON, instance: call.target))
+        answer(call, with: problem.answer(asJSON: accept(of: call).prefersJSON, instance: call.target))
     }
 
     /// Completes what a call's last step gave.
@@ -152,7 +161,7 @@ final class Routes: @unchecked Sendable {
         case .bucketProperties(let path), .oldestBucket(let path):
             return task { try await $0.properties(call, type: path.type, bucket: path.bucket) }
         case .typeProperties(let type): return task { try await $0.properties(call, type: type, bucket: nil) }
-        case .root: return .answer(ResourceList.answer(Accept(call.headers[.accept]), hasCart: servesCart))
+        case .root: return .answer(ResourceList.answer(accept(of: call), hasCart: servesCart))
         case .ping: return .answer(Answer(.ok, text: "OK", contentType: "text/html"))
         case .live: return .answer(Answer(.ok, text: "live\n"))
         case .cart: return .answer(CartPage.answer)
