@@ -4,7 +4,6 @@
 //     item of a leaf := key, value (each with its length)
 //     item above := the child's first key (with its length), the child's page varint, the items of the child's leaves varint
 
-import CoteriePrimitives
 import CoterieTypes
 import NIOCore
 
@@ -21,63 +20,28 @@ package struct TreeItem: Sendable {
     }
 
     /// About its encoded length.
-    package var bytes: Int { key.readableBytes + value.readableBytes + (page == 0 ? 2 : 8) }
+    package var bytes: Int { Self.bytes(key: key.readableBytes, value: value.readableBytes, page: page) }
+
+    static func bytes(key: Int, value: Int, page: UInt64) -> Int { key + value + (page == 0 ? 2 : 8) }
 }
 
 package struct TreeNode: Canonical, Sendable {
     package var height: UInt8
-    package var items: [TreeItem]
+    package var items: TreeItems
 
-    package init(height: UInt8 = 0, items: [TreeItem] = []) { (self.height, self.items) = (height, items) }
+    package init(height: UInt8 = 0, items: [TreeItem] = []) { (self.height, self.items) = (height, TreeItems(items)) }
 
     /// The elements in its leaves.
-    package var count: Int {
-        guard height > 0 else { return items.count }
-        var count = 0
-        for place in items.indices { count += items[place].count }
-        return count
-    }
-
-    package var bytes: Int {
-        var bytes = 0
-        for place in items.indices { bytes += items[place].bytes }
-        return bytes
-    }
+    package var count: Int { height > 0 ? items.elements(before: items.count) : items.count }
+    package var bytes: Int { items.bytes }
 
     package func append(to out: inout ByteBuffer) {
-        out.write(atMost: 11 + bytes + 24 * items.count) { out in
-            out.byte(height)
-            out.varint(UInt64(items.count))
-            for place in items.indices {
-                out.varint(UInt64(items[place].key.readableBytes))
-                out.raw(items[place].key)
-                if height == 0 {
-                    out.varint(UInt64(items[place].value.readableBytes))
-                    out.raw(items[place].value)
-                } else {
-                    out.varint(items[place].page)
-                    out.varint(UInt64(items[place].count))
-                }
-            }
-        }
+        out.writeInteger(height)
+        items.append(to: &out, areLinks: height > 0)
     }
 
     package init(from reader: inout TypeReader) throws(TypeFault) {
-        self.init(height: try reader.byte("height"))
-        let count = try reader.count("items")
-        items.reserveCapacity(count + 1)
-        for _ in 0 ..< count {
-            var item = TreeItem(key: try reader.lengthPrefixed("key"))
-            if height == 0 {
-                item.value = try reader.lengthPrefixed("value")
-            } else {
-                let (page, count) = (try reader.varint("page"), try reader.varint("count"))
-                guard page > 0, count < 1 << 40 else {
-                    throw reader.fault("a link to page \(page) of \(count) elements")
-                }
-                (item.page, item.count) = (page, Int(count))
-            }
-            items.append(item)
-        }
+        height = try reader.byte("height")
+        items = try TreeItems(from: &reader, areLinks: height > 0)
     }
 }

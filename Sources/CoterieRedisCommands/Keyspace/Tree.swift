@@ -27,17 +27,17 @@ struct Tree {
         var (page, position) = (pages.root, 0)
         while page.node.height > 0 {
             let place = Self.link(to: key, in: page)
-            for before in 0 ..< place { position += page.node.items[before].count }
+            position += page.node.items.elements(before: place)
             page = try pages.child(place, of: page)
         }
         let items = page.node.items
-        let place = items.indices.partitionPoint { items[$0].key.isOrderedBefore(key) }
-        return (position + place, place < items.count && items[place].key == key ? items[place].value : nil)
+        let place = items.indices.partitionPoint { items.key(at: $0).isOrderedBefore(key) }
+        return (position + place, place < items.count && items.key(at: place) == key ? items[place].value : nil)
     }
 
     private static func link(to key: ByteBuffer, in page: Page) -> Int {
         let items = page.node.items
-        return max(0, items.indices.partitionPoint { !key.isOrderedBefore(items[$0].key) } - 1)
+        return max(0, items.indices.partitionPoint { !key.isOrderedBefore(items.key(at: $0)) } - 1)
     }
 
     /// Reads the pages of these keys level by level. A command is run again after each wait for the disk, so it must wait seldom.
@@ -56,10 +56,14 @@ struct Tree {
         var level = [(page: pages.root, start: 0)]
         while level[0].page.node.height > 0 {
             var links: [(parent: Page, place: Int, start: Int)] = []
-            for (page, var start) in level {
-                for (place, link) in page.node.items.enumerated() {
-                    if range.overlaps(start ..< start + link.count) { links.append((page, place, start)) }
-                    start += link.count
+            for (page, offset) in level {
+                let items = page.node.items
+                var (place, start) = items.link(at: range.lowerBound - offset)
+                start += offset
+                while place < items.count, start < range.upperBound {
+                    let end = start + items.elements(at: place)
+                    if range.overlaps(start ..< end) { links.append((page, place, start)) }
+                    (place, start) = (place + 1, end)
                 }
             }
             guard !links.isEmpty else { throw TreePages.torn }
@@ -69,13 +73,12 @@ struct Tree {
                 (try pages.child(link.place, of: link.parent), link.start)
             }
         }
-        var (found, bytes) = ([TreeItem](), 0)
+        var found: [TreeItem] = []
         for (page, start) in level {
             let wanted = (range.lowerBound - start ..< range.upperBound - start).clamped(to: page.node.items.indices)
             found += page.node.items[wanted]
-            bytes += page.node.items[wanted].reduce(0) { $0 + $1.bytes }
         }
-        guard bytes <= mostBytes else { throw Self.tooLong }
+        guard found.reduce(0, { $0 + $1.bytes }) <= mostBytes else { throw Self.tooLong }
         return found
     }
 
@@ -105,10 +108,10 @@ struct Tree {
     private func replace(_ range: Range<Int>, with items: [TreeItem], in page: Page) throws(RESPError) {
         page.isChanged = true
         guard page.node.height > 0 else { return page.node.items.replaceSubrange(range, with: items) }
-        let (first, start) = Self.link(at: range.lowerBound, in: page)
-        let (last, lastStart) = range.isEmpty ? (first, start) : Self.link(at: range.upperBound - 1, in: page)
+        let (first, start) = page.node.items.link(at: range.lowerBound)
+        let (last, lastStart) = range.isEmpty ? (first, start) : page.node.items.link(at: range.upperBound - 1)
         var children = [try pages.child(first, of: page)]
-        let end = min(range.upperBound - start, page.node.items[first].count)
+        let end = min(range.upperBound - start, page.node.items.elements(at: first))
         if last > first {
             try free(first + 1 ..< last, of: page)
             children.append(try pages.child(last, of: page))
@@ -116,15 +119,6 @@ struct Tree {
         }
         try replace(range.lowerBound - start ..< end, with: items, in: children[0])
         try relink(first ..< last + 1, of: page, to: children)
-    }
-
-    /// The link below which a position lies, and the position of its first element. The end belongs to the last link.
-    private static func link(at position: Int, in page: Page) -> (place: Int, start: Int) {
-        var (place, start) = (0, 0)
-        while place < page.node.items.count - 1, start + page.node.items[place].count <= position {
-            (place, start) = (place + 1, start + page.node.items[place].count)
-        }
-        return (place, start)
     }
 
     /// Replaces links by those of these children, after joining small ones with a neighbour and cutting large ones.
@@ -170,7 +164,7 @@ struct Tree {
     }
 
     private static func link(to page: Page) -> TreeItem {
-        var link = TreeItem(key: page.node.items[0].key)
+        var link = TreeItem(key: page.node.items.key(at: 0))
         (link.page, link.count) = (page.number, page.node.count)
         return link
     }
@@ -181,17 +175,17 @@ struct Tree {
         let (bytes, least) = (node.bytes, node.height == 0 ? 1 : 2)
         guard bytes > pageBytes else { return node.items.isEmpty ? [] : [node] }
         let wanted = bytes / (bytes / (pageBytes * 3 / 4) + 1)
-        var parts = [TreeNode(height: node.height)]
+        var parts: [[TreeItem]] = [[]]
         var filled = 0
         for (place, item) in node.items.enumerated() {
-            let canEnd = parts[parts.count - 1].items.count >= least && node.items.count - place >= least
+            let canEnd = parts[parts.count - 1].count >= least && node.items.count - place >= least
             if canEnd, filled + item.bytes / 2 > wanted || filled + item.bytes > pageBytes {
-                parts.append(TreeNode(height: node.height))
+                parts.append([])
                 filled = 0
             }
-            parts[parts.count - 1].items.append(item)
+            parts[parts.count - 1].append(item)
             filled += item.bytes
         }
-        return parts
+        return parts.map { TreeNode(height: node.height, items: $0) }
     }
 }

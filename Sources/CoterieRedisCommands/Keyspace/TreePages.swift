@@ -62,7 +62,7 @@ final class TreePages {
     }
 
     func child(_ place: Int, of parent: Page) throws(RESPError) -> Page {
-        let (number, count) = (parent.node.items[place].page, parent.node.items[place].count)
+        let (number, count) = (parent.node.items[place].page, parent.node.items.elements(at: place))
         if let page = known[number] {
             guard page.node.height == parent.node.height - 1 else { throw Self.torn }
             return page
@@ -121,7 +121,7 @@ final class TreePages {
 
     /// Removes up to `count` pages of a tree that nobody uses any more. The root keeps the links that are left, of whatever height.
     func demolish(atMost count: Int) throws(RESPError) {
-        var links = root.node.height == 0 ? [] : root.node.items
+        var links = root.node.height == 0 ? [] : Array(root.node.items)
         let doomed = links.suffix(count).map(\.page)
         links.removeLast(doomed.count)
         try load(doomed)

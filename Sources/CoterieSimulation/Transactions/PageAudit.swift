@@ -47,7 +47,7 @@ struct PageAudit {
         let (nextPage, root) = (try reader.varint("next page"), try TreeNode(from: &reader))
         greatestHeight = max(greatestHeight, root.height)
         guard !root.items.isEmpty else { throw Fault(text: "the root is empty") }
-        var level = root.items
+        var level = Array(root.items)
         for height in (0 ..< root.height).reversed() {
             level = try level.flatMap { link in
                 var reader = try take(page: link.page, of: tree, key)
