@@ -172,8 +172,8 @@ public protocol StorageEngine: AnyObject {
     /// neither group nor key need be there. O(accesses × log keys).
     func prefetch(_ accesses: [Access], in keys: UnsafeRawBufferPointer)
 
-    /// Keys of a group in order, from `start` (inclusive) on, at most `limit`. Never touches the disk.
-    func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer]
+    /// Keys of a group in order, from `start` (inclusive) on and before `end`, at most `limit`. Never touches the disk.
+    func keys(in group: Group, from start: ByteBuffer, before end: ByteBuffer?, limit: Int) -> [ByteBuffer]
 
     /// How many keys a group holds. O(1).
     func count(in group: Group) -> Int
@@ -241,6 +241,10 @@ public protocol StorageEngine: AnyObject {
 }
 
 extension StorageEngine {
+    public func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
+        keys(in: group, from: start, before: nil, limit: limit)
+    }
+
     public func put(_ value: ByteBuffer, note: ByteBuffer, _ group: Group, _ key: ByteBuffer) throws(StorageFailure) {
         try apply(Batch([Change(group: group, key: key, action: .put(value), note: note)]))
     }

@@ -25,16 +25,27 @@ extension IndexRange {
     public func terms(of payload: ByteBuffer, key: ByteBuffer) -> [ByteBuffer] {
         if index == Self.keys { return contains(key) ? [key] : [] }
         if index == Self.bucket { return [least] }
-        // Names have no case, as in Riak, whatever case a value was stored with.
-        guard let name = String(validating: index.readableBytesView, as: UTF8.self)?.lowercased() else { return [] }
         return Content.indexes(in: payload).compactMap { entry in
-            guard name.utf8.elementsEqual(entry.name.lowercased().utf8) else { return nil }
+            guard isIndex(named: entry.name) else { return nil }
             let term = ByteBuffer(string: entry.value)
             return contains(term) ? term : nil
         }
     }
 
-    public func contains(_ term: ByteBuffer) -> Bool { !precedes(term, least) && !precedes(greatest, term) }
+    /// Names have no case, as in Riak, whatever case a value was stored with.
+    private func isIndex(named name: String) -> Bool {
+        index.withUnsafeReadableBytes { index in
+            index.elementsEqual(name.utf8)
+                || String(validating: index, as: UTF8.self)?.lowercased().utf8.elementsEqual(name.lowercased().utf8)
+                    == true
+        }
+    }
+
+    public func contains(_ term: ByteBuffer) -> Bool {
+        let order = order
+        let key = order.sortKey(of: term)
+        return !key.isOrderedBefore(order.sortKey(of: least)) && !order.sortKey(of: greatest).isOrderedBefore(key)
+    }
 
     package var order: TermOrder { TermOrder(ofIndex: index) }
 

@@ -80,9 +80,10 @@ package final class ToyEngine: StorageEngine {
         return values[place].map { .found($0) } ?? .absent
     }
 
-    package func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
+    package func keys(in group: Group, from start: ByteBuffer, before end: ByteBuffer?, limit: Int) -> [ByteBuffer] {
         let keys = values.keys.filter { $0.group == group && !$0.key.isOrderedBefore(start) }.map(\.key)
-        return Array(keys.sorted { $0.isOrderedBefore($1) }.prefix(limit))
+        return Array(
+            keys.filter { end.map($0.isOrderedBefore) ?? true }.sorted { $0.isOrderedBefore($1) }.prefix(limit))
     }
 
     package func count(in group: Group) -> Int { values.keys.count { $0.group == group } }

@@ -85,8 +85,9 @@ import Testing
     @Test func aKeyThatIsTooLongForEntriesIsFoundByAScan() throws {
         let (cluster, long) = (try cluster(), String(repeating: "k", count: 4_090))
         let neighbour = try #require(cluster.neighbours(of: long, "n").first)
-        cluster.putTerms(long, "age_int", ["2"])
         cluster.putTerms(neighbour, "age_int", ["1"])
+        #expect(try cluster.entries(of: ages, limit: 1) == ["1 \(neighbour)"])
+        cluster.putTerms(long, "age_int", ["2"])
         #expect(try cluster.entries(of: ages, limit: 1) == ["1 \(neighbour)", "2 \(long)"])
         #expect(cluster.entryRecords(1).allSatisfy { $0.key.readableBytes < 4_120 })
         cluster.putTerms(long, "age_int", [])

@@ -133,6 +133,12 @@ import Testing
             let expected = all.filter { !$0.lexicographicallyPrecedes(start) }.prefix(limit)
             let found = index.keys(from: ByteBuffer(bytes: start), limit: limit).map { Array($0.readableBytesView) }
             #expect(found == Array(expected))
+            guard let last = expected.last else { continue }
+            for end in [last, last + [0], Array(last.dropLast()), start] {
+                let before = index.keys(from: ByteBuffer(bytes: start), before: ByteBuffer(bytes: end), limit: limit)
+                #expect(
+                    before.map { Array($0.readableBytesView) } == expected.filter { $0.lexicographicallyPrecedes(end) })
+            }
         }
     }
 

@@ -107,8 +107,8 @@ final class ListingSource: RepairPart {
         for (place, flush) in flushes.enumerated() {
             flushes[place].awaited = flush.awaited.filter { !isOver(flush.exchange, $0) }
         }
-        let ended = flushes.filter(\.awaited.isEmpty)
-        flushes.removeAll(where: \.awaited.isEmpty)
+        let ended = flushes.filter { $0.awaited.isEmpty }
+        flushes.removeAll { $0.awaited.isEmpty }
         for flush in ended {
             flushed[flush.asker] = flush.page.listing
             receive(flush.page, from: flush.asker, isFlushed: true, now, &effects)
@@ -131,7 +131,8 @@ final class ListingSource: RepairPart {
                 return answer(walk.page, .items(walk.items, next: walk.start(at: bytes)), walk.from, &effects)
             }
             let group = Group(partition: place.partition, n: walk.page.group.n)
-            guard read(walk.object(at: bytes), in: group, &walk, &effects) else { return }
+            let key = walk.object(at: bytes)
+            guard read(key, in: group, &walk, &effects) else { return }
         }
         answer(walk.page, .items(walk.items, next: nil), walk.from, &effects)
     }

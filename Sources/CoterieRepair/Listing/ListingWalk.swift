@@ -25,6 +25,8 @@ struct ListingWalk {
     let asked: Now
     private var course = Course.objects
     var keys: MergedKeys
+    /// Of the entry whose object is being read.
+    private var storedTerm: ByteBuffer?
     /// Of a count, the tally for which it reads keys instead.
     var tally: KeyTally?
     var items: [ListedPage.Item] = []
@@ -75,15 +77,18 @@ struct ListingWalk {
     }
 
     /// The object to read for one of its keys.
-    func object(at key: ByteBuffer) -> ObjectKey {
-        if case .entries = course { Self.entry(key).key } else { ObjectKey(stored: key) }
+    mutating func object(at key: ByteBuffer) -> ObjectKey {
+        guard case .entries = course else { return ObjectKey(stored: key) }
+        let entry = Self.entry(key)
+        storedTerm = entry.term
+        return entry.key
     }
 
     /// Whether a term of the object that was read for this key is listed here, and not on another page or for another entry.
     func lists(_ term: ByteBuffer, of range: IndexRange, at key: ByteBuffer) -> Bool {
         switch course {
         case .objects: true
-        case .entries: range.order.stored(term) == Self.entry(key).term
+        case .entries: range.order.stored(term) == storedTerm
         case .scan(_, let start): start.admits(term: range.order.stored(term), key: ObjectKey(stored: key).key)
         }
     }

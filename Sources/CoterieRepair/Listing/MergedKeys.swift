@@ -8,53 +8,65 @@ import NIOCore
 struct MergedKeys {
     private struct Run {
         let group: Group
-        /// Taken from the store, and not passed yet.
-        var keys: ArraySlice<ByteBuffer> = []
-        /// Where the next keys begin, once those are passed.
-        var position: ByteBuffer
+        /// Taken from the store. Those from `next` on are not passed yet, and there is one at least.
+        let keys: [ByteBuffer]
+        var next = 0
     }
 
-    /// Runs that have keys, the one with the lowest key last.
+    /// The one with the lowest key last.
     private var runs: [Run] = []
-    /// Runs whose place among those is not known.
-    private var unplaced: [Run]
-    private let end: ByteBuffer
+    /// Groups whose keys from `position` on are still to be taken from the store.
+    private var unread: [Group]
+    private var position: ByteBuffer
+    private let end: ByteBuffer?
     /// So many keys of a group are taken from the store at once.
     private let step: Int
 
     /// From `start` on, and before `end`.
     init(in groups: [Group], from start: ByteBuffer, before end: ByteBuffer, step: Int) {
-        (unplaced, self.end, self.step) = (groups.map { Run(group: $0, position: start) }, end, step)
+        (unread, position, self.end, self.step) = (groups, start, end, step)
     }
 
     /// The lowest key that is not passed; nil at the end.
     mutating func first(in store: LocalStore) -> (key: ByteBuffer, group: Group)? {
-        while var run = unplaced.popLast() {
-            if run.keys.isEmpty {
-                run.keys = store.keys(in: run.group, from: run.position, limit: step).prefix { $0.isOrderedBefore(end) }
-            }
-            guard let key = run.keys.first else { continue }
-            runs.insert(run, at: runs.indices.partitionPoint { key.isOrderedBefore(head(of: $0)) })
+        while let group = unread.popLast() {
+            let keys = store.keys(in: group, from: position, before: end, limit: step)
+            if !keys.isEmpty { insert(Run(group: group, keys: keys)) }
         }
-        return runs.indices.last.map { (head(of: $0), runs[$0].group) }
+        return runs.last.map { ($0.keys[$0.next], $0.group) }
     }
 
-    private func head(of run: Int) -> ByteBuffer { runs[run].keys[runs[run].keys.startIndex] }
+    private mutating func insert(_ run: consuming Run) {
+        let place = run.keys[run.next].withUnsafeReadableBytes { key in
+            runs.indices.partitionPoint { compare(head: $0, with: key) > 0 }
+        }
+        runs.insert(run, at: place)
+    }
+
+    @inline(__always)
+    private func compare(head run: Int, with key: UnsafeRawBufferPointer) -> Int {
+        runs[run].keys[runs[run].next].withUnsafeReadableBytes { compareBytes($0, key) }
+    }
 
     /// Passes the key that `first` has returned.
     mutating func removeFirst() -> ByteBuffer {
         var run = runs.removeLast()
-        let key = run.keys.removeFirst()
-        if run.keys.isEmpty { run.position = key.next }
-        unplaced.append(run)
+        let key = run.keys[run.next]
+        run.next += 1
+        if run.next < run.keys.count {
+            insert(run)
+        } else {
+            unread.append(run.group)
+            position = key.next
+        }
         return key
     }
 
-    /// Passes all keys before this one.
+    /// Passes all keys before this one, which is behind the last one passed.
     mutating func skip(to position: ByteBuffer) {
-        while let last = runs.indices.last, head(of: last).isOrderedBefore(position) {
-            unplaced.append(runs.removeLast())
+        while let last = runs.last, last.keys[last.next].isOrderedBefore(position) {
+            unread.append(runs.removeLast().group)
         }
-        unplaced = unplaced.map { Run(group: $0.group, position: position) }
+        self.position = position
     }
 }

@@ -31,11 +31,16 @@ package final class IndexEntries: NodePart {
     private let engine: any StorageEngine
     /// Nil once all objects have their entries.
     package private(set) var backlog: Backlog?
+    /// By bucket, the groups in which a query has found no key with unknown terms. To look takes as long as a small query.
+    private var withoutUnknownTerms: [ByteBuffer: GroupTable<Void>] = [:]
+    /// Whether an entry for unknown terms has been made since the start. It may be stored at any later time, so queries then always look.
+    private var hasMadeUnknownTerms = false
 
     /// No record of an entry has a longer key, so a store must take keys of this length.
     private static let longestRecord = StorageLimits().maxKeyBytes
     /// The keys of one object's records take at most this together.
     private static let mostBytes = 4 << 20
+    private static let mostBucketsRemembered = 64
 
     init(_ view: ClusterView, engine: any StorageEngine) {
         self.view = view
@@ -71,11 +76,16 @@ package final class IndexEntries: NodePart {
             let length = entry.records[0].readableBytes
             bytes += 2 * length
             guard length <= Self.longestRecord, bytes <= Self.mostBytes else {
-                return [IndexEntryKey(unknownTermsOf: key)]
+                return [unknownTerms(of: key)]
             }
             entries.append(entry)
         }
         return entries
+    }
+
+    private func unknownTerms(of key: ObjectKey) -> IndexEntryKey {
+        (hasMadeUnknownTerms, withoutUnknownTerms) = (true, [:])
+        return IndexEntryKey(unknownTermsOf: key)
     }
 
     private func held(_ key: ObjectKey, _ group: Group) -> [IndexEntryKey] {
@@ -111,8 +121,16 @@ package final class IndexEntries: NodePart {
     /// Whether a query of the bucket can go by the entries of these groups.
     package func cover(_ bucket: ByteBuffer, in groups: [Group]) -> Bool {
         guard groups.allSatisfy(isBuilt), !omits(.indexEntries) else { return false }
+        var known = withoutUnknownTerms[bucket] ?? GroupTable()
+        let unseen = groups.filter { known.place(of: $0) == nil }
+        if unseen.isEmpty { return true }
         let unknown = IndexEntryKey.prefix(ofUnknownTermsIn: bucket)
-        return groups.allSatisfy { firstRecord(from: unknown, $0)?.starts(with: unknown) != true }
+        if unseen.contains(where: { firstRecord(from: unknown, $0)?.starts(with: unknown) == true }) { return false }
+        guard !hasMadeUnknownTerms else { return true }
+        for group in unseen { _ = known.place(of: group, adding: ()) }
+        if withoutUnknownTerms.count == Self.mostBucketsRemembered { withoutUnknownTerms = [:] }
+        withoutUnknownTerms[ByteBuffer(buffer: bucket)] = known
+        return true
     }
 
     private func isBuilt(_ group: Group) -> Bool { backlog.map { group < $0.group } ?? true }
@@ -135,7 +153,7 @@ package final class IndexEntries: NodePart {
             case .absent: []
             // A query that would have found the lost record must be refused, and not miss the key.
             case .corrupt where held.isEmpty && (exist(in: group) || !isBuilt(group)):
-                [IndexEntryKey(unknownTermsOf: key)]
+                [unknownTerms(of: key)]
             case .corrupt, .pending: held
             }
         return Self.changes(

@@ -7,6 +7,7 @@
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieStorage
 import CoterieTypes
 import NIOCore
 

@@ -142,8 +142,10 @@ package final class LocalStore: NodePart {
         engine.readAhead(of: ticket, keys, bytes: bytes)
     }
 
-    package func keys(in group: Group, from start: ByteBuffer = ByteBuffer(), limit: Int) -> [ByteBuffer] {
-        engine.keys(in: group, from: start, limit: limit)
+    package func keys(in group: Group, from start: ByteBuffer = ByteBuffer(), before end: ByteBuffer? = nil, limit: Int)
+        -> [ByteBuffer]
+    {
+        engine.keys(in: group, from: start, before: end, limit: limit)
     }
 
     package func count(in group: Group) -> Int { engine.count(in: group) }

@@ -359,8 +359,8 @@ extension ObjectStore: StorageEngine {
 
     func prefetch(_ accesses: [Access], in keys: UnsafeRawBufferPointer) { engine.prefetch(accesses, in: keys) }
 
-    func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
-        engine.keys(in: group, from: start, limit: limit)
+    func keys(in group: Group, from start: ByteBuffer, before end: ByteBuffer?, limit: Int) -> [ByteBuffer] {
+        engine.keys(in: group, from: start, before: end, limit: limit)
     }
 
     func count(in group: Group) -> Int { engine.count(in: group) }

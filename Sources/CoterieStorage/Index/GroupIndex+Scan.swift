@@ -4,18 +4,20 @@ import CoteriePrimitives
 import NIOCore
 
 extension GroupIndex {
-    /// At most `limit` keys from `start` (inclusive) on, in order. The keys are slices of one buffer. O(log keys +
-    /// limit).
-    func keys(from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
+    /// At most `limit` keys from `start` (inclusive) on and before `end`, in order. The keys are slices of one buffer.
+    /// O(log keys + limit).
+    @inline(__always)
+    func keys(from start: ByteBuffer, before end: ByteBuffer? = nil, limit: Int) -> [ByteBuffer] {
         guard limit > 0, count > 0 else { return [] }
         // Each behind its length.
-        var all = ByteBuffer()
+        var all: ByteBuffer?
         var found = 0
         start.withUnsafeReadableBytes { start in
             forEach(from: start) { prefix, suffix, _ in
+                if end?.withUnsafeReadableBytes({ Self.isKey(prefix, suffix, before: $0) }) == false { return false }
                 let size = 4 + prefix.count + suffix.count
                 if found == 0 { all = ByteBuffer(capacity: size * min(limit, count, 16)) }
-                all.write(atMost: size) {
+                all?.write(atMost: size) {
                     $0.integer(UInt32(prefix.count + suffix.count))
                     $0.raw(prefix)
                     $0.raw(suffix)
@@ -26,11 +28,20 @@ extension GroupIndex {
         }
         var keys: [ByteBuffer] = []
         if found > 0 { keys.reserveCapacity(found) }
-        while let key = all.readLengthPrefixedSlice(as: UInt32.self) { keys.append(key) }
+        while let key = all?.readLengthPrefixedSlice(as: UInt32.self) { keys.append(key) }
         return keys
     }
 
+    private static func isKey(
+        _ prefix: UnsafeRawBufferPointer, _ suffix: UnsafeRawBufferPointer, before end: UnsafeRawBufferPointer
+    ) -> Bool {
+        let split = min(prefix.count, end.count)
+        let order = compareBytes(prefix, end[in: 0 ..< split])
+        return order < 0 || order == 0 && compareBytes(suffix, end[in: split ..< end.count]) < 0
+    }
+
     /// Visits keys, each in two parts, from `start` (inclusive) on, in order, until `body` says false.
+    @inline(__always)
     func forEach(
         from start: UnsafeRawBufferPointer,
         _ body: (_ prefix: UnsafeRawBufferPointer, _ suffix: UnsafeRawBufferPointer, Location) -> Bool

@@ -5,8 +5,14 @@ import NIOCore
 
 /// The ordered indexes of all groups.
 struct KeyIndex: Sendable {
+    /// Not a tuple, which the runtime would copy by its metadata.
+    private struct Indexed {
+        var keys = GroupIndex()
+        var digest = ContentDigest()
+    }
+
     /// Of the groups that have ever held a key.
-    private var indexes = GroupTable<(keys: GroupIndex, digest: ContentDigest)>()
+    private var indexes = GroupTable<Indexed>()
     /// Keys of all groups.
     private(set) var count = 0
     /// Of the keys of all groups and the records that they point at.
@@ -125,9 +131,9 @@ struct KeyIndex: Sendable {
         return true
     }
 
-    func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
+    func keys(in group: Group, from start: ByteBuffer, before end: ByteBuffer? = nil, limit: Int) -> [ByteBuffer] {
         guard let place = indexes.place(of: group) else { return [] }
-        return indexes.values[place].keys.keys(from: start, limit: limit)
+        return indexes.values.withUnsafeBufferPointer { $0[place].keys.keys(from: start, before: end, limit: limit) }
     }
 
     /// O(keys of the group).
@@ -200,6 +206,6 @@ struct KeyIndex: Sendable {
 
     @inline(__always)
     private mutating func makePlace(for group: Group) -> Int {
-        indexes.place(of: group, adding: (GroupIndex(), ContentDigest()))
+        indexes.place(of: group, adding: Indexed())
     }
 }

@@ -98,8 +98,8 @@ public final class LogEngine: StorageEngine {
         }
     }
 
-    public func keys(in group: Group, from start: ByteBuffer, limit: Int) -> [ByteBuffer] {
-        index.keys(in: group, from: start, limit: limit)
+    public func keys(in group: Group, from start: ByteBuffer, before end: ByteBuffer?, limit: Int) -> [ByteBuffer] {
+        index.keys(in: group, from: start, before: end, limit: limit)
     }
 
     public func count(in group: Group) -> Int { index.count(in: group) }
