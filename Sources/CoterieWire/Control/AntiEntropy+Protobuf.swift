@@ -14,7 +14,7 @@ extension Adverts: ProtobufConvertible {
 
     package func fill(_ proto: inout ProtoAdverts) {
         (proto.epoch, proto.number, proto.round) = (epoch.rawValue, number, round)
-        proto.adverts = adverts.map(\.proto)
+        proto.adverts = adverts.map { $0.proto }
     }
 }
 
@@ -90,7 +90,7 @@ extension Comparison: ProtobufConvertible {
         switch status {
         case .same: proto.same = true
         case .differs(let entries, let end):
-            proto.differs.entries = entries.map(\.proto)
+            proto.differs.entries = entries.map { $0.proto }
             if let end { proto.differs.end = end.proto }
         case .refused(let code): proto.refused = ProtoErrorCode(rawValue: Int(code.rawValue)) ?? .errorInternalError
         }
