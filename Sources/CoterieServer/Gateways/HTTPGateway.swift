@@ -79,11 +79,7 @@ final class HTTPGateway: AdminGateway {
     }
 
     func status() async -> NodeStatus {
-        await withCheckedContinuation { done in
-            core.eventLoop.execute { [self] in
-                done.resume(returning: described.get { describe(core.status, core.latencies) })
-            }
-        }
+        await core.look { [self] _ in described.get { describe(core.status, core.latencies) } }
     }
 
     func measurements() async -> Measurements { await Measurements(of: core) }
