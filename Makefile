@@ -81,6 +81,8 @@ RELEASE += --manifest-cache none --disable-build-manifest-caching
 ifeq ($(shell uname -s),Linux)
   # The binary runs on hosts without Swift.
   RELEASE += --static-swift-stdlib
+  # Nothing loads into a node, and a table of all symbols would take 6 MB.
+  RELEASE += -Xlinker --no-export-dynamic
 endif
 ifeq ($(shell uname -sm),Linux x86_64)
   # Not by default on arm64, where hosts differ in page size and jemalloc is built for a fixed one.
