@@ -329,7 +329,7 @@ package final class Merger: NodePart {
     /// of anti-entropy that it holds or covers.
     private func fresh(in merged: CausalObject, _ incoming: Store, _ dots: [Dot]) -> [Dot] {
         var candidates = incoming.event.map { $0.count == 1 ? store.clocks.list(of: $0.dot) : $0.run.dots } ?? []
-        if candidates.isEmpty { candidates = dots } else { candidates += dots }
+        if candidates.isEmpty { candidates = dots } else if !dots.isEmpty { candidates += dots }
         // Rule 6.
         if !omits(.provenEvents), !candidates.allSatisfy(merged.holdsOrCovers) {
             candidates.removeAll { !merged.holdsOrCovers($0) }

@@ -82,22 +82,19 @@ public struct TypeReader {
 
     /// A length and that many bytes, as a slice that shares memory.
     @inlinable public mutating func lengthPrefixed(_ field: String) throws(TypeFault) -> ByteBuffer {
-        let length = try length(of: field)
-        return bytes.readSlice(length: length) ?? ByteBuffer()
+        let length = try varint("length of the \(field)")
+        guard length <= UInt64(bytes.readableBytes), let slice = bytes.readSlice(length: Int(length)) else {
+            throw fault("cut off in the \(field)")
+        }
+        return slice
     }
 
     /// Passes a length and that many bytes, and returns the length.
     @inlinable @inline(__always)
     package mutating func skipLengthPrefixed(_ field: String) throws(TypeFault) -> Int {
-        let length = try length(of: field)
-        bytes.moveReaderIndex(forwardBy: length)
-        return length
-    }
-
-    @inlinable @inline(__always)
-    mutating func length(of field: String) throws(TypeFault) -> Int {
         let length = try varint("length of the \(field)")
         guard length <= UInt64(bytes.readableBytes) else { throw fault("cut off in the \(field)") }
+        bytes.moveReaderIndex(forwardBy: Int(length))
         return Int(length)
     }
 
