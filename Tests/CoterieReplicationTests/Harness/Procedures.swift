@@ -5,6 +5,7 @@ import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieReplication
 import CoterieRing
+import CoterieStorage
 import CoterieTypes
 import CoterieWire
 import NIOCore
