@@ -22,6 +22,9 @@ extension NodeMachine {
         view.owns(group) ? replica.reader.objection : .notOwner
     }
 
+    /// This member's durable round, which only grows (`Rounds`).
+    public var round: UInt64 { view.rounds.current }
+
     /// A dot of the ordered writes that this node has accepted and not applied. They may be acknowledged already.
     public func unappliedWrite(in group: Group) -> Dot? { replica.acceptors[group]?.unapplied?.writes.first?.lastDot }
 

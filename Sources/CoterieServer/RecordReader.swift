@@ -23,7 +23,8 @@ struct RecordReader {
 
     func page(from start: ByteBuffer) async throws(Failure) -> RecordPage {
         if source == .hints, start.readableBytes == 0 { try await awaitOrderedWrites() }
-        var page = RecordPage(epoch: core.layout.epoch, next: start)
+        let round = await core.look { $0.round }
+        var page = RecordPage(epoch: core.layout.epoch, rounds: round ... round, next: start)
         var room = Self.page.bytes
         while let start = page.next, page.records.count < Self.page.keys, room > 0 {
             let stretch = try await keys(from: start, bytes: room, under: page.epoch)
@@ -40,6 +41,7 @@ struct RecordReader {
             }
             page.next = stretch.next
         }
+        page.rounds = round ... (await core.look { $0.round })
         guard core.layout.epoch == page.epoch else { throw Self.refusal(.wrongEpoch) }
         return page
     }

@@ -20,6 +20,7 @@ final class Holders: RecordHolders {
         var lost: Set<ObjectKey> = []
         var isDown = false
         var epoch = Epoch(1)
+        var round: UInt64 = 1
     }
 
     let layout: Layout
@@ -92,7 +93,9 @@ final class Holders: RecordHolders {
                 StoredRecord($0.key, node.lost.contains($0.key) ? nil : $0.value.encoded())
             }
             return .success(
-                RecordPage(epoch: node.epoch, records: records, next: rest.dropFirst(length).first?.key.bytes))
+                RecordPage(
+                    epoch: node.epoch, rounds: node.round ... node.round, records: records,
+                    next: rest.dropFirst(length).first?.key.bytes))
         }
     }
 

@@ -59,6 +59,32 @@ import Testing
         #expect(try contents(of: folder["a"]) == ["k": ["v"]])
     }
 
+    /// The replacement's context has retired the entry of the hint's value.
+    @Test func aValueThatIsReplacedBetweenTwoAnswersIsNoSibling() async throws {
+        let (owners, stranger) = (holders.owners, holders.stranger)
+        holders.write("k", "old", at: [stranger], as: .hints)
+        holders.write("k", "new", at: owners)
+        holders.afterPage.withLock {
+            $0 = { source, nodes in
+                guard source == .replica else { return }
+                nodes[stranger]?.records[.hints] = nil
+            }
+        }
+        for owner in owners { holders.change(owner) { $0.round = 3 } }
+        try await holders.save(to: folder["a"])
+        #expect(try contents(of: folder["a"]) == ["k": ["new"]])
+    }
+
+    @Test func siblingsAreSavedOnlyFromNeighbouringRounds() async throws {
+        for (owner, value) in zip(holders.owners, ["a", "b"]) { holders.write("k", value, at: [owner]) }
+        holders.change(holders.owners[1]) { $0.round = 2 }
+        try await holders.save(to: folder["a"])
+        #expect(try contents(of: folder["a"]) == ["k": ["a", "b"]])
+        holders.change(holders.owners[1]) { $0.round = 3 }
+        let failure = await #expect(throws: CommandFailure.self) { try await holders.save(to: folder["b"]) }
+        #expect(failure?.message.contains("replication.roundInterval") == true)
+    }
+
     @Test func oneOwnerMayBeDownAndIsNamed() async throws {
         holders.write("k", "v", at: holders.owners)
         holders.change(holders.owners[0]) { $0.isDown = true }

@@ -285,7 +285,7 @@ package final class FakeNode: AdminGateway {
     package func requestReport() async -> RequestReport { RequestReport() }
 
     package func records(of source: RecordSource, in group: Group, from start: ByteBuffer) async -> RecordPage {
-        RecordPage(epoch: layout.epoch)
+        RecordPage(epoch: layout.epoch, rounds: 1 ... 1)
     }
 
     package func propertyOverrides() async -> [PropertiesUpdate] { [] }

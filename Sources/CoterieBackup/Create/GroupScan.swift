@@ -6,6 +6,9 @@
 //   - An owner counts only if it has answered for its hints. By then it has applied the ordered writes that it had accepted.
 //   - A majority of the owners answers, all under one layout. So it meets every write quorum, also while slots move.
 //   - A record that an owner has lost counts for nothing, and is never taken for absent.
+//
+// Also: **no value is saved beside the one that replaced it.** A copy that is read rounds later may have retired the entry that covers the
+// value (docs/internals/retirement.md). So siblings count only if all their copies were read within two neighbouring rounds.
 
 import CoterieCausality
 import CoterieCommandSupport
@@ -74,6 +77,10 @@ struct GroupScan {
             let isFinal = !answers.mayImprove || attempt >= Self.attemptsForAll
             var merged = answers.merged(needing: Int(group.n) / 2 + 1)
             if merged == nil, isLenient, isFinal { (merged, gap) = (answers.merged(needing: 0), noQuorum(answers)) }
+            if answers.lieRoundsApart, let doubtful = try merged?.first(where: hasSiblings) {
+                guard attempt < Self.attempts else { throw tooSlow(doubtful.key) }
+                continue
+            }
             if let merged, isFinal {
                 absentees.note(answers.reasons)
                 hintless.formUnion(answers.hints.filter { $0.value.isExhausted(below: answers.bound) }.keys)
@@ -85,6 +92,20 @@ struct GroupScan {
             try await Task.sleep(for: lackedQuorum ? pause : pause / 5)
             await holders.refreshLayout()
         }
+    }
+
+    /// Whether the copies of a value differ, and make siblings together.
+    private func hasSiblings(_ found: Found) throws -> Bool {
+        guard found.objects.count > 1, holders.layout.bucketType(of: found.key)?.kind.holdsContents == true else {
+            return false
+        }
+        return try found.objects.reduce(into: CausalObject()) { $0.merge(try CausalObject(decoding: $1)) }.siblings
+            .count > 1
+    }
+
+    private func tooSlow(_ key: ObjectKey) -> CommandFailure {
+        let text = "nothing was saved: the owners of \(key) never answered within one replication.roundInterval"
+        return CommandFailure(.failed, text.printable + "\nraise that setting, or try again under less load")
     }
 
     private func noQuorum(_ answers: Answers) -> CommandFailure {
@@ -150,6 +171,13 @@ private struct Answers {
 
     /// All pages are complete below it; nil: to the group's end.
     var bound: ByteBuffer? { [hints, replicas].flatMap(\.values).compactMap(\.next).min { $0.isOrderedBefore($1) } }
+
+    /// Whether more than one round lies between two records. A node without records may have no round yet.
+    var lieRoundsApart: Bool {
+        let rounds = [hints, replicas].flatMap(\.values).filter { !$0.records.isEmpty }.map(\.rounds)
+        guard let first = rounds.map(\.lowerBound).min() else { return false }
+        return rounds.contains { $0.upperBound - first > 1 }
+    }
 
     /// The keys below `bound`; nil unless so many owners vouch for each.
     func merged(needing quorum: Int) -> [GroupScan.Found]? {

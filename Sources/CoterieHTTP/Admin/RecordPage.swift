@@ -1,6 +1,6 @@
 // The answer of `GET /admin/records`: a stretch of what one node holds of one group, as it is stored.
 //
-//     page := epoch (8 bytes), next (length-prefixed; empty: the group has no more), record*
+//     page := epoch, first round, last round (8 bytes each), next (length-prefixed; empty: the group has no more), record*
 //     record := key, object (each length-prefixed)
 
 import CoteriePrimitives
@@ -43,19 +43,23 @@ public enum RecordSource: String, Sendable {
 public struct RecordPage: Hashable, Sendable {
     /// The layout under which all of it was read.
     public var epoch: Epoch
+    /// The node's rounds when it began and ended to read.
+    public var rounds: ClosedRange<UInt64>
     /// Ascending by key.
     public var records: [StoredRecord]
     /// Where to go on; nil: the group has no more.
     public var next: ByteBuffer?
 
-    public init(epoch: Epoch, records: [StoredRecord] = [], next: ByteBuffer? = nil) {
+    public init(epoch: Epoch, rounds: ClosedRange<UInt64>, records: [StoredRecord] = [], next: ByteBuffer? = nil) {
         self.epoch = epoch
+        self.rounds = rounds
         self.records = records
         self.next = next
     }
 
     func encoded() -> ByteBuffer {
-        var out = ByteBuffer(integer: epoch.rawValue)
+        var out = ByteBuffer()
+        out.writeMultipleIntegers(epoch.rawValue, rounds.lowerBound, rounds.upperBound)
         out.writeLengthPrefixed(next ?? ByteBuffer())
         for record in records { record.append(to: &out) }
         return out
@@ -63,9 +67,10 @@ public struct RecordPage: Hashable, Sendable {
 
     package init?(decoding bytes: ByteBuffer) {
         var bytes = bytes
-        guard let epoch: UInt64 = bytes.readInteger(), let next = bytes.readLengthPrefixed(),
-            let records = StoredRecord.all(in: bytes)
+        guard let (epoch, first, last) = bytes.readMultipleIntegers(as: (UInt64, UInt64, UInt64).self), first <= last,
+            let next = bytes.readLengthPrefixed(), let records = StoredRecord.all(in: bytes)
         else { return nil }
-        self.init(epoch: Epoch(epoch), records: records, next: next.readableBytes > 0 ? next : nil)
+        self.init(
+            epoch: Epoch(epoch), rounds: first ... last, records: records, next: next.readableBytes > 0 ? next : nil)
     }
 }
