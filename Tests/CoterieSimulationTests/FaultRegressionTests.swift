@@ -19,6 +19,9 @@ import Testing
         Regression(
             704_766, [.siblings, .tooManySiblings], with: "operations=266 doors=931 kinds=none usual=engine",
             "owners replaced the same siblings concurrently, and their number grew"),
+        Regression(
+            1_067_212_460_599, [.summedRead], with: "nodes=2 partitions=1 operations=400 kinds=blackout,stop mix=put",
+            "the checker expected each entry of a large counter in a read"),
     ])
     func oneDiskMayRot(_ regression: Regression) throws { try regression.check() }
 

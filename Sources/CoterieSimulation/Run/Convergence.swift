@@ -240,6 +240,11 @@ extension World {
             let latest = LastWriterWins.latest(in: held)
             held.retain { $0.dot == latest?.dot }
         }
+        // A large counter is shown as one addition. Its sum is taken anew here, which checks the one that the coordinator keeps.
+        if kind(of: key) == .counter, held.siblings.count > 1, (try? CounterSum(held))?.asOneEntry == found {
+            probes.reach(.summedRead)
+            return true
+        }
         if let folding = try? TypeRegistry.standard[kind(of: key).rawValue].outageFolding { held = folding.shown(held) }
         return held == found
     }

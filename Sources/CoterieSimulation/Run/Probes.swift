@@ -30,7 +30,7 @@ public enum Probe: String, Hashable, Sendable, CaseIterable {
     // Replicated types.
     case updateRepeated, updateBehind, updateCatchesUp, updateElsewhere, operationRefused
     case eventTaken, eventLacking, folded
-    case operationTooOld, sumOutlivedRemoval
+    case operationTooOld, sumOutlivedRemoval, summedRead
     // Ordered commands.
     case orderedCommand, commandRetried, commandRepeated, ambush, orderUndecided
     case groupTakenOver, batchAdopted, batchDropped, batchWithdrawn
