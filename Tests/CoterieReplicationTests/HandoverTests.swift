@@ -188,10 +188,13 @@ import Testing
     }
 
     /// Rule 7: whoever gets a partition back begins with nothing, and under a new identity.
-    @Test func aPartitionThatComesBackIsNotMixedWithWhatWasThere() throws {
+    @Test(arguments: [OrderedMode.off, .all])
+    func aPartitionThatComesBackIsNotMixedWithWhatWasThere(ordered: OrderedMode) throws {
         let handover = try Handover()
         let cluster = handover.cluster
-        #expect(handover.write(handover.owner, "old", w: 3).isStored)
+        let old = cluster.call(handover.owner, put("k", "old") { $0.ordered = ordered })
+        try #require(old.receipt.written?.replica.member == MemberNumber(UInt32(handover.owner)))
+        cluster.settle()
         try handover.begin()
         cluster.pass(.seconds(3))
         handover.finalise(at: handover.owner)

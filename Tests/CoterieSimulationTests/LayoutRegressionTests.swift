@@ -14,6 +14,10 @@ import Testing
             "seven voters with slow disks refused each other's ballots for minutes"),
         Regression(
             221, handover + [.markerReclaimed], "the tombstone scan stuck in a partition that was being removed"),
+        Regression(
+            485_008_350_907, handover + [.orderedCommand, .identityRenewed],
+            with: "replicas=1 operations=39 faults=6 without=0-4 kinds=wipe mix=put usual=quorums ordered=all",
+            "a member got a partition back, and went on with its ordered identity"),
     ])
     func slotsMove(_ regression: Regression) throws { try regression.check { $0.changesLayouts = true } }
 

@@ -84,7 +84,7 @@ final class Handover: RepairPart {
             // This node has what the former owner had, and that owner may have missed writes.
             replica.state.lag.doubt(partition)
             // Within one identity a replica's knowledge of a key only grows, and this node may have forgotten what it minted here.
-            if layout.groups(of: partition).contains(where: { store.minter.last(in: $0) > 0 }) {
+            if layout.groups(of: partition).contains(where: { store.minter.hasMinted(in: $0) }) {
                 store.renewIdentity("it has got a partition back in which it had minted", &effects)
             }
         }

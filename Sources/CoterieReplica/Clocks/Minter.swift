@@ -23,6 +23,16 @@ package struct Minter {
     /// The last counter minted in a group; 0 for none.
     package func last(in group: Group) -> UInt64 { counters[group] ?? 0 }
 
+    /// The last plain dot and the last ordered dot of a group, as far as there are any.
+    func lastDots(in group: Group) -> [Dot] {
+        [(identity, counters[group]), (identity.ordered, orderedCounters[group])].compactMap { replica, counter in
+            counter.flatMap { $0 > 0 ? Dot(replica, $0) : nil }
+        }
+    }
+
+    /// Whether a further dot of the group, plain or ordered, would cover an earlier one.
+    package func hasMinted(in group: Group) -> Bool { !lastDots(in: group).isEmpty }
+
     /// The dot that is minted next.
     func next(in group: Group) -> Dot { Dot(identity, last(in: group) + 1) }
 

@@ -420,10 +420,10 @@ package final class LocalStore: NodePart {
 
     /// Whether the present identity may have minted a dot of the key that another owner lacks.
     private func mayForgetOwnDot(of key: ObjectKey) -> Bool {
-        guard let group = view.ownGroup(of: key), minter.last(in: group) > 0 else { return false }
+        guard let group = view.ownGroup(of: key) else { return false }
         let others = view.otherOwners(of: group)
-        let last = Dot(minter.identity, minter.last(in: group))
-        return !others.isEmpty && clocks[group].mayLack(others, aDotOf: key.bytes, upTo: last)
+        return !others.isEmpty
+            && minter.lastDots(in: group).contains { clocks[group].mayLack(others, aDotOf: key.bytes, upTo: $0) }
     }
 
     /// Puts bytes that are no object in the place of the key's record, so that every reader finds the record lost.
@@ -439,7 +439,7 @@ package final class LocalStore: NodePart {
     package func replaceLost(
         _ key: ObjectKey, _ group: Group, by object: CausalObject, isVouchedFor: Bool, _ effects: inout Effects
     ) throws(StorageFailure) {
-        if !isVouchedFor, !omits(.renewalAfterSharedLoss), lost.isSinceRenewal(key), minter.last(in: group) > 0 {
+        if !isVouchedFor, !omits(.renewalAfterSharedLoss), lost.isSinceRenewal(key), minter.hasMinted(in: group) {
             renewIdentity("a record that it minted on may be lost at all owners", &effects)
         }
         clocks.takeBack(key.bytes, notIn: object, in: group)
