@@ -27,11 +27,14 @@ public final class ByteBudget: Sendable {
     }
 
     /// False, and nothing taken, where it would exceed the limit.
-    public func take(_ bytes: Int) -> Bool {
+    /// - Parameter held: what the asker gives up if refused. It is free at once, or another thread would be refused for the same bytes.
+    public func take(_ bytes: Int, orGive held: Int = 0) -> Bool {
         used.withLock { used in
-            guard used + bytes <= limit, whole?.take(bytes) ?? true else { return false }
-            used += bytes
-            return true
+            let fits = used + bytes <= limit
+            if !fits { whole?.give(held) }
+            let isTaken = fits && (whole?.take(bytes, orGive: held) ?? true)
+            used += isTaken ? bytes : -held
+            return isTaken
         }
     }
 
@@ -101,7 +104,7 @@ public final class ClientHold: @unchecked Sendable {
     public func addResults(_ bytes: Int) -> Bool {
         results.bytes += bytes
         let counted = Self.counted(results.bytes)
-        return counted == results.counted || change(&results.counted, to: counted)
+        return counted == results.counted || change(&results.counted, to: counted, closesIfRefused: false)
     }
 
     /// In whole steps, so that small requests take no lock.
@@ -134,10 +137,14 @@ public final class ClientHold: @unchecked Sendable {
         flow.set(.closed)
     }
 
-    private func change(_ part: inout Int, to bytes: Int) -> Bool {
+    private func change(_ part: inout Int, to bytes: Int, closesIfRefused: Bool = true) -> Bool {
         guard !hasEnded else { return true }
         if bytes > part {
-            guard budget.take(bytes - part) else { return false }
+            let givenUp = closesIfRefused ? part : 0
+            guard budget.take(bytes - part, orGive: givenUp) else {
+                part -= givenUp
+                return false
+            }
         } else {
             budget.give(part - bytes)
         }

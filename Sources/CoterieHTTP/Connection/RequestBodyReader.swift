@@ -54,7 +54,8 @@ struct RequestBodyReader {
     }
 
     private mutating func take(_ bytes: Int) throws(Problem) {
-        guard budget.take(bytes) else {
+        guard budget.take(bytes, orGive: taken) else {
+            (collected, taken) = (nil, 0)
             var problem = Problem(
                 .serviceUnavailable, ErrorCode.overloaded.description,
                 "this node has no room for more bodies (http.maxBodyBytes, limits.maxHeldBytes); try again",
