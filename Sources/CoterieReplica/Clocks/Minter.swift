@@ -20,8 +20,8 @@ package struct Minter {
         for group in clocks.known { counters[group, default: 0] = clocks.clock(of: group).last(of: identity) }
     }
 
-    /// The last counter minted in a group; 0 for none.
-    package func last(in group: Group) -> UInt64 { counters[group] ?? 0 }
+    /// The last plain counter minted in a group; 0 for none.
+    private func last(in group: Group) -> UInt64 { counters[group] ?? 0 }
 
     /// The last plain dot and the last ordered dot of a group, as far as there are any.
     func lastDots(in group: Group) -> [Dot] {
