@@ -192,7 +192,11 @@ import Testing
     func aPartitionThatComesBackIsNotMixedWithWhatWasThere(ordered: OrderedMode) throws {
         let handover = try Handover()
         let cluster = handover.cluster
-        let old = cluster.call(handover.owner, put("k", "old") { $0.ordered = ordered })
+        let old =
+            ordered == .off
+            ? handover.write(handover.owner, "old", w: 3)
+            : cluster.call(handover.owner, put("k", "old") { $0.ordered = ordered })
+        #expect(old.isStored)
         try #require(old.receipt.written?.replica.member == MemberNumber(UInt32(handover.owner)))
         cluster.settle()
         try handover.begin()
