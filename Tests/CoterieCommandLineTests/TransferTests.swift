@@ -113,7 +113,9 @@ struct TransferTests {
             ]
             let answers = try await askRedis(door, questions, lines: questions.count)
             #expect(answers.prefix(6) == [":4", ":2", ":2500", ":1", ":1", ":-1"])
-            #expect(answers.suffix(2).map { Int($0.dropFirst()).map { ($0 + 999) / 1_000 } } == [5, 7])
+            let lifetimes: [Int] = answers.suffix(2).compactMap { Int($0.dropFirst()) }
+            let thousands: [Int] = lifetimes.map { ($0 + 999) / 1_000 }
+            #expect(thousands == [5, 7])
         }
     }
 }
