@@ -1,5 +1,5 @@
 # make run          five nodes and their dashboard, until Ctrl-C; installs what the build needs
-# make test         all tests, then make sim; installs what they need
+# make test         all tests, and the runs of make sim; installs what they need
 # make deps         installs what the build needs (WITH="valgrind …" adds tools that other targets ask for)
 # make release      the optimised binary, .build/release/coterie
 # make install      that binary, completions, a systemd unit and a sample configuration (PREFIX=/usr/local, DESTDIR)
@@ -94,11 +94,16 @@ ifneq ($(JEMALLOC),)
 endif
 
 # ONCE=yes is for a tree that nobody will edit or debug, as in CI: no debug information, whole modules, a faster allocator for the
-# compiler, and more modules optimised for the tests (Package.swift).
+# compiler, precompiled C++ headers, and more modules optimised for the tests.
 ifneq ($(ONCE),)
-  COMPILE += LD_PRELOAD=$(firstword $(wildcard /usr/lib/*/libjemalloc.so.2))
-  export COTERIE_OPTIMISE_FOR_TESTS := yes
-  RELEASE += -debug-info-format none
+  COMPILE += LD_PRELOAD=$(firstword $(wildcard /usr/lib/*/libjemalloc.so.2)) SWIFT=$(SWIFT)
+  RELEASE_HEADERS := $(abspath $(PRODUCTS))/precompiled-O2.pch
+  DEBUG_HEADERS := $(abspath $(PRODUCTS))/precompiled-O0.pch
+  RELEASE += -debug-info-format none $(addprefix -Xcxx ,-include-pch $(RELEASE_HEADERS))
+  DEBUG += $(addprefix -Xcxx ,-include-pch $(DEBUG_HEADERS))
+  DEBUG += $(addprefix -Xswiftc ,-driver-use-frontend-path $(abspath $(SCRIPTS))/optimising-frontend)
+  # The driver would look for Swift's runtime beside that script.
+  DEBUG += $(addprefix -Xswiftc ,-resource-dir $(abspath $(TOOLCHAIN)../lib/swift))
   DEBUG += -debug-info-format none $(addprefix -Xswiftc ,-wmo -num-threads 2 -disable-batch-mode -no-emit-module-separately-wmo -index-ignore-system-modules)
 endif
 COMPILE += $(SWIFT) build
@@ -126,22 +131,27 @@ $(PRODUCTS)/jemalloc.o: $(JEMALLOC)
 	@mkdir -p $(@D)
 	ld -r --whole-archive $< -o $@
 
-release: toolchain $(ALLOCATOR)
+# Clang takes precompiled headers only under the options that SwiftPM gives it for the sources.
+$(abspath $(PRODUCTS))/precompiled-%.pch: $(SCRIPTS)/precompiled.hh
+	@mkdir -p $(@D)
+	$${CC:-$(TOOLCHAIN)clang} -$* -std=c++17 -fblocks -fPIC -fpch-instantiate-templates -x c++-header $(abspath $<) -o $@
+
+release: toolchain $(ALLOCATOR) $(RELEASE_HEADERS)
 	$(COMPILE) --scratch-path $(PRODUCTS) $(RELEASE) --product coterie
 
 dev: release
 	$(COMPILE) --scratch-path $(PRODUCTS) $(RELEASE) --product coterie-dev
 
-dist: toolchain $(ALLOCATOR)
+dist: toolchain $(ALLOCATOR) $(RELEASE_HEADERS)
 	@$(NEED) redis-tools python3 binutils
 	$(SCRIPTS)/dist $(PRODUCTS)/dist $(TOOLCHAIN)llvm-profdata $(COMPILE) $(RELEASE) --product coterie
 	@$(MAKE) --no-print-directory package BINARY=$(PRODUCTS)/dist/coterie
 
 # By product, since SwiftPM otherwise also compiles the protoc that comes with swift-protobuf, for ten minutes.
-build: toolchain
+build: toolchain $(DEBUG_HEADERS)
 	$(COMPILE) $(DEBUG) $(IMPORT_CHECK) --product coterie
 
-test-build: toolchain
+test-build: toolchain $(DEBUG_HEADERS)
 	$(COMPILE) $(DEBUG) $(IMPORT_CHECK) --product coteriePackageTests
 	$(COMPILE) $(DEBUG) $(IMPORT_CHECK) --product coterie
 	$(COMPILE) $(DEBUG) $(IMPORT_CHECK) --product coterie-dev
@@ -221,27 +231,33 @@ FROM ?= $(shell commit=$$(git rev-parse HEAD 2>/dev/null) && echo $$((0x$${commi
 # These modules' tests wait for sockets, processes and disks, and run one at a time. All others compute, and run in parallel before.
 WAITING := ^Coterie(Transport|HTTP|Client|CommandLine|DataCommand|FileDisk)Tests\.
 
-# $(1): the program whose writer the store's crash test kills; $(2): how often; $(3): more variables for the tests.
-define all-tests
-	export COTERIE_CRASH_WRITER='$(1) crash-writer' COTERIE_CRASH_ROUNDS=$(or $(COTERIE_CRASH_ROUNDS),$(2)) $(3) && \
-	$(SCRIPTS)/unprivileged $(TEST) --skip '$(WAITING)' && \
-	$(SCRIPTS)/unprivileged $(TEST) --filter '$(WAITING)' --no-parallel
-endef
+COMPUTING_TESTS = $(SCRIPTS)/unprivileged $(TEST) --skip '$(WAITING)'
+WAITING_TESTS = $(SCRIPTS)/unprivileged $(TEST) --filter '$(WAITING)' --no-parallel
+# $(1): the program whose writer the store's crash test kills; $(2): how often.
+crashing = COTERIE_CRASH_WRITER='$(1) crash-writer' COTERIE_CRASH_ROUNDS=$(or $(COTERIE_CRASH_ROUNDS),$(2))
 
+# These runs take the same seeds however slowly they go, so they can use the CPU time that the waiting tests leave.
+COUNTED_RUNS = $(COTERIE) sim digests --compare $(DIGESTS) && $(COTERIE) sim canaries && $(COTERIE) sim laws --from $(FROM) && \
+    $(SCRIPTS)/swarms $(COTERIE) $(FROM) counted
+TIMED_RUNS = $(SCRIPTS)/swarms $(COTERIE) $(FROM) timed
+
+test: CRASHES = $(call crashing,$(DEBUG_SCRATCH)/debug/coterie-dev,100)
 test:
 	@$(SCRIPTS)/packages offer $(LIBRARIES) libjemalloc-dev curl redis-tools
 	@$(MAKE) --no-print-directory test-build
-	$(call all-tests,$(DEBUG_SCRATCH)/debug/coterie-dev,100)
-	@$(MAKE) --no-print-directory sim
+	$(CRASHES) $(COMPUTING_TESTS)
+	@$(MAKE) --no-print-directory release
+	$(CRASHES) $(SCRIPTS)/meanwhile '$(COUNTED_RUNS)' $(WAITING_TESTS)
+	@$(TIMED_RUNS)
 
 sim: release
-	@$(COTERIE) sim digests --compare $(DIGESTS)
-	@$(COTERIE) sim canaries
-	@$(COTERIE) sim laws --from $(FROM)
-	@$(SCRIPTS)/swarms $(COTERIE) $(FROM)
+	@$(COUNTED_RUNS)
+	@$(TIMED_RUNS)
 
+soak: CRASHES = $(call crashing,$(DEV),1000)
 soak: dev test-build
-	$(call all-tests,$(DEV),1000,COTERIE_SEEDS=200)
+	$(CRASHES) COTERIE_SEEDS=200 $(COMPUTING_TESTS)
+	$(CRASHES) COTERIE_SEEDS=200 $(WAITING_TESTS)
 	@$(SCRIPTS)/swarms $(COTERIE) $(FROM) $(MINUTES)
 	@$(COTERIE) demo --keys 100000 --seconds 60
 	@$(MAKE) --no-print-directory -j1 deletes trouble one-winner catch-up restarts

@@ -29,11 +29,6 @@ let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", packa
 /// Everything else stands on these, and they seldom change. Unoptimised they take half of the tests' time: the debug build optimises them
 /// too, and keeps their assertions and exclusivity checks.
 let footing: Set = ["Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage"]
-/// These change often and are slow to optimise, so only a build that is made once does it (`make test ONCE=yes`).
-let simulated: Set = [
-    "NodeBase", "Control", "Replica", "Coordinator", "Ordering", "Repair", "Feed", "Replication", "Simulation",
-]
-let isBuiltOnce = Context.environment["COTERIE_OPTIMISE_FOR_TESTS"] != nil
 /// `make fuzz` has our own modules instrumented for libFuzzer, and not the libraries.
 let isFuzzed = Context.environment["COTERIE_FUZZ"] != nil
 
@@ -44,9 +39,8 @@ let commit =
 
 /// From tools version 6.2 on, SwiftPM lets other packages depend by version on one that has unsafe flags.
 func optimisation(of name: String) -> [SwiftSetting] {
-    guard footing.contains(name) || isBuiltOnce && simulated.contains(name) else { return [] }
-    let level = footing.contains(name) ? "-O" : "-Osize"
-    let flags = [level, "-assert-config", "Debug", "-wmo", "-num-threads", "2", "-disable-batch-mode"]
+    guard footing.contains(name) else { return [] }
+    let flags = ["-O", "-assert-config", "Debug", "-wmo", "-num-threads", "2", "-disable-batch-mode"]
     return [.unsafeFlags(flags, .when(configuration: .debug))]
 }
 
