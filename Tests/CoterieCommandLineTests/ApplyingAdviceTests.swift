@@ -3,7 +3,7 @@
 import Foundation
 import Testing
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built")) struct ApplyingAdviceTests {
+@Suite(.serialized) struct ApplyingAdviceTests {
     private func run(_ words: String, in scratch: Scratch) async throws -> Ran {
         try await Binary.run(words.split(separator: " ").map(String.init), in: scratch)
     }

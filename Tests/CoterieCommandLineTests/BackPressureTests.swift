@@ -9,8 +9,7 @@ import Testing
 
 @testable import CoterieOperatingCommands
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct BackPressureTests {
+@Suite(.serialized) struct BackPressureTests {
     /// Together the values are many times what a client may hold, and a connection that has had small answers asks for all at once.
     @Test(arguments: [1, 3]) func aPipelineOfLargeValuesSlowsDownAndNothingFails(loops: Int) async throws {
         let settings = [
@@ -65,7 +64,7 @@ struct BackPressureTests {
 
     private func up(in scratch: Scratch, files: Int) async throws -> Ran {
         let script = "ulimit -n \(files) && exec \"$0\" local up --nodes 1 --base-port 0 --detach"
-        return try await Binary.start(["-c", script, Binary.path ?? ""], in: scratch, of: "/bin/sh").end()
+        return try await Binary.start(["-c", script, Binary.path], in: scratch, of: "/bin/sh").end()
     }
 
     private func connect(_ port: Int) async throws -> any Channel {

@@ -19,8 +19,7 @@ extension Scratch {
     }
 }
 
-@Suite(.enabled(if: Binary.path != nil, "the binary was not built"))
-struct BackupTests {
+@Suite struct BackupTests {
     @Test func allComesBackInASmallerCluster() async throws {
         let store = try Scratch()
         let (full, later) = (store.path + "/full", store.path + "/later")

@@ -10,8 +10,7 @@ import Testing
 @testable import CoterieExperimentCommands
 @testable import CoterieOperatingCommands
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct BenchTests {
+@Suite(.serialized) struct BenchTests {
     /// What is looked at of `--json`.
     private struct Report: Decodable {
         struct Row: Decodable {

@@ -3,6 +3,7 @@
 import CoteriePrimitives
 import Foundation
 import Synchronization
+import Testing
 
 @testable import CoterieCommandSupport
 
@@ -21,20 +22,22 @@ struct Ran: Sendable {
 
 /// The binary beside the tests.
 enum Binary {
-    /// `swift test` builds the product into the folder that the tests run from; COTERIE_BINARY names another one.
-    static let path: String? = {
-        if let path = ProcessInfo.processInfo.environment["COTERIE_BINARY"] { return path }
-        var folders = [URL(fileURLWithPath: CommandLine.arguments[0]).deletingLastPathComponent()]
-        if let executable = Bundle.main.executableURL { folders.append(executable.deletingLastPathComponent()) }
-        let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
-        folders.append(root.appendingPathComponent(".build/debug"))
-        return folders.map { $0.appendingPathComponent("coterie").path }
-            .first { FileManager.default.isExecutableFile(atPath: $0) }
-    }()
+    /// `make test` builds it into the folder that the tests run from; COTERIE_BINARY names another one.
+    static var path: String {
+        get throws {
+            let folder = URL(fileURLWithPath: CommandLine.arguments[0]).deletingLastPathComponent()
+            let path = ProcessInfo.processInfo.environment["COTERIE_BINARY"] ?? folder.path + "/coterie"
+            try #require(FileManager.default.isExecutableFile(atPath: path), "\(path) is missing: run make test")
+            return path
+        }
+    }
 
-    /// Whether somebody named it: an optimised one.
-    static let isChosen = ProcessInfo.processInfo.environment["COTERIE_BINARY"] != nil
+    /// Another program, from the PATH. A test that needs a missing program fails.
+    static func installed(_ name: String) throws -> String {
+        let paths = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map { "\($0)/\(name)" }
+        let path = paths.first(where: FileManager.default.isExecutableFile)
+        return try #require(path, "\(name) is not on the PATH: make test installs it")
+    }
 
     /// Runs a command to its end. Its output goes through files, so that nodes that it leaves behind hold no pipe open.
     static func run(_ arguments: [String], in scratch: Scratch, environment: [String: String] = [:]) async throws -> Ran
@@ -45,10 +48,10 @@ enum Binary {
 
     /// Starts a command.
     static func start(
-        _ arguments: [String], in scratch: Scratch, environment: [String: String] = [:], of program: String? = path
+        _ arguments: [String], in scratch: Scratch, environment: [String: String] = [:], of program: String? = nil
     ) throws -> RunningCommand {
         let process = Process()
-        process.executableURL = URL(fileURLWithPath: program ?? "coterie")
+        process.executableURL = URL(fileURLWithPath: try program ?? path)
         process.arguments = arguments
         process.currentDirectoryURL = URL(fileURLWithPath: scratch.path)
         let kept = ProcessInfo.processInfo.environment.filter { !$0.key.hasPrefix("COTERIE_") }

@@ -5,10 +5,7 @@ import Testing
 
 @testable import CoterieOperatingCommands
 
-@Suite(
-    .serialized, .enabled(if: Binary.path != nil, "the binary was not built"),
-    .enabled(if: Browser.driver != nil || Browser.isRequired, "there is no chromedriver"))
-struct CartPageTests {
+@Suite(.serialized) struct CartPageTests {
     /// A cluster of five whose links can be cut, and its page.
     private func withPage(_ body: (Page) async throws -> Void) async throws {
         let base = try #require(PortCheck.freeBasePort(nodes: 5))

@@ -10,7 +10,7 @@ import Testing
 @testable import CoterieExperimentCommands
 @testable import CoterieOperatingCommands
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built")) struct CartTests {
+@Suite(.serialized) struct CartTests {
     /// Three nodes, and a client for each that asks no other node.
     private func withClients(_ body: (Scratch, [CoterieClient]) async throws -> Void) async throws {
         try await Scratch.withCluster(["--allow-faults"]) { scratch in

@@ -11,8 +11,7 @@ import Testing
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct CountingTests {
+@Suite(.serialized) struct CountingTests {
     /// What the clients know.
     private struct Tally {
         var acknowledged: Int64 = 0

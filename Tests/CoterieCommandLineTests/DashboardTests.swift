@@ -5,10 +5,7 @@ import Testing
 
 @testable import CoterieOperatingCommands
 
-@Suite(
-    .serialized, .enabled(if: Binary.path != nil, "the binary was not built"),
-    .enabled(if: Browser.driver != nil || Browser.isRequired, "there is no chromedriver"))
-struct DashboardTests {
+@Suite(.serialized) struct DashboardTests {
     /// A local cluster as `make run` starts it, and n1's dashboard.
     private func withPage(nodes: Int, _ flags: [String] = [], _ body: (Page) async throws -> Void) async throws {
         let base = try #require(PortCheck.freeBasePort(nodes: nodes + 1))

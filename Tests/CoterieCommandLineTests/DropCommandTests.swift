@@ -4,8 +4,7 @@ import CoteriePrimitives
 import Foundation
 import Testing
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct DropCommandTests {
+@Suite(.serialized) struct DropCommandTests {
     @Test func aTypeIsDroppedWhileANodeIsAwayAndIsCreatedAgainEmpty() async throws {
         let cluster = try ServedCluster()
         try await cluster.start()

@@ -9,8 +9,7 @@ import Testing
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct EventLoopsTests {
+@Suite(.serialized) struct EventLoopsTests {
     /// Three nodes; in the end they must stop when they are asked to.
     private func withCluster(loops: Int, _ body: (LocalCluster) async throws -> Void) async throws {
         try await Scratch.withCluster(["--event-loops", "\(loops)"]) { scratch in

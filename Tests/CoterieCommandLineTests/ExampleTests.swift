@@ -55,11 +55,7 @@ private enum Manual {
     }
 }
 
-private let redisCLI = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
-    .map { "\($0)/redis-cli" }.first { FileManager.default.isExecutableFile(atPath: $0) }
-
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct ExampleTests {
+@Suite(.serialized) struct ExampleTests {
     @Test func thePagesAreFound() {
         #expect(Set(Manual.pages(usingRedis: false)).isSuperset(of: ["README.md", "docs/start/first-cluster.md"]))
         #expect(Manual.pages(usingRedis: true).contains("docs/clients/redis.md"))
@@ -68,7 +64,7 @@ struct ExampleTests {
     @Test(arguments: Manual.pages(usingRedis: false))
     func commandsPrintWhatThePageSays(_ page: String) async throws { try await run(page) }
 
-    @Test(.enabled(if: redisCLI != nil, "redis-cli is not installed"), arguments: Manual.pages(usingRedis: true))
+    @Test(arguments: Manual.pages(usingRedis: true))
     func redisCommandsPrintWhatThePageSays(_ page: String) async throws { try await run(page) }
 
     @Test func theClusterFileOfThreeMachinesIsAccepted() async throws {
@@ -116,14 +112,12 @@ struct ExampleTests {
     /// A folder with `coterie`, and with a `redis-cli` that prints as it does on a terminal.
     private static func programs(in scratch: Scratch) throws -> String {
         let bin = scratch.path + "/bin"
-        let binary = try #require(Binary.path)
+        let binary = try Binary.path
         try FileManager.default.createDirectory(atPath: bin, withIntermediateDirectories: true)
         try FileManager.default.createSymbolicLink(atPath: bin + "/coterie", withDestinationPath: binary)
-        if let redisCLI {
-            let script = "#!/bin/sh\nexec '\(redisCLI)' --no-raw \"$@\"\n"
-            try script.write(toFile: bin + "/redis-cli", atomically: true, encoding: .utf8)
-            try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: bin + "/redis-cli")
-        }
+        let script = "#!/bin/sh\nexec '\(try Binary.installed("redis-cli"))' --no-raw \"$@\"\n"
+        try script.write(toFile: bin + "/redis-cli", atomically: true, encoding: .utf8)
+        try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: bin + "/redis-cli")
         return bin
     }
 

@@ -20,8 +20,7 @@ import Testing
     import Darwin
 #endif
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct FaultAndCheckTests {
+@Suite(.serialized) struct FaultAndCheckTests {
     private func withCluster(
         _ flags: [String] = [], _ body: (Scratch, LocalCluster) async throws -> Void
     ) async throws {

@@ -7,8 +7,7 @@ import Testing
 
 @testable import CoterieOperatingCommands
 
-@Suite(.enabled(if: Binary.path != nil, "the binary was not built"))
-struct HandoverCrashTests {
+@Suite struct HandoverCrashTests {
     /// The fourth node takes one slot of 1,200 keys, seven at a time and a hundred a second.
     @Test func theScanGoesOnWhereItWas() async throws {
         let flags = [

@@ -103,16 +103,13 @@ private func connect(_ port: Int, sending bytes: ByteBuffer = ByteBuffer()) asyn
     return channel
 }
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct HostileClientTests {
-    /// COTERIE_CONNECTIONS=n opens n; `make connections` opens 10,000.
-    private var connections: Int {
-        ProcessInfo.processInfo.environment["COTERIE_CONNECTIONS"].flatMap { Int($0) } ?? 400
-    }
+@Suite(.serialized) struct HostileClientTests {
+    /// `make soak` asks for 10,000, and runs this suite alone.
+    private let asked = ProcessInfo.processInfo.environment["COTERIE_CONNECTIONS"].flatMap { Int($0) }
+    private var connections: Int { asked ?? 400 }
 
-    /// How long others may wait at most. A binary that is not optimised takes seconds to pass on what the hostile ask for; it only
-    /// has to come through.
-    private var patience: Duration { Binary.isChosen ? .seconds(3) : .seconds(45) }
+    /// How long other clients may wait. Beside other suites, they only have to come through.
+    private var patience: Duration { asked == nil ? .seconds(45) : .seconds(3) }
 
     @Test func idleConnectionsCostLittle() async throws {
         try await Target.with(["--http-idle-timeout", "10m"]) { target in

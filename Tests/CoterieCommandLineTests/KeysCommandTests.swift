@@ -26,8 +26,7 @@ extension Scratch {
     }
 }
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct KeysCommandTests {
+@Suite(.serialized) struct KeysCommandTests {
     @Test func keysAreListedByAPrefix() async throws {
         try await Scratch.withCluster { scratch in
             for key in ["a", "ab", "abc", "ac", "b", "ab\u{1b}", "abx"] {

@@ -4,7 +4,7 @@ import CoterieLab
 import Foundation
 import Testing
 
-@Suite(.enabled(if: Binary.path != nil, "the binary was not built")) struct LabTests {
+@Suite struct LabTests {
     private func lab(_ words: String, in scratch: Scratch) async throws -> Ran {
         try await Binary.run(["lab"] + words.split(separator: " ").map(String.init), in: scratch)
     }
@@ -96,7 +96,7 @@ import Testing
 }
 
 /// Measurements on real processes.
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built")) struct LabRunTests {
+@Suite(.serialized) struct LabRunTests {
     private static let quick = ["--nodes", "3", "--rate", "100", "--duration", "1s", "--latency", "none"]
 
     private func written(in scratch: Scratch) -> LabResults? {
@@ -117,7 +117,6 @@ import Testing
         let drawn = try await Binary.run(["lab", "report", "lab-results", "--output", "again.html"], in: scratch)
         #expect(drawn.status == 0)
         #expect(scratch.read("again.html") == scratch.read("lab-results/report.html"))
-        guard Browser.driver != nil || Browser.isRequired else { return }
         try await Browser.with(scratch) { browser in
             try await browser.open("file://\(scratch.path)/again.html")
             let charts = try await browser.evaluate("return document.querySelectorAll('svg').length") as? Int

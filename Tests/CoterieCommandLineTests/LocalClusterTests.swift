@@ -17,8 +17,7 @@ import Testing
     import Darwin
 #endif
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct LocalClusterTests {
+@Suite(.serialized) struct LocalClusterTests {
     /// A folder with a cluster of three that is stopped when the test ends, however it ends.
     private func withCluster(_ body: (Scratch, Int) async throws -> Void) async throws {
         let base = try #require(PortCheck.freeBasePort(nodes: 3))

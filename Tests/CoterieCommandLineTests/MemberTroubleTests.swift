@@ -8,7 +8,7 @@ import Testing
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
-@Suite(.serialized, .enabled(if: Binary.path != nil)) struct MemberTroubleTests {
+@Suite(.serialized) struct MemberTroubleTests {
     @discardableResult
     private func run(_ line: String, _ scratch: Scratch) async throws -> Ran {
         let ran = try await Binary.run(line.split(separator: " ").map(String.init), in: scratch)

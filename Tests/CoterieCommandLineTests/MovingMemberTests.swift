@@ -19,8 +19,7 @@ extension ServedCluster {
     }
 }
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct MovingMemberTests {
+@Suite(.serialized) struct MovingMemberTests {
     /// n3 dials nobody, so it is found only because it says where it is.
     @Test func foundersMoveOneByOneAndAnOpenClientFollows() async throws {
         let cluster = try ServedCluster()

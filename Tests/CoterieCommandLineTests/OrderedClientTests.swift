@@ -11,8 +11,7 @@ import Testing
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct OrderedClientTests {
+@Suite(.serialized) struct OrderedClientTests {
     @Test func conditionsHaveOneWinnerAndRetriesCountOnce() async throws {
         try await Scratch.withCluster { scratch in
             let nodes = Nodes(members: try scratch.cluster().members)

@@ -9,8 +9,7 @@ import Testing
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
-@Suite(.enabled(if: Binary.path != nil, "the binary was not built"))
-struct OversizedObjectTests {
+@Suite struct OversizedObjectTests {
     private static let siblings = 10
     private static let flags =
         "--durability os --partitions 8 --limits-max-value-bytes 64KiB --limits-max-object-bytes 777KiB "

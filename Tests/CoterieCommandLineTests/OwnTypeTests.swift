@@ -81,13 +81,11 @@ private enum LongestText: ReplicatedType {
             let read = try await door.get("/types/texts/buckets/b/datatypes/k", as: [String: JSONValue].self).answer
             #expect(read["value"]?.line == value, "\(read)")
             // The command line, which knows nothing of the type.
-            if Binary.path != nil {
-                let node = ["--node", "\(member.http.host):\(member.http.port)"]
-                let types = try await Binary.run(["type", "list"] + node, in: scratch)
-                #expect(types.status == 0 && types.output.contains("longest"), "\(types)")
-                let explained = try await Binary.run(["explain", "b", "k", "--type", "texts"] + node, in: scratch)
-                #expect(explained.status == 0 && explained.output.contains("texts/b/k"), "\(explained)")
-            }
+            let flags = ["--node", "\(member.http.host):\(member.http.port)"]
+            let types = try await Binary.run(["type", "list"] + flags, in: scratch)
+            #expect(types.status == 0 && types.output.contains("longest"), "\(types)")
+            let explained = try await Binary.run(["explain", "b", "k", "--type", "texts"] + flags, in: scratch)
+            #expect(explained.status == 0 && explained.output.contains("texts/b/k"), "\(explained)")
             await node.stop()
             try await group.waitForAll()
         }

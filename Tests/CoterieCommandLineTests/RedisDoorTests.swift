@@ -9,8 +9,7 @@ import Testing
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct RedisDoorTests {
+@Suite(.serialized) struct RedisDoorTests {
     @Test func eachNodeServesAllKeysAndCountersLoseNothingWhileANodeIsAway() async throws {
         let base = try #require(PortCheck.freeBasePort(nodes: 3))
         let ports = (1 ... 3).map { base - 1_000 + $0 }

@@ -6,8 +6,7 @@ import Testing
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
-@Suite(.enabled(if: Binary.path != nil, "the binary was not built"))
-struct RedisRaceTests {
+@Suite struct RedisRaceTests {
     private static let rounds = 200
 
     @Test func eachRaceHasOneWinner() async throws {

@@ -62,11 +62,10 @@ import Testing
     }
 
     #if os(Linux)
-        @Test(.enabled(if: Binary.path != nil, "the binary was not built"))
-        func whatDoesNotFitOnTheDiskIsAnError() async throws {
+        @Test func whatDoesNotFitOnTheDiskIsAnError() async throws {
             let scratch = try Scratch()
             _ = try cluster(in: scratch)
-            let program = try #require(Binary.path)
+            let program = try Binary.path
             let ran = try await Binary.start(
                 ["-c", "exec \"$0\" local status --data . > /dev/full", program], in: scratch, of: "/bin/sh"
             ).end()

@@ -6,8 +6,7 @@ import Testing
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
-@Suite(.enabled(if: Binary.path != nil, "the binary was not built"))
-struct RestoredNodeTests {
+@Suite struct RestoredNodeTests {
     /// Only n1 and n2 know that the name is taken. With n2 away, n1's backup and n3 are a majority that knows nothing of it.
     @Test(arguments: [true, false])
     func aNameIsWonTwiceOnlyIfTheBackupIsNotDeclared(isDeclared: Bool) async throws {

@@ -15,8 +15,7 @@ import Testing
     import Darwin
 #endif
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct ScenarioStageTests {
+@Suite(.serialized) struct ScenarioStageTests {
     /// Both sides of a cut take a write over the same value; `expected` stands in the end.
     private static func partition(expecting expected: String) -> String {
         """

@@ -4,7 +4,7 @@ import CoterieServer
 import Foundation
 import Testing
 
-@Suite(.enabled(if: Binary.path != nil, "the binary is not built")) struct SimTests {
+@Suite struct SimTests {
     private struct Failure: Decodable {
         let seed: UInt64
         let outcome: String

@@ -39,8 +39,7 @@ private final class Notifications {
     }
 }
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct SupervisedNodeTests {
+@Suite(.serialized) struct SupervisedNodeTests {
     @Test(arguments: [false, true]) func aJoinerIsLiveAndNotReadyUntilItIsAMember(isSecure: Bool) async throws {
         let cluster = try ServedCluster()
         var security = ClientSecurity()

@@ -6,9 +6,6 @@ import Testing
 
 @testable import CoterieOperatingCommands
 
-private let redisServer = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
-    .map { "\($0)/redis-server" }.first { FileManager.default.isExecutableFile(atPath: $0) }
-
 extension Scratch {
     @discardableResult
     fileprivate func run(_ line: String, status: Int32 = 0) async throws -> Ran {
@@ -22,8 +19,7 @@ extension Scratch {
     }
 }
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct TransferTests {
+@Suite(.serialized) struct TransferTests {
     private func row(_ key: Int, _ value: String) -> String {
         #"{"contentType":"text/plain","key":"k\#(key)","value":"\#(value)"}"#
     }
@@ -84,13 +80,12 @@ struct TransferTests {
         }
     }
 
-    @Test(.enabled(if: redisServer != nil, "redis-server is not installed"))
-    func aRunningRedisIsCopiedWithItsTTLs() async throws {
+    @Test func aRunningRedisIsCopiedWithItsTTLs() async throws {
         try await Scratch.withCluster { scratch in
             let port = try #require(PortCheck.freeBasePort(nodes: 1)) + 1
             let redis = try Binary.start(
                 ["--port", "\(port)", "--bind", "127.0.0.1", "--requirepass", "sesame", "--save", ""], in: scratch,
-                of: redisServer)
+                of: Binary.installed("redis-server"))
             defer { kill(redis.process.processIdentifier, SIGKILL) }
             try #require(await eventually { redis.text("out").contains("Ready to accept") })
             let members = (0 ..< 2_500).map { "m\($0)" }.joined(separator: " ")

@@ -4,8 +4,7 @@ import CoteriePrimitives
 import Foundation
 import Testing
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct TypeCommandTests {
+@Suite(.serialized) struct TypeCommandTests {
     /// One command and what it does.
     private struct Line {
         let words: [String]

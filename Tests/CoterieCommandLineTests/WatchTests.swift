@@ -28,8 +28,7 @@ extension Scratch {
     }
 }
 
-@Suite(.serialized, .enabled(if: Binary.path != nil, "the binary was not built"))
-struct WatchTests {
+@Suite(.serialized) struct WatchTests {
     @Test func aSwiftViewFollowsABucketAcrossAKilledNode() async throws {
         try await Scratch.withCluster { scratch in
             try await CoterieClient.with(configuration: .init(seeds: try scratch.cluster().members.map(\.peer))) {

@@ -22,12 +22,6 @@ struct BrowserError: Error, CustomStringConvertible {
 
 /// One session of a browser of its own.
 final class Browser: Sendable {
-    /// Where Chromium's driver lies; nil where it is not installed (`make deps WITH=chromium-driver` installs it).
-    static let driver = ["/usr/bin/chromedriver", "/usr/local/bin/chromedriver", "/opt/homebrew/bin/chromedriver"]
-        .first { FileManager.default.isExecutableFile(atPath: $0) }
-    /// Where a missing browser is a failure: a machine that is to run everything.
-    static let isRequired = ProcessInfo.processInfo.environment["COTERIE_BROWSER"] == "required"
-
     private let driver: RunningCommand
     private let endpoint: Endpoint
     private let session: String
@@ -45,9 +39,7 @@ final class Browser: Sendable {
     }
 
     private init(_ scratch: Scratch) async throws {
-        guard let path = Self.driver else {
-            throw BrowserError(description: "there is no chromedriver: make deps installs it")
-        }
+        let path = try Binary.installed("chromedriver")
         guard let base = PortCheck.freeBasePort(nodes: 1) else { throw BrowserError(description: "no free port") }
         endpoint = Endpoint(host: "127.0.0.1", port: base + 1)
         driver = try Binary.start(["--port=\(base + 1)"], in: scratch, of: path)

@@ -3,8 +3,7 @@
 import Foundation
 import Testing
 
-@Suite(.enabled(if: Binary.path != nil, "the binary was not built"))
-struct WriteOffTests {
+@Suite struct WriteOffTests {
     @Test func theKeyAnswersWithErrorsUntilItIsWrittenOff() async throws {
         try await Scratch.withCluster(nodes: 1) { scratch in
             func run(_ command: String) async throws -> (status: Int32, output: String) {
