@@ -1,4 +1,4 @@
-"""Sends the requests that generate.py plans to a cluster, and compares the answers with the expected ones."""
+"""Sends the requests that basics.py plans to a cluster, and compares the answers with the expected ones."""
 
 import base64
 import json
@@ -42,14 +42,18 @@ class Reader:
         connection = socket.create_connection((self.host, port), timeout=30)
         return self.tls.wrap_socket(connection, server_hostname=self.host) if self.tls else connection
 
-    def redis_mismatch(self, check: Check) -> str | None:
+    def ask(self, commands: str) -> list[str]:
+        """The lines of Redis' replies, without those that only give a length."""
         login = [f"AUTH admin {self.password}"] if self.tls else []
         lines = []
         with self.connect(self.resp_port) as connection, connection.makefile() as replies:
-            connection.sendall("\r\n".join([*login, check["redis"], "PING", ""]).encode())
+            connection.sendall("\r\n".join([*login, commands, "PING", ""]).encode())
             while (line := replies.readline()) not in ("+PONG\n", ""):
                 lines.append(line.rstrip("\n"))
-        reply = [line for line in lines[len(login) :] if not re.fullmatch(r"[$*][0-9]+", line)]
+        return [line for line in lines[len(login) :] if not re.fullmatch(r"[$*][0-9]+", line)]
+
+    def redis_mismatch(self, check: Check) -> str | None:
+        reply = self.ask(check["redis"])
         return None if reply == list(check["reply"]) else f"{check['redis']}: {reply}"
 
     def http_mismatch(self, check: Check) -> str | None:

@@ -1,282 +1,306 @@
-"""Writes the data directories of a small cluster with a released binary, for StoredDataTests.
+"""Writes the data directories and backups of a small cluster with a released binary, for StoredDataTests.
 
-    python3 Tests/StoredData/generate.py PATH/TO/coterie Tests/StoredData/RELEASE
+    python3 Tests/StoredData/generate.py PATH/TO/coterie Tests/StoredData/RELEASE --host 127.110.157.N
 
 Run it once for each release that changes a stored format, and never edit or regenerate an older folder.
-The folder gets cluster.yaml, each node's data directory, and checks.json: the requests that a later build
-must answer. Their expected answers come from what this script wrote, not from what the binary returned.
+The folder gets cluster.yaml, each node's data directory, two backups, and checks.json: the requests that a
+later build must answer. Nothing is written unless inventory.py finds each format of REQUIRED in the bytes.
+
+basics.py and features.py write what a request can store. This file adds what needs restarts, faults or commands.
 """
 
 import argparse
 import json
+import os
+import re
 import shutil
 import socket
-import struct
-import subprocess
+import sys
 import tempfile
-import time
-from http.client import HTTPConnection, HTTPResponse
+from collections import Counter
+from contextlib import closing
+from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
-# The stored layout holds the members' addresses, so they cannot be chosen when the test runs.
-# No other program is likely to use this loopback address.
-HOST = "127.110.157.113"
-BASE_PORT = 21100
-HTTP_PORT, RIAK_PORT, RESP_PORT = BASE_PORT + 1001, BASE_PORT + 1101, BASE_PORT - 999
-YEAR_2100 = 4102444800
-TEXT = {"Content-Type": "text/plain"}
-JSON = {"Content-Type": "application/json"}
+import basics
+import features
+import inventory
+from answers import Check
+from basics import TEXT, Coterie, context, expect, expect_redis, http, reads, redis, store, writes
+from nodes import NODES, require, run, running
 
-reads: list[dict[str, Any]] = []
-writes: list[dict[str, Any]] = []
+# It is public, and protects nothing.
+PASSWORD = "throwaway-password-for-tests"
+# These bring about within seconds what takes a cluster days. The test runs without them.
+HURRIED = "--replication-round-interval 20ms --replication-exchange-interval 100ms --replication-retired-entries 2"
+MARKED, RETIRED = "/buckets/identities/keys/marked", "/buckets/identities/keys/retired"
 
-
-def http(
-    method: str, path: str, body: str | None = None, headers: dict[str, str] | None = None, node: int = 1
-) -> HTTPResponse:
-    connection = HTTPConnection(HOST, HTTP_PORT + node - 1, timeout=60)
-    connection.request(method, path, body and body.encode(), headers or {})
-    response = connection.getresponse()
-    text = response.read()
-    connection.close()
-    if response.status >= 400:
-        raise RuntimeError(f"{method} {path}: {response.status} {text!r}")
-    return response
-
-
-def redis(command: str) -> None:
-    with socket.create_connection((HOST, RESP_PORT), timeout=60) as connection:
-        connection.sendall(command.encode() + b"\r\n")
-        reply = connection.makefile("rb").readline()
-    if reply[:1] not in (b"+", b":", b"$"):
-        raise RuntimeError(f"{command}: {reply!r}")
-
-
-def field(number: int, value: bytes) -> bytes:
-    """A length-delimited protobuf field of less than 128 bytes."""
-    return bytes([number << 3 | 2, len(value)]) + value
+# As inventory.py names them. A release that adds a format or a version adds it here.
+REQUIRED = [
+    *("segment 1", "reused segment", "reused last segment", "checkpoint 2"),
+    *(f"annotation of kind {kind}" for kind in (1, 3, 5, 6)),
+    *("layout 4", "placement by slot", "dropped bucket type", "metadata properties", "metadata clock"),
+    *("object 1", "tombstone", "hint 2", "mark of a TTL", "mark of a retired identity"),
+    *(f"value 1 with field {number}" for number in (1, 2, 3, 4, 5, 6, 7, 8, 10)),
+    *(f"payload in {name}" for name in "counters bcounters sets gsets hlls flags registers maxima minima maps".split()),
+    *(f"{name} {side} a checkpoint" for name in ("patch 2", "page of a set or map") for side in ("under", "after")),
+    *("head of pages in sets", "head of pages in maps", "index entry by key", "index entry by term"),
+    *("applied batch", "chosen batch that no owner has applied", "ledger 1"),
+    *(f"{name} in an unapplied batch" for name in ("object 1", "events", "ledger 1", "Redis entry of kind 19")),
+    *(f"Redis entry of kind {kind}" for kind in range(1, 19)),
+    *(f"Redis family {family} in pages" for family in (2, 3, 4, 6)),
+    *("root page of a Redis collection", "page of a Redis collection", "script", "key in redis"),
+    *(f"key in redis.{database}" for database in range(1, 16)),
+    *("users 1", "users.json 1", "context 2", "cursor 1", "position in an index"),
+    *("full backup 2", "incremental backup 2", "users in the full backup", "deleted key in the incremental backup"),
+    *(f"{name} in the {kind} backup" for name in ("object", "collection") for kind in ("full", "incremental")),
+]
 
 
-def put_with_index(bucket: str, key: str, index: str, term: str) -> None:
-    """Stores over protobuf, which keeps the case of an index name."""
-    pair = field(1, index.encode()) + field(2, term.encode())
-    content = field(1, key.encode()) + field(2, b"text/plain") + field(10, pair)
-    message = b"\x0b" + field(1, bucket.encode()) + field(2, key.encode()) + field(4, content)
-    with socket.create_connection((HOST, RIAK_PORT), timeout=60) as connection:
-        connection.sendall(struct.pack(">I", len(message)) + message)
-        if connection.makefile("rb").read(5)[4] != 12:
-            raise RuntimeError(f"the put of {bucket}/{key} was refused")
+def directory(node: str) -> Path:
+    return Path(node, "data")
 
 
-def context(path: str) -> dict[str, str]:
-    return {"X-Riak-Vclock": http("GET", f"{path}?r=all").headers["X-Riak-Vclock"]}
+def rewrite(path: str, value: str, node: int = 1) -> None:
+    http("PUT", f"{path}?w=all", value, TEXT | context(path), node)
 
 
-def expect(path: str, status: int = 200, **answer: Any) -> None:
-    reads.append({"path": path if "?" in path else f"{path}?r=all", "status": status, **answer})
+def write_through_each_node() -> dict[str, str]:
+    """The next restart ends the identities that write here. Returns a context that names them."""
+    for path in (MARKED, RETIRED):
+        http("PUT", f"{path}?w=all", "first", TEXT)
+        for node in range(1, 5):
+            rewrite(path, "first", node)
+    return context(RETIRED)
 
 
-def expect_redis(command: str, *reply: str) -> None:
-    reads.append({"redis": command, "reply": reply})
+def retire_identities(old: dict[str, str]) -> None:
+    """One key keeps its marks. The other is written until the ended identities have left its context."""
 
+    def identities(headers: dict[str, str]) -> set[tuple[int, bytes, int]]:
+        return set(inventory.context_identities(headers["X-Riak-Vclock"]))
 
-def store(path: str, value: str) -> None:
-    http("PUT", path, value, TEXT)
-    expect(path, text=value)
+    def remaining() -> object:
+        rewrite(RETIRED, "later")
+        return identities(context(RETIRED)) & identities(old)
 
-
-def update(path: str, operations: list[Any], value: Any) -> None:
-    """Sends the operations through n1, n2 and n3 in turn, so that the object has dots of several members."""
-    for number, operation in enumerate(operations):
-        http("POST", f"{path}?w=all", json.dumps(operation), JSON, node=number % 3 + 1)
-    expect(path, json={"value": value})
-
-
-def write_values() -> None:
-    for number in range(60):
-        store(f"/buckets/bulk/keys/k{number}", f"value {number} " * 20)
-    expect("/buckets/bulk/keys?keys=true", json={"keys": [f"k{number}" for number in range(60)]})
-    store("/buckets/odd/keys/%00%FF%2F%C3%A9", "a key of any bytes: é")
-    described = {"Content-Type": "text/csv", "X-Riak-Meta-Author": "alice"}
-    http("PUT", "/buckets/odd/keys/described", "a,b", described)
-    expect("/buckets/odd/keys/described", text="a,b", headers=described)
-    http("PUT", "/types/lww/buckets/b/keys/k?w=all", "first", TEXT)
-    store("/types/lww/buckets/b/keys/k", "second")
-    for key in ("kept", "resolved"):
-        for node, value in enumerate(("milk", "eggs", "bread"), start=1):
-            http("PUT", f"/buckets/carts/keys/{key}", value, TEXT, node=node)
-        expect(f"/buckets/carts/keys/{key}", 300, siblings=["bread", "eggs", "milk"])
-
-
-def write_indexes() -> None:
-    http("PUT", "/buckets/users/keys/ann", "ann", TEXT | {"X-Riak-Index-age_int": "31", "X-Riak-Index-Team_bin": "A"})
-    put_with_index("users", "bob", "userId_bin", "Bob")
-    put_with_index("users", "cay", "age_int", "45")
-    expect("/buckets/users/index/age_int/30/50?", json={"keys": ["ann", "cay"]})
-    expect("/buckets/users/index/team_bin/A?", json={"keys": ["ann"]})
-    expect("/buckets/users/index/userId_bin/Bob?", json={"keys": ["bob"]})
-    expect("/buckets/users/index/userid_bin/Bob?", json={"keys": ["bob"]})
-
-
-def write_types() -> None:
-    def key(bucket_type: str) -> str:
-        return f"/types/{bucket_type}/buckets/b/datatypes/k"
-
-    update(key("counters"), [5, -2, 39], 42)
-    update(key("sets"), [{"add_all": ["a", "b"]}, {"add": "c"}], ["a", "c"])
-    http("POST", key("sets"), json.dumps({"remove": "b"}), JSON | context(key("sets")))
-    update(key("gsets"), [{"add": "a"}, {"add": "b"}], ["a", "b"])
-    update(key("hlls"), [{"add_all": ["a", "b"]}, {"add_all": ["b", "c"]}], 3)
-    update(key("flags"), ["enable"], True)
-    update(key("registers"), ["old", "new"], "new")
-    update(key("maxima"), [7, 9, 8], 9)
-    update(key("minima"), [7, -9, 8], -9)
-    update(key("bcounters"), [{"add": 5}, {"add": 4}], {"amount": 9})
-    fields = {"n_counter": 1, "s_set": {"add": "a"}, "r_register": "x", "f_flag": "enable"}
-    update(
-        key("maps"),
-        [{"update": fields}, {"update": {"n_counter": 2, "m_map": {"update": {"n_counter": 4}}}}],
-        {"n_counter": 3, "s_set": ["a"], "r_register": "x", "f_flag": True, "m_map": {"n_counter": 4}},
-    )
-
-
-def write_redis() -> None:
-    for command in (
-        "SET string hello",
-        "APPEND string !",
-        "INCRBY number 41",
-        "INCR number",
-        "INCRBYFLOAT decimal 1.25",
-        "HSET hash a 1 b 2 gone 3",
-        "HINCRBY hash a 4",
-        "HDEL hash gone",
-        "SADD set a b gone",
-        "SREM set gone",
-        "ZADD ranking 1 a 2 b",
-        "ZINCRBY ranking 2.5 a",
-        "PFADD sketch a b c",
-        "INCRBY reset 5",
-        "DEL reset",
-        "INCR reset",
-        "SET persisted x EX 1000",
-        "PERSIST persisted",
-    ):
-        redis(command)
-    expect_redis("GET string", "hello!")
-    expect_redis("GET number", "42")
-    expect_redis("GET decimal", "1.25")
-    expect_redis("HMGET hash a b gone", "5", "2", "$-1")
-    expect_redis("SMISMEMBER set a b gone", ":1", ":1", ":0")
-    expect_redis("ZRANGE ranking 0 -1 WITHSCORES", "b", "2", "a", "3.5")
-    expect_redis("PFCOUNT sketch", ":3")
-    expect_redis("GET reset", "1")
-    expect_redis("TTL persisted", ":-1")
-    for key in ("string", "number", "hash", "set", "ranking", "sketch"):
-        redis(f"EXPIREAT {key} {YEAR_2100}")
-        expect_redis(f"EXPIRETIME {key}", f":{YEAR_2100}")
-
-
-def write_patches(name: str) -> None:
-    """Small changes of a large object are stored as patches. With one replica, no peer can make up for one."""
-    members = [f"m{number:03}" for number in range(150)]
-    for number in range(4):
-        path = f"/types/sets_n1/buckets/{name}/datatypes/k{number}"
-        update(path, [{"add_all": members}, {"add": "x"}, {"add": "y"}], [*members, "x", "y"])
-    redis(f"HSET {name} " + " ".join(f"{member} v" for member in members))
-    redis(f"HSET {name} m000 changed")
-    redis(f"HDEL {name} m001")
-    expect_redis(f"HLEN {name}", ":149")
-    expect_redis(f"HMGET {name} m000 m001 m149", "changed", "$-1", "v")
-
-
-def write_single_copies(bucket: str) -> None:
-    for number in range(24):
-        store(f"/types/n1/buckets/{bucket}/keys/k{number}", f"only copy {number}")
-
-
-def write_while_a_node_is_dead() -> None:
-    """The dead node holds up the collection of tombstones, and some single copies exist only as hints."""
-    for number in range(8):
-        path = f"/buckets/deleted/keys/k{number}"
-        http("DELETE", path)
-        expect(path, 404)
-        redis(f"DEL deleted{number}")
-        expect_redis(f"EXISTS deleted{number}", ":0")
-        store(f"/buckets/missed/keys/k{number}", f"missed {number}")
-    expect("/buckets/deleted/keys?keys=true", json={"keys": []})
-    write_single_copies("hinted")
-    redis("SET expired x PX 3000")
-    expect_redis("EXISTS expired", ":0")
-
-
-def plan_later_writes() -> None:
-    """What a later build writes must build on the stored clocks, and honour a context of this release."""
-    cart = "/buckets/carts/keys/resolved"
-    counter = "/types/counters/buckets/b/datatypes/k"
+    rewrite(MARKED, "later")
+    require(remaining, "the ended identities are retired")
+    unchanged = TEXT | {"X-Riak-If-Not-Modified": context(MARKED)["X-Riak-Vclock"]}
+    for path in (MARKED, RETIRED):
+        expect(path, text="later")
+    put = {"method": "PUT", "body": "new"}
     writes.extend(
         [
-            {"method": "PUT", "path": cart, "send": TEXT | context(cart), "body": "all three", "status": 204},
-            {"path": f"{cart}?r=all", "status": 200, "text": "all three"},
-            {"method": "POST", "path": counter, "send": JSON, "body": "1", "status": 204},
-            {"path": f"{counter}?r=all", "status": 200, "json": {"value": 43}},
-            {"redis": "INCR number", "reply": [":43"]},
-            {"redis": "EXPIRETIME number", "reply": [f":{YEAR_2100}"]},
-            {"redis": "SET string again", "reply": ["+OK"]},
-            {"redis": "GET string", "reply": ["again"]},
-            {"redis": "HSET early m001 back", "reply": [":1"]},
-            {"redis": "HLEN early", "reply": [":150"]},
+            # A context of version 2 names its key.
+            put | {"path": MARKED, "send": TEXT | old, "status": 400},
+            put | {"path": MARKED, "send": unchanged | context(MARKED), "status": 204},
+            {"path": f"{MARKED}?r=all", "status": 200, "text": "new"},
+            put | {"path": RETIRED, "send": TEXT | old, "status": 204},
+            {"path": f"{RETIRED}?r=all", "status": 300, "siblings": ["later", "new"]},
         ]
     )
 
 
-def fill(binary: Path, cluster: Path) -> None:
-    def coterie(words: str) -> None:
-        subprocess.run([binary, *words.split(), "--data", cluster], check=True)
+def add_users(binary: Path) -> list[Check]:
+    """Returns the checks of their logins. The certificates are not kept: the test makes its own, so none expires."""
+    Path("password").write_text(PASSWORD)
+    admin, reader = "throwaway-admin", "throwaway-reader"
 
-    try:
-        coterie(
-            f"local up --detach --nodes 3 --partitions 8 --host {HOST} --base-port {BASE_PORT}"
-            " --storage-segment-bytes 32KiB --storage-checkpoint-bytes 32KiB --storage-spare-segments 0"
-        )
-        coterie("type create sets_n1 type=set n=1")
-        http("PUT", "/buckets/tuned/props", json.dumps({"props": {"r": 1}}), JSON)
-        expect("/buckets/tuned/props?", json={"props": {"r": 1}})
-        write_values()
-        write_indexes()
-        write_types()
-        write_redis()
-        write_single_copies("moved")
-        coterie("local add-node")
-        coterie("cluster watch")
-        # The early patches end up under a checkpoint; the late ones are replayed from the log.
-        write_patches("early")
-        for number in range(40):
-            store(f"/buckets/filler/keys/k{number}", f"{number:04}" * 256)
-        write_patches("late")
-        for number in range(8):
-            http("PUT", f"/buckets/deleted/keys/k{number}?w=all", "doomed", TEXT)
-            redis(f"SET deleted{number} doomed")
-        plan_later_writes()
-        coterie("local kill n4")
-        write_while_a_node_is_dead()
-    finally:
+    def succeed(words: str) -> str:
+        ran = run(binary, words)
+        if ran.returncode:
+            sys.exit(f"{words}: {ran.stderr}")
+        return ran.stdout
+
+    succeed("credentials init creds --config cluster.yaml --password-cost 4 --user throwaway-founder")
+    login = {"CA": "creds/ca.pem", "USER": "throwaway-founder", "PASSWORD_FILE": "creds/throwaway-founder.password"}
+    with (
+        running(binary, NODES, "--credentials creds/nodes/{node} --password-cost 4"),
+        mock.patch.dict(os.environ, {f"COTERIE_{name}": value for name, value in login.items()}),
+    ):
+        require(lambda: run(binary, "user list --data .").returncode, "the first administrator logs in")
+        succeed(f"user add {admin} admin --new-password-file password --data .")
+        succeed(f"user add {reader} read --bucket bulk --prefix k1 --new-password-file password --data .")
+        token = json.loads(succeed(f"user token {reader} --json --data ."))["token"]
+
+    def by(user: str, password: str = PASSWORD) -> Check:
+        return {"login": {"user": user, "password": password}}
+
+    granted = {"path": "/buckets/bulk/keys/k1", "status": 200, "text": "value 1 " * 20}
+    return [
+        by(admin) | {"path": "/admin/users", "status": 200},
+        by(admin) | {"redis": "GET ends", "reply": ["x"]},
+        by(reader) | granted,
+        by(reader) | {"path": "/buckets/bulk/keys/k2", "status": 403},
+        by(reader) | {"method": "DELETE", "path": granted["path"], "status": 403},
+        by(reader, "throwaway-wrong-password") | {"path": granted["path"], "status": 401},
+        granted | {"send": {"Authorization": f"Bearer {token}"}},
+    ]
+
+
+def back_up(coterie: Coterie) -> list[dict[str, Any]]:
+    """Each backup must answer the reads that were planned before it, and tell its own state from the other's."""
+    shared = len(reads)
+    changed, deleted, added = (f"/buckets/saved/keys/{key}" for key in ("changed", "deleted", "added"))
+    backups = []
+
+    def create(name: str, flags: str) -> None:
+        coterie(f"backup create backups/{name} {flags}")
+        backups.append({"path": f"backups/{name}", "sharedReads": shared, "reads": reads[shared:]})
+
+    store(changed, "before")
+    store(deleted, "before")
+    expect(added, 404)
+    redis("RPUSH saved " + " ".join(f"element{number:03}" for number in range(300)))
+    expect_redis("LLEN saved", ":300")
+    create("full", "")
+    del reads[shared:]
+    rewrite(changed, "after")
+    expect(changed, text="after")
+    http("DELETE", f"{deleted}?w=all")
+    expect(deleted, 404)
+    store(added, "after")
+    redis("LPOP saved")
+    expect_redis("LLEN saved\r\nLINDEX saved 0", ":299", "element001")
+    create("incremental", "--base backups/full")
+    return backups
+
+
+def save_cursor(coterie: Coterie) -> dict[str, Any]:
+    """A feed keeps changes for a number of rounds, and a stopped cluster passes none. So the cursor does not age."""
+    path = "/buckets/watched/keys"
+    for key in ("same", "changed", "deleted"):
+        http("PUT", f"{path}/{key}?w=all", "before", TEXT)
+    coterie("watch watched --snapshot --cursor-file cursor --once")
+    rewrite(f"{path}/changed", "after")
+    http("DELETE", f"{path}/deleted?w=all")
+    for number in range(16):
+        http("PUT", f"{path}/added{number}", "after", TEXT)
+    writes.append({"method": "PUT", "path": f"{path}/today", "send": TEXT, "body": "after", "status": 204})
+    written = ["changed", "today", *(f"added{number}" for number in range(16))]
+    changes = {key: '"after"' for key in written} | {"deleted": "deleted"}
+    return {"bucket": "watched", "cursor": Path("cursor").read_text().strip(), "changes": changes}
+
+
+def reuse_segments() -> None:
+    """Overwrites a key until each of its owners writes over the file of a compacted segment."""
+    path = "/types/lww/buckets/churn/keys/k"
+
+    def too_few() -> bool:
+        for _ in range(8):
+            http("PUT", f"{path}?w=all", "overwritten " * 300, TEXT)
+        return sum(inventory.is_reused(max(directory(node).glob("*.log"))) for node in NODES) < 3
+
+    require(too_few, "segments are reused")
+    store(path, "last")
+
+
+def key_held_by_n1(coterie: Coterie, bucket: str, not_in: int | None = None) -> tuple[str, int]:
+    """A key whose first living owner is n1, and its partition."""
+    for number in range(100):
+        ring = json.loads(coterie(f"ring {bucket} held{number} --json"))
+        living = [owner["name"] for owner in ring["primaries"] if owner["name"] != "n4"]
+        if living[0] == "n1" and ring["partition"] != not_in:
+            return f"held{number}", ring["partition"]
+    sys.exit("n1 is the first owner of too few partitions: run again")
+
+
+def leave_unapplied_batches(coterie: Coterie, feed: dict[str, Any]) -> None:
+    """The owners accept two batches from n1, and are killed. Only n1's messages arrive, so nobody learns the choice."""
+    tag, partition = key_held_by_n1(coterie, "--type redis redis")
+    key, _ = key_held_by_n1(coterie, "watched", not_in=partition)
+    count, queue, gone, large = (f"{{{tag}}}{name}" for name in ("count", "queue", "gone", "large"))
+    path, value = f"/buckets/watched/keys/{key}", inventory.UNAPPLIED
+    # These ordered commands also make n1 the holder of both groups.
+    redis(f"INCR {count}", *(f"RPUSH {name} " + "element " * 300 for name in (queue, gone)))
+    redis(f"HSET {large} " + " ".join(map(str, range(300))), f"HSET {large} 2 patched")
+    http("PUT", path, "before", TEXT | {"If-None-Match": "*"})
+    headers = TEXT | context(path, r="quorum") | {"X-Coterie-Operation-Id": "interrupted"}
+    for link in ("n2 n1 --one-way", "n3 n1 --one-way", "n2 n3"):
+        coterie(f"local fault cut {link}")
+
+    def too_few() -> bool:
+        accepted = Counter(name for node in NODES for name in inventory.unapplied_batches(directory(node)))
+        return sum(owners >= 2 for owners in accepted.values()) < 2
+
+    with (
+        socket.create_connection((basics.HOST, basics.RESP_PORT)) as transaction,
+        closing(HTTPConnection(basics.HOST, basics.HTTP_PORT)) as put,
+    ):
+        commands = [f"INCR {count}", f"RPUSH {queue} {value}", f"DEL {gone}", f"HSET {large} 0 {value}"]
+        transaction.sendall("\r\n".join(["MULTI", *commands, "EXEC", ""]).encode())
+        put.request("PUT", path, value, headers)
+        require(too_few, "a majority has accepted both batches", 10)
+        coterie("local kill n1 n2 n3")
+    expect_redis(f"GET {count}\r\nLLEN {queue}\r\nLINDEX {queue} -1", "2", ":301", value)
+    expect_redis(f"HLEN {large}\r\nHMGET {large} 0 2\r\nEXISTS {gone}", ":150", value, "patched", ":0")
+    expect(path, text=value)
+    # The batch holds the ledger's entry too. A second application would leave a sibling.
+    writes.extend([{"method": "PUT", "path": path, "send": headers, "body": value, "status": 204}, reads[-1]])
+    feed["changes"][key] = f'"{value}"'
+
+
+def fill(binary: Path) -> dict[str, Any]:
+    """Runs the cluster in the current directory. Returns the content of checks.json."""
+    with basics.local_cluster(binary, Path(), f"--storage-compaction-spare-bytes 0 {HURRIED}") as coterie:
+        features.write_described_value()
+        features.write_databases_and_scripts()
+        features.write_ttls(coterie)
+        features.write_operation_ids()
+        features.write_index_entries()
+        basics.write_and_add_a_node(coterie)
+        features.write_pages("early")
+        old_context = write_through_each_node()
+        coterie("type create doomed type=set")
         coterie("local down")
-    time.sleep(3)  # The last TTL runs out on disk.
+        logins = add_users(binary)
+        coterie("local up --detach")
+        backups = back_up(coterie)
+        features.save_index_position(coterie)
+        reuse_segments()
+        retire_identities(old_context)
+        feed = save_cursor(coterie)
+        features.increment_through_n4()
+        basics.write_and_kill_a_node(coterie)
+        features.write_pages("late")
+        features.write_while_a_node_is_dead()
+        # The dropped type stays in the layout until every member has removed its keys.
+        coterie("type drop doomed --yes --no-wait")
+        expect("/types/doomed/props?", 404)
+        leave_unapplied_batches(coterie, feed)
+    return {"reads": reads, "writes": writes, "logins": logins, "backups": backups, "feed": feed}
+
+
+def as_json(checks: dict[str, Any]) -> str:
+    """One request a line."""
+
+    def lines(value: Any) -> str:
+        return "[\n" + ",\n".join(map(json.dumps, value)) + "\n]" if isinstance(value, list) else json.dumps(value)
+
+    return "{" + ", ".join(f'"{name}": {lines(value)}' for name, value in checks.items()) + "}\n"
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binary", type=Path)
     parser.add_argument("folder", type=Path)
+    parser.add_argument("--host", required=True, help="a loopback address that no other folder has")
     arguments = parser.parse_args()
-    if arguments.folder.exists():
-        parser.error(f"{arguments.folder} exists: the data of a release is written once")
+    binary, folder, basics.HOST = arguments.binary.resolve(), arguments.folder.resolve(), arguments.host
+    if folder.exists():
+        parser.error(f"{folder} exists: the data of a release is written once")
     with tempfile.TemporaryDirectory() as scratch:
-        fill(arguments.binary.resolve(), Path(scratch))
-        shutil.copytree(scratch, arguments.folder, ignore=shutil.ignore_patterns("log", "pid", "lock", "*.lock"))
-    lists = [",\n".join(json.dumps(check) for check in checks) for checks in (reads, writes)]
-    (arguments.folder / "checks.json").write_text(f'{{"reads": [\n{lists[0]}\n], "writes": [\n{lists[1]}\n]}}\n')
+        os.chdir(scratch)
+        Path("checks.json").write_text(as_json(fill(binary)))
+        file = Path("cluster.yaml")
+        file.write_text(re.sub(r"(?m)^(replication|allowFaults):.*\n( .*\n)*", "", file.read_text()))
+        if missing := sorted(set(REQUIRED) - set(inventory.formats(Path()))):
+            sys.exit(f"FAILED: the directories lack {missing}. Compaction and checkpoints vary, so try once more")
+        left_out = ("log", "pid", "lock", "*.lock", "reserve", "creds", "password", "cursor")
+        shutil.copytree(scratch, folder, ignore=shutil.ignore_patterns(*left_out))
 
 
 if __name__ == "__main__":

@@ -2,87 +2,33 @@
 
     python3 Tests/StoredData/upgrade.py PATH/TO/coterie-of-6e9d7128 PATH/TO/coterie
 
-The old binary writes what generate.py writes: every kind of value, with hints and tombstones still pending.
+The old binary writes what basics.py writes: every kind of value, with hints and tombstones still pending.
 """
 
 import argparse
-import json
 import os
 import shutil
 import ssl
-import subprocess
-import sys
 import tempfile
-import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
-import generate
+import basics
 from answers import Check, Reader
+from nodes import NODES, not_serving, require, run, running, serve
 
 # Not the address of the committed directories, so that this can run beside StoredDataTests.
-HOST = generate.HOST = "127.110.157.114"
-NODES = ["n1", "n2", "n3", "n4"]
-OPEN = Reader(HOST, generate.HTTP_PORT, generate.RESP_PORT)
+HOST = basics.HOST = "127.110.157.114"
+OPEN = Reader(HOST, basics.HTTP_PORT, basics.RESP_PORT)
 PROXY = "db.example.com"
-
-
-def require(problems: Callable[[], object], claim: str, seconds: float = 90) -> None:
-    """Waits until `problems` returns nothing."""
-    deadline = time.monotonic() + seconds
-    while found := problems():
-        if time.monotonic() > deadline:
-            sys.exit(f"FAILED: {claim}: {found}")
-        time.sleep(0.3)
-    print(f"  ok  {claim}", flush=True)
 
 
 def compare(reader: Reader, checks: list[Check], claim: str, seconds: float = 90) -> None:
     require(lambda: list(filter(None, map(reader.mismatch, checks))), f"{claim} ({len(checks)} requests)", seconds)
 
 
-def run(binary: Path, words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([binary, *words.split()], capture_output=True, text=True, timeout=120)
-
-
 def failure(binary: Path, words: str, status: int = 0) -> str | None:
     ran = run(binary, words)
     return None if ran.returncode == status else f"{words}: exit code {ran.returncode}: {ran.stderr}"
-
-
-def serve(node: str) -> str:
-    return f"serve --config cluster.yaml --node {node} --data {node}/data"
-
-
-def not_serving(binary: Path) -> list[str]:
-    ran = run(binary, "cluster status --data . --json")
-    if not ran.stdout:
-        return [ran.stderr]
-    members = json.loads(ran.stdout)["members"]
-    serving = {member["name"] for member in members if member.get("status", {}).get("service") == "serving"}
-    return [node for node in NODES if node not in serving]
-
-
-@contextmanager
-def running(binary: Path, nodes: list[str], flags: str = "") -> Iterator[None]:
-    """Runs nodes as a service manager would. `{node}` in the flags is each one's name."""
-    processes = []
-    try:
-        for node in nodes:
-            words = f"{serve(node)} {flags.format(node=node)} --resp-port {OPEN.resp_port + NODES.index(node)}"
-            with open(f"{node}/log", "w") as log:
-                processes.append(subprocess.Popen([binary, *words.split()], stdout=log, stderr=log))
-        yield
-    except BaseException:
-        for node in nodes:
-            print(f"{node}:", *Path(f"{node}/log").read_text().splitlines()[-5:], sep="\n  ", file=sys.stderr)
-        raise
-    finally:
-        for process in processes:
-            process.terminate()
-        for process in processes:
-            process.wait()
 
 
 def add_settings(text: str) -> None:
@@ -104,13 +50,13 @@ def from_the_old_commit(old: Path, new: Path) -> None:
     add_settings(f"insecure: true\nhttp:\n  allowedHosts: {PROXY}\n")
     with running(new, NODES):
         require(lambda: not_serving(new), "all nodes serve")
-        compare(OPEN, generate.reads, "the data is whole")
+        compare(OPEN, basics.reads, "the data is whole")
         hosts = [{"path": "/ping", "send": {"Host": host}, "status": s} for host, s in ((PROXY, 200), ("other", 403))]
         compare(OPEN, hosts, "a proxy's name needs http.allowedHosts", 0)
-        node = f"--node {HOST}:{generate.BASE_PORT + 1}"
+        node = f"--node {HOST}:{basics.BASE_PORT + 1}"
         require(lambda: failure(old, f"put clients old works {node}"), "the old client writes", 0)
         require(lambda: failure(old, f"get bulk k1 {node}"), "the old client reads", 0)
-        generate.expect("/buckets/clients/keys/old", text="works")
+        basics.expect("/buckets/clients/keys/old", text="works")
         require(rebuilt_nodes, "each node has read its own store", 0)
 
 
@@ -124,8 +70,8 @@ def to_secured(new: Path) -> None:
     secured = Reader(HOST, OPEN.http_port, OPEN.resp_port, tls, password)
     with running(new, NODES, "--credentials creds/nodes/{node}"):
         require(lambda: not_serving(new), "all nodes serve")
-        compare(secured, generate.reads, "the data is whole, over TLS")
-        compare(secured, generate.writes, "new writes build on the old clocks and contexts", 0)
+        compare(secured, basics.reads, "the data is whole, over TLS")
+        compare(secured, basics.writes, "new writes build on the old clocks and contexts", 0)
         require(rebuilt_nodes, "each node has read its own store", 0)
     for name in ("COTERIE_CA", "COTERIE_USER", "COTERIE_PASSWORD_FILE"):
         del os.environ[name]
@@ -149,9 +95,9 @@ def main() -> None:
             parser.error(f"{binary} is not a program")
     with tempfile.TemporaryDirectory() as scratch:
         cluster, copy = Path(scratch, "cluster"), Path(scratch, "copy")
-        generate.fill(old, cluster)
+        basics.fill(old, cluster)
         # The old commit tells index names apart by case.
-        reads = [check for check in generate.reads if "/userid_bin/" not in check.get("path", "")]
+        reads = [check for check in basics.reads if "/userid_bin/" not in check.get("path", "")]
         shutil.copytree(cluster, copy)
         os.chdir(cluster)
         from_the_old_commit(old, new)
