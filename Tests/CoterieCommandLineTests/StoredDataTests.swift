@@ -1,48 +1,115 @@
-// Data directories that a release wrote (Tests/StoredData) must open and read whole in every later build.
+// Data directories and backups that a release wrote (Tests/StoredData) must open and read whole in every later build.
 
-import CoterieHTTP
 import CoteriePrimitives
 import CoterieRing
 import Foundation
-import NIOCore
-import NIOHTTP1
 import Testing
 
 @testable import CoterieCommandSupport
 @testable import CoterieOperatingCommands
 
+/// The stored layout fixes the members' addresses. Each release has a loopback address of its own, so its ports need not be
+/// free on 127.0.0.1. macOS has such an address after `sudo ifconfig lo0 alias ADDRESS`; see the release's cluster.yaml.
 @Suite(.serialized) struct StoredDataTests {
-    private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        .deletingLastPathComponent().appendingPathComponent("StoredData").path
-
-    /// The stored layout fixes the members' addresses. They are on a loopback address of their own, so the ports
-    /// need not be free on 127.0.0.1. macOS has that address after `sudo ifconfig lo0 alias 127.110.157.113`.
-    @Test(arguments: ["6e9d7128"])
+    @Test(arguments: ["6e9d7128", "34e66da1"])
     func theDataOfAReleaseIsReadWhole(_ release: String) async throws {
-        let source = "\(Self.folder)/\(release)"
-        let checks = try JSONDecoder().decode(
-            Checks.self, from: Data(contentsOf: URL(fileURLWithPath: source + "/checks.json")))
-        #expect(checks.reads.count > 200)
-        let turn = try await Self.waitForOtherCheckouts()
-        defer { withExtendedLifetime(turn) {} }
-        try await Scratch.killingNodes { scratch in
-            try FileManager.default.copyItem(atPath: source, toPath: scratch.path + "/.coterie")
-            let node = try #require(try scratch.cluster().members.first)
-            try await start(in: scratch)
+        try await Self.withCopy(of: release) { scratch, checks in
+            let members = try scratch.cluster().members
+            let node = try #require(members.first)
+            let up = try await Binary.run(["local", "up", "--detach"], in: scratch)
+            try #require(up.status == 0, "\(up.errors)")
             await expect(checks.reads, through: node)
-            for member in try scratch.cluster().members { await expectStoredIndexes(at: member) }
-            // Whatever this build has rewritten must open again, too.
+            for member in members { await expectStoredIndexes(at: member) }
             try #require(try await Binary.run(["local", "down"], in: scratch).status == 0)
-            try await start(in: scratch)
-            await expect(checks.reads, through: node)
-            for check in checks.writes { #expect(await check.mismatch(through: node) == nil) }
-            // A node that cannot read its store is rebuilt by its peers, and the reads would not notice.
-            for member in try scratch.cluster().members {
-                let log = scratch.read(".coterie/\(member.name)/log").split(separator: "\n")
-                #expect(log.contains { $0.contains("store opened") })
-                #expect(log.filter { $0.contains(/level=(error|critical)|was lost|new (identity|incarnation)/) } == [])
+            for member in members { expectOwnStore(in: scratch.read(".coterie/\(member.name)/log")) }
+
+            // Whatever this build has rewritten must open again, too. The stored users count only with credentials.
+            try await SecuredNodes.running(in: scratch, folder: ".coterie") { nodes in
+                await expect(checks.reads, through: node, as: nodes.admin)
+                for member in members { await expect(checks.logins ?? [], through: member) }
+                for check in checks.writes {
+                    if check.isRepeatable {
+                        await expect([check], through: node, as: nodes.admin)
+                    } else {
+                        #expect(await check.mismatch(through: node, as: nodes.admin) == nil)
+                    }
+                }
+                if let feed = checks.feed { try await expectResumption(of: feed, at: nodes) }
+                for log in nodes.logs { expectOwnStore(in: log) }
             }
         }
+    }
+
+    @Test(arguments: ["34e66da1"])
+    func theBackupsOfAReleaseAreRestoredWhole(_ release: String) async throws {
+        try await Self.withCopy(of: release) { scratch, checks in
+            // The target is a new cluster of one node, at the address of a stored member that does not run.
+            let node = try #require(try scratch.cluster().members.first)
+            let member = #"{name: only, number: 1, peer: "\#(node.peer)", http: "\#(node.http)"}"#
+            for (number, backup) in try #require(checks.backups).enumerated() {
+                let folder = "target\(number)"
+                try FileManager.default.createDirectory(
+                    atPath: "\(scratch.path)/\(folder)/only", withIntermediateDirectories: true)
+                try scratch.write(
+                    "cluster: {name: target, partitions: 4, replicas: 1, nodes: [\(member)]}\ndurability: os\n",
+                    to: "\(folder)/cluster.yaml")
+                try await SecuredNodes.running(in: scratch, folder: folder) { nodes in
+                    let restore = try await nodes.run("backup restore .coterie/\(backup.path)")
+                    try #require(restore.status == 0, "\(backup.path): \(restore.errors)")
+                    let reads = checks.reads.prefix(backup.sharedReads) + backup.reads
+                    await expect(Array(reads), through: node, as: nodes.admin)
+                    await expect(checks.logins ?? [], through: node)
+                }
+            }
+        }
+    }
+
+    /// Runs the body with a copy of the release's folder as the local cluster.
+    private static func withCopy(of release: String, _ body: (Scratch, StoredChecks) async throws -> Void) async throws
+    {
+        let source = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .appendingPathComponent("StoredData/\(release)")
+        let checks = try JSONDecoder().decode(
+            StoredChecks.self, from: Data(contentsOf: source.appendingPathComponent("checks.json")))
+        #expect(checks.reads.count > 200)
+        let turn = try await waitForOtherCheckouts(using: release)
+        defer { withExtendedLifetime(turn) {} }
+        try await Scratch.killingNodes { scratch in
+            try FileManager.default.copyItem(atPath: source.path, toPath: scratch.path + "/.coterie")
+            try await body(scratch, checks)
+        }
+    }
+
+    /// Two checkouts on one machine would need the same addresses.
+    private static func waitForOtherCheckouts(using release: String) async throws -> DirectoryLock {
+        let path = NSTemporaryDirectory() + "coterie-stored-data-\(release)-\(getuid()).lock"
+        var lock: DirectoryLock?
+        _ = await eventually(within: 600) {
+            lock = try? DirectoryLock.take(path, directory: path, by: "test")
+            return lock != nil
+        }
+        return try #require(lock)
+    }
+
+    /// Reads are repeated while hints are delivered, batches are taken over and the killed node catches up.
+    private func expect(_ reads: [StoredCheck], through node: Member, as login: StoredCheck.Login? = nil) async {
+        var pending = reads.map { (check: $0, mismatch: "") }
+        _ = await eventually {
+            var left: [(check: StoredCheck, mismatch: String)] = []
+            for (check, _) in pending {
+                if let mismatch = await check.mismatch(through: node, as: login) { left.append((check, mismatch)) }
+            }
+            pending = left
+            return left.isEmpty
+        }
+        #expect(pending.map(\.mismatch) == [])
+    }
+
+    /// A node that cannot read its store is rebuilt by its peers, and the reads would not notice.
+    private func expectOwnStore(in log: String) {
+        let lines = log.split(separator: "\n")
+        #expect(lines.contains { $0.contains("store opened") })
+        #expect(lines.filter { $0.contains(/level=(error|critical)|was lost|new (identity|incarnation)/) } == [])
     }
 
     /// Once the owners have indexed their data, a query that finds nothing reads nothing.
@@ -63,106 +130,71 @@ import Testing
         #expect(isIndexed, "\(node.name)")
     }
 
-    /// Two checkouts on one machine would need the same addresses.
-    private static func waitForOtherCheckouts() async throws -> DirectoryLock {
-        let path = NSTemporaryDirectory() + "coterie-stored-data-\(getuid()).lock"
-        var lock: DirectoryLock?
-        _ = await eventually(within: 600) {
-            lock = try? DirectoryLock.take(path, directory: path, by: "test")
-            return lock != nil
-        }
-        return try #require(lock)
-    }
-
-    private func start(in scratch: Scratch) async throws {
-        let up = try await Binary.run(["local", "up", "--detach"], in: scratch)
-        try #require(up.status == 0, "\(up.errors)")
-    }
-
-    /// Reads are repeated while hints are delivered and the killed node catches up.
-    private func expect(_ reads: [Check], through node: Member) async {
-        var pending = reads.map { (check: $0, mismatch: "") }
+    /// The feed reports every key that has changed since the saved cursor, and no other. An owner may be behind at first.
+    private func expectResumption(of feed: StoredChecks.Feed, at nodes: SecuredNodes) async throws {
+        try nodes.scratch.write(feed.cursor, to: "cursor")
+        var (changes, errors) = ([String: String](), "")
         _ = await eventually {
-            var left: [(check: Check, mismatch: String)] = []
-            for (check, _) in pending {
-                if let mismatch = await check.mismatch(through: node) { left.append((check, mismatch)) }
+            guard let watch = try? await nodes.run("watch \(feed.bucket) --cursor-file cursor --once") else {
+                return false
             }
-            pending = left
-            return left.isEmpty
+            for match in watch.output.matches(of: /(.*)\t(.*)/) {
+                changes[String(match.output.1)] = String(match.output.2)
+            }
+            errors = watch.errors
+            return changes == feed.changes
         }
-        #expect(pending.map(\.mismatch) == [])
+        #expect(changes == feed.changes, "\(errors)")
     }
 }
 
-private struct Checks: Decodable {
-    let reads: [Check]
-    let writes: [Check]
-}
+/// The members of a cluster file, with new credentials. They accept logins without TLS, which `StoredCheck` does not speak.
+private struct SecuredNodes {
+    let scratch: Scratch
+    /// Beside the stored users.
+    let admin: StoredCheck.Login
+    private let folder: String
+    private var processes: [RunningCommand] = []
 
-/// One request and its right answer, as generate.py writes them.
-private struct Check: Decodable {
-    let redis: String?
-    /// The lines of the reply, without those that only give a length.
-    let reply: [String]?
+    var logs: [String] { processes.map { $0.text("err") } }
 
-    let method: String?
-    let path: String?
-    let send: [String: String]?
-    let body: String?
-    let status: Int?
-    let headers: [String: String]?
-    let text: String?
-    let siblings: [String]?
-    let json: JSONValue?
-
-    /// The request and its answer where that is wrong.
-    func mismatch(through node: Member) async -> String? {
-        do {
-            if let redis {
-                let lines = try await ask(redis, node)
-                return lines == reply ? nil : "\(redis): \(lines)"
-            }
-            let answer = try await call(node)
-            return isRight(answer) ? nil : "\(path ?? ""): \(answer.status) \(answer.text.prefix(300))"
-        } catch {
-            return "\(redis ?? path ?? ""): \(error)"
+    /// - Parameter folder: laid out as that of a local cluster.
+    static func running(in scratch: Scratch, folder: String, _ body: (SecuredNodes) async throws -> Void) async throws {
+        let (file, credentials) = ("\(folder)/cluster.yaml", "\(folder)/credentials")
+        let made = try await Binary.run(
+            words("credentials init \(credentials) --config \(file) --password-cost 4"), in: scratch)
+        try #require(made.status == 0, "\(made.errors)")
+        let password = scratch.read("\(credentials)/admin.password").filter { !$0.isNewline }
+        var nodes = SecuredNodes(scratch: scratch, admin: .init(user: "admin", password: password), folder: folder)
+        defer {
+            for node in nodes.processes where node.process.isRunning { kill(node.process.processIdentifier, SIGKILL) }
+            // The next cluster needs the same ports.
+            while nodes.processes.contains(where: \.process.isRunning) { usleep(5_000) }
         }
-    }
-
-    private func ask(_ command: String, _ node: Member) async throws -> [String] {
-        let lines = try await askRedis(
-            node.peer.port - 1_000, [command, "PING"], host: node.peer.host, until: { $0.hasSuffix("+PONG\r\n") })
-        return lines.dropLast().filter { $0.wholeMatch(of: /[$*][0-9]+/) == nil }
-    }
-
-    private func call(_ node: Member) async throws -> HTTPAnswer {
-        let accept = siblings == nil ? [] : [("Accept", "multipart/mixed")]
-        return try await HTTPCall(
-            endpoint: node.http, method: HTTPMethod(rawValue: method ?? "GET"), path: path ?? "",
-            headers: (send ?? [:]).map { ($0.key, $0.value) } + accept, body: ByteBuffer(string: body ?? ""),
-            timeout: .seconds(30)
-        ).perform()
-    }
-
-    private func isRight(_ answer: HTTPAnswer) -> Bool {
-        guard answer.status == status, (headers ?? [:]).allSatisfy({ answer.header($0.key) == $0.value }) else {
-            return false
+        let members = try LocalCluster(in: LocalDirectory("\(scratch.path)/\(folder)")).members
+        for member in members {
+            let line = """
+                serve --config \(file) --node \(member.name) --data \(folder)/\(member.name)/data \
+                --credentials \(credentials)/nodes/\(member.name) --allow-cleartext --password-cost 4 \
+                --resp-port \(LocalCluster.respPort(beside: member.peer))
+                """
+            nodes.processes.append(try Binary.start(words(line), in: scratch))
         }
-        if let text { return answer.text == text }
-        if let siblings {
-            return answer.text.matches(of: /\r\n\r\n(\w+)\r\n--/).map { String($0.output.1) }.sorted() == siblings
+        for member in members {
+            let isServing = await eventually { (try? await nodes.run("user list --node \(member.name)"))?.status == 0 }
+            try #require(isServing, "\(nodes.logs)")
         }
-        guard let json else { return true }
-        let found = try? JSONDecoder().decode(JSONValue.self, from: Data(answer.body.readableBytesView))
-        return Self.holds(json, in: found)
+        try await body(nodes)
     }
 
-    /// An object may have more members than are expected, and an array may come in any order.
-    private static func holds(_ expected: JSONValue, in found: JSONValue?) -> Bool {
-        switch (expected, found) {
-        case (.object(let members), .object(let others)?): members.allSatisfy { holds($0.value, in: others[$0.key]) }
-        case (.array(let values), .array(let others)?): values.count == others.count && Set(values) == Set(others)
-        default: expected == found
-        }
+    /// Runs a command as the administrator.
+    func run(_ line: String) async throws -> Ran {
+        let login = [
+            "COTERIE_CA": "\(folder)/credentials/ca.pem", "COTERIE_USER": admin.user,
+            "COTERIE_PASSWORD": admin.password,
+        ]
+        return try await Binary.run(Self.words("\(line) --data \(folder)"), in: scratch, environment: login)
     }
+
+    private static func words(_ line: String) -> [String] { line.split(separator: " ").map(String.init) }
 }

@@ -62,8 +62,8 @@ def write_databases_and_scripts() -> None:
     expect_redis(f"EVALSHA {hashlib.sha1(script.encode()).hexdigest()} 1 {{pair}}a", "1 by script")
 
 
-def write_ttls(coterie: Coterie) -> None:
-    """The node chooses the deadline, so the expected one is what this release showed."""
+def write_ttls(coterie: Coterie) -> list[str]:
+    """Returns the paths of the keys whose deadline a node has chosen."""
     coterie("type create sessions type=lww ordered=all")
     coterie("type set sessions ttl=30000d r=local_quorum")
     expect("/types/sessions/props?", json={"props": {"ordered": "all", "r": "local_quorum"}})
@@ -80,11 +80,18 @@ def write_ttls(coterie: Coterie) -> None:
         (counter, {"json": {"value": 7}}),
         (large, {"json": {"value": members}}),
     ):
-        deadline = http("GET", f"{path}?r=all").headers["X-Coterie-Expires"]
-        assert deadline, f"{path} has no deadline"
-        expect(path, headers={"X-Coterie-Expires": deadline}, **answer)
+        expect(path, **answer)
     redis(f"SET ends x EXAT {YEAR_2100}")
     expect_redis("GET ends\r\nEXPIRETIME ends", "x", f":{YEAR_2100}")
+    return [value, by_default, counter, large]
+
+
+def expect_deadlines(paths: list[str]) -> None:
+    """The expected deadline is the one that this release showed."""
+    for path in paths:
+        deadline = http("GET", f"{path}?r=all").headers["X-Coterie-Expires"]
+        assert deadline, f"{path} has no deadline"
+        expect(path, headers={"X-Coterie-Expires": deadline})
 
 
 def write_operation_ids() -> None:

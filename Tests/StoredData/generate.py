@@ -248,7 +248,7 @@ def fill(binary: Path) -> dict[str, Any]:
     with basics.local_cluster(binary, Path(), f"--storage-compaction-spare-bytes 0 {HURRIED}") as coterie:
         features.write_described_value()
         features.write_databases_and_scripts()
-        features.write_ttls(coterie)
+        expiring = features.write_ttls(coterie)
         features.write_operation_ids()
         features.write_index_entries()
         basics.write_and_add_a_node(coterie)
@@ -259,6 +259,8 @@ def fill(binary: Path) -> dict[str, Any]:
         logins = add_users(binary)
         coterie("local up --detach")
         backups = back_up(coterie)
+        # A restore may move these deadlines by milliseconds, and a position belongs to its cluster.
+        features.expect_deadlines(expiring)
         features.save_index_position(coterie)
         reuse_segments()
         retire_identities(old_context)
