@@ -26,23 +26,30 @@ let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let tracing: Target.Dependency = .product(name: "Tracing", package: "swift-distributed-tracing")
 let inMemoryTracing: Target.Dependency = .product(name: "InMemoryTracing", package: "swift-distributed-tracing")
 
-/// Everything else stands on these, and they seldom change. Unoptimised they take half of the tests' time: the debug build optimises them
-/// too, and keeps their assertions and exclusivity checks.
-let footing: Set = ["Primitives", "Causality", "Types", "RedisTypes", "Ring", "Membership", "Wire", "Storage"]
 /// `make fuzz` has our own modules instrumented for libFuzzer, and not the libraries.
 let isFuzzed = Context.environment["COTERIE_FUZZ"] != nil
 
-/// For `coterie --version`; empty in a tree without git. SwiftPM caches this file's result whatever git says, so it is current only
-/// under `--manifest-cache none --disable-build-manifest-caching`.
+/// For `coterie --version`; empty in a tree without git. SwiftPM caches this file's result until the environment changes, so the
+/// Makefile puts the commit into the environment.
 let commit =
     Context.gitInformation.map { $0.currentCommit.prefix(12) + ($0.hasUncommittedChanges ? "-dirty" : "") } ?? ""
 
-/// From tools version 6.2 on, SwiftPM lets other packages depend by version on one that has unsafe flags.
-func optimisation(of name: String) -> [SwiftSetting] {
-    guard footing.contains(name) else { return [] }
-    let flags = ["-O", "-assert-config", "Debug", "-wmo", "-num-threads", "2", "-disable-batch-mode"]
-    return [.unsafeFlags(flags, .when(configuration: .debug))]
-}
+/// Tests run against the optimised modules. Optimising the tests themselves would take longer than running them.
+/// SwiftPM indexes test targets to find their tests, and has no use for an index of the system's modules.
+let unoptimised = strict + [.unsafeFlags(["-Onone", "-index-ignore-system-modules"])]
+
+/// The executables run on hosts without Swift. `--static-swift-stdlib` would apply to the tests too, and Swift Testing has no archive.
+/// The modules are compiled against the shared runtime, so they do not name the archives that Foundation's archives need.
+let staticRuntime: [LinkerSetting] = {
+    let archives = [
+        "_FoundationCShims", "_FoundationCollections", "_FoundationICU", "CoreFoundation", "swiftSynchronization",
+        "Foundation", "FoundationEssentials", "FoundationInternationalization",
+    ]
+    // A group, since the archives refer to each other. Nothing loads into a node, and a table of all symbols would take 6 MB.
+    let linking = ["--start-group"] + archives.map { "-l\($0)" } + ["--end-group", "--no-export-dynamic"]
+    let flags = ["-static-stdlib"] + linking.flatMap { ["-Xlinker", $0] }
+    return [.unsafeFlags(flags, .when(platforms: [.linux], configuration: .release))]
+}()
 
 /// Lua and its two libraries. On Linux their archives are linked, so that the binary runs on hosts without them.
 let lua: [LinkerSetting] = ["lua5.1-cjson", "lua5.1-bitop", "lua5.1"].flatMap {
@@ -58,7 +65,7 @@ func module(
         dependencies: uses.map { .target(name: $0.hasPrefix("C_") ? String($0.dropFirst(2)) : "Coterie\($0)") }
             + external,
         exclude: exclude,
-        swiftSettings: strict + optimisation(of: name) + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : []))
+        swiftSettings: strict + (isFuzzed ? [.unsafeFlags(["-sanitize=fuzzer"])] : []))
 }
 
 /// The tests of a module, beside the same name under `Tests`.
@@ -68,7 +75,7 @@ func tests(_ name: String, uses: [String], _ external: [Target.Dependency] = [],
         dependencies: uses.map { .target(name: $0.hasPrefix("C_") ? String($0.dropFirst(2)) : "Coterie\($0)") }
             + external,
         resources: resources,
-        swiftSettings: strict)
+        swiftSettings: unoptimised)
 }
 
 let package = Package(
@@ -293,7 +300,7 @@ let package = Package(
             [argumentParser]),
         .executableTarget(
             name: "coterie", dependencies: ["CoterieCommandSupport", "CoterieCommandLine", argumentParser],
-            swiftSettings: strict),
+            swiftSettings: strict, linkerSettings: staticRuntime),
         .executableTarget(
             name: "CoterieReplay", dependencies: ["CZlib"], path: "Tests/CoterieReplay", swiftSettings: strict),
         .executableTarget(
@@ -304,10 +311,10 @@ let package = Package(
                 "CoterieReplication", "CoterieSimulation", "CoterieFileDisk", "CoterieTransport", "CoterieHTTP",
                 "CoterieRiak", "CoterieRESP", "CoterieServer", "CoterieClient", "CoterieCommandSupport",
                 "CoterieOperatingCommands", "CoterieExperimentCommands", nioCore, nioPosix, argumentParser, histogram,
-            ], swiftSettings: strict),
+            ], swiftSettings: strict, linkerSettings: staticRuntime),
 
         // How many seeds the random tests take.
-        .target(name: "CoterieSeeds", path: "Tests/CoterieSeeds", swiftSettings: strict),
+        .target(name: "CoterieSeeds", path: "Tests/CoterieSeeds", swiftSettings: unoptimised),
         tests("Primitives", uses: ["Primitives"], [nioCore]),
         tests("Causality", uses: ["Primitives", "Causality"], [nioCore]),
         tests("Types", uses: ["Primitives", "Causality", "Types", "RedisTypes"], [nioCore]),
@@ -327,7 +334,7 @@ let package = Package(
                 "CoteriePrimitives", "CoterieCausality", "CoterieTypes", "CoterieRedisTypes", "CoterieRing",
                 "CoterieWire", "CoterieStorage",
                 "CoterieNodeBase", "CoterieControl", "CoterieReplica", nioCore,
-            ], path: "Tests/CoterieNodeTestSupport", swiftSettings: strict),
+            ], path: "Tests/CoterieNodeTestSupport", swiftSettings: unoptimised),
         tests("NodeBase", uses: ["Primitives", "NodeBase"], [nioCore]),
         tests(
             "Control",
@@ -380,7 +387,7 @@ let package = Package(
                 "CoterieWire",
                 "CoterieTransport", "CoterieAccess", "CoterieGateway", "CoterieHTTP", "CoterieRedisCommands",
                 "CoterieSeeds", nioCore, logging,
-            ], path: "Tests/CoterieFakeNode", swiftSettings: strict),
+            ], path: "Tests/CoterieFakeNode", swiftSettings: unoptimised),
         tests("Access", uses: ["Primitives", "Ring", "Wire", "Transport", "Access", "Gateway", "FakeNode"], [nioCore]),
         tests(
             "Riak",
@@ -469,20 +476,30 @@ let package = Package(
                 "Primitives", "Ring", "Wire", "Replication", "History", "Simulation", "ExperimentCommands", "Seeds",
             ]),
         tests("Purity", uses: []),
-        .target(
+        // It imports internals, so as a plain target it would break a release build without `-enable-testing`.
+        .testTarget(
             name: "CoterieFuzzing",
             dependencies: [
                 "CoteriePrimitives", "CoterieTypes", "CoterieRing", "CoterieWire", "CoterieStorage", "CoterieTransport",
                 "CoterieGateway", "CoterieHTTP", "CoterieRESP", "CoterieRiak", "CoterieFakeNode", nioCore, embedded,
                 logging,
-            ], path: "Tests/CoterieFuzzing", swiftSettings: strict),
+            ], path: "Tests/CoterieFuzzing", swiftSettings: unoptimised),
         .testTarget(
             name: "CoterieFuzzingTests", dependencies: ["CoterieFuzzing", nioCore], exclude: ["findings.txt"],
-            swiftSettings: strict),
+            swiftSettings: unoptimised),
     ]
 )
 
-if isFuzzed {
+// `make test ONLY=Replica`. SwiftPM links all test targets into one program, so the others must not be declared.
+if let only = Context.environment["COTERIE_ONLY"] {
+    package.targets.removeAll { $0.isTest && !["Coterie\(only)Tests", "Coterie\(only)"].contains($0.name) }
+}
+
+// An executable cannot depend on a test target.
+if isFuzzed, let fuzzing = package.targets.firstIndex(where: { $0.name == "CoterieFuzzing" }) {
+    let (dependencies, path) = (package.targets[fuzzing].dependencies, package.targets[fuzzing].path)
+    package.targets[fuzzing] = .target(
+        name: package.targets[fuzzing].name, dependencies: dependencies, path: path, swiftSettings: strict)
     package.targets.append(
         .executableTarget(
             name: "CoterieFuzzer", dependencies: ["CoterieFuzzing"], path: "Tests/CoterieFuzzer", swiftSettings: strict)

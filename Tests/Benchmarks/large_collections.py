@@ -1,4 +1,4 @@
-"""Requests about a collection that has many entries. A curve of `make scale`, and by itself:
+"""Requests about a collection that has many entries. A curve of `make bench PART=scale`, and by itself:
 
     large_collections.py COTERIE SIZE...
 """

@@ -1,4 +1,4 @@
-"""What requests leave behind when they are answered: in a node's memory, and keys that expire. Two curves of `make scale`."""
+"""What requests leave behind when they are answered: in a node's memory, and keys that expire. Two curves of `make bench PART=scale`."""
 
 import json
 import shutil

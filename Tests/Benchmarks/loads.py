@@ -1,4 +1,4 @@
-"""Two load generators, `redis-benchmark` and `coterie bench`, and measurements of `make scale`."""
+"""Two load generators, `redis-benchmark` and `coterie bench`, and measurements of `make bench PART=scale`."""
 
 import json
 import subprocess

@@ -1,4 +1,4 @@
-"""What a client waits for while others give long commands to the same node. A curve of `make scale`."""
+"""What a client waits for while others give long commands to the same node. A curve of `make bench PART=scale`."""
 
 import socket
 import subprocess

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Races of ordered commands between two nodes, and order numbers under faults: `make one-winner`.
+"""Races of ordered commands between two nodes, and order numbers under faults: `make bench PART=one-winner`.
 
 Exits with 1 if an answer is wrong, or if a command fails although all nodes run.
 """

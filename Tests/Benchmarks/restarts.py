@@ -1,4 +1,4 @@
-"""Whether clients notice that nodes go and come in turn: `make restarts`.
+"""Whether clients notice that nodes go and come in turn: `make bench PART=restarts`.
 
 Each client has keys of its own, gives each command to a node drawn at random, and reads what it wrote through another; now and then it lists them. One Redis would answer as the
 model here does. No quorum promises all of that (docs/clients/redis.md): on a machine that stalls nodes for half a second answers may differ.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How a cluster's speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys, large collections, faults and the number of keys: `make scale`.
+"""How a cluster's speed changes with replicas, values, clients, connections, workloads, nodes, event loops, hot keys, large collections, faults and the number of keys: `make bench PART=scale`.
 
 Each curve is one table: the rate, its share of the curve's highest as a bar, latency, and the processor time that all nodes
 together take for a request. The load comes from `coterie bench` on the same machine, so that rates are relative; where both

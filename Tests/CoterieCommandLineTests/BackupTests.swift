@@ -1,4 +1,4 @@
-// `coterie backup` between real clusters. `make backup` does the same under load, with many keys.
+// `coterie backup` between real clusters. `make test PART=backup` does the same under load, with many keys.
 
 import CoterieRing
 import Foundation

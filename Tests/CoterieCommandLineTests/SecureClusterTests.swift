@@ -1,4 +1,4 @@
-// A cluster with credentials, made and run by the commands of the manual, with the Swift client. `make secure-hosts` adds the other clients.
+// A cluster with credentials, made and run by the commands of the manual, with the Swift client. `make clients` adds the other clients.
 
 import CoterieClient
 import CoteriePrimitives

@@ -2,6 +2,7 @@
 // fsynced (what the kernel still holds would hide a missing fsync); every acknowledged batch must be there, and nothing
 // half done.
 
+import CoteriePrimitives
 import Foundation
 import NIOCore
 import Testing
@@ -9,8 +10,8 @@ import Testing
 @testable import CoterieFileDisk
 
 @Suite(.serialized) struct CrashProcessTests {
-    private static let writer = ProcessInfo.processInfo.environment["COTERIE_CRASH_WRITER"] ?? ""
-    private static let rounds = Int(ProcessInfo.processInfo.environment["COTERIE_CRASH_ROUNDS"] ?? "") ?? 200
+    /// `make soak` asks for more.
+    private static let rounds = Int(ProcessInfo.processInfo.environment["COTERIE_CRASH_ROUNDS"] ?? "") ?? 100
 
     /// After a kill: cuts back, verifies, and says what was found.
     private func check(
@@ -26,12 +27,13 @@ import Testing
         let directory = TemporaryDirectory()
         try FileManager.default.createDirectory(atPath: directory.path, withIntermediateDirectories: true)
         let store = directory.path + "/store"
-        let seed = UInt64.random(in: 0 ..< 1 << 32)
+        let seed: UInt64 = 1
+        var delays = SeededGenerator(seed: seed)
         var verifier = CrashVerifier(seed: seed)
         var acknowledged = 0
         for round in 0 ..< 12 {
             let output = directory.path + "/trace-\(round)"
-            let delay = Double.random(in: 0.001 ..< 0.15)
+            let delay = Double.random(in: 0.001 ..< 0.15, using: &delays)
             let before = try CrashTrace.fileLengths(in: store)
             await #expect(processExitsWith: .signal(SIGKILL)) {
                 [store = store as String, output = output as String, seed = seed as UInt64, delay = delay as Double] in
@@ -49,30 +51,29 @@ import Testing
         #expect(acknowledged > 0)
     }
 
-    /// The writer's command line stands in COTERIE_CRASH_WRITER, without directory and seed; COTERIE_CRASH_ROUNDS says
-    /// how often.
-    @Test(.enabled(if: !writer.isEmpty, "set COTERIE_CRASH_WRITER to a writer's command line"))
-    func aWriterKilledHundredsOfTimesLosesNothingAcknowledged() async throws {
+    @Test func aWriterKilledHundredsOfTimesLosesNothingAcknowledged() async throws {
+        let writer = URL(fileURLWithPath: CommandLine.arguments[0]).deletingLastPathComponent().path + "/coterie-dev"
+        try #require(FileManager.default.isExecutableFile(atPath: writer), "\(writer) is missing: run make test")
         let directory = TemporaryDirectory()
         try FileManager.default.createDirectory(atPath: directory.path, withIntermediateDirectories: true)
         let store = directory.path + "/store"
-        let seed = UInt64.random(in: 0 ..< 1 << 32)
+        let seed: UInt64 = 2
+        var delays = SeededGenerator(seed: seed)
         var verifier = CrashVerifier(seed: seed)
         var last = 0
         for round in 0 ..< Self.rounds {
             let output = directory.path + "/trace"
             #expect(FileManager.default.createFile(atPath: output, contents: nil))
             let process = Process()
-            let words = Self.writer.split(separator: " ").map(String.init)
-            process.executableURL = URL(fileURLWithPath: words[0])
-            process.arguments = Array(words.dropFirst()) + [store, "\(seed)"]
+            process.executableURL = URL(fileURLWithPath: writer)
+            process.arguments = ["crash-writer", store, "\(seed)"]
             process.standardOutput = try FileHandle(forWritingTo: URL(fileURLWithPath: output))
             let before = try CrashTrace.fileLengths(in: store)
             // Waiting takes none of the threads that all tests share.
             let (ends, end) = AsyncStream<Void>.makeStream()
             process.terminationHandler = { _ in end.finish() }
             try process.run()
-            try await Task.sleep(for: .milliseconds(Int.random(in: 5 ..< 250)))
+            try await Task.sleep(for: .milliseconds(Int.random(in: 5 ..< 250, using: &delays)))
             kill(process.processIdentifier, SIGKILL)
             for await _ in ends {}
             #expect(

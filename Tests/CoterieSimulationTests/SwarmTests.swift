@@ -7,7 +7,7 @@ import Testing
 @testable import CoterieSimulation
 
 @Suite struct SwarmTests {
-    /// The swarms of `make sim` are far larger, but the release build has neither assertions nor the watch on overlapping accesses.
+    /// The swarms of `make sim` are far larger. These also run in the debug build, which watches for overlapping accesses.
     /// `COTERIE_SEEDS` multiplies the seeds.
     @Test(arguments: 0 ..< 20)
     func noSeedBreaksAPromise(_ part: Int) throws {

@@ -1,4 +1,4 @@
-// The C++ headers that BoringSSL's files include. Parsing them takes half of the time to compile one, so ONCE=yes precompiles them.
+// The C++ headers that BoringSSL's files include. Parsing them takes half of the time to compile one, so the Makefile precompiles them.
 #include <algorithm>
 #include <array>
 #include <atomic>

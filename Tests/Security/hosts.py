@@ -1,4 +1,4 @@
-"""A secured cluster on three hosts, with other people's clients. `make secure-hosts` makes the hosts and runs this."""
+"""A secured cluster on three hosts, with other people's clients. `make clients` makes the hosts and runs this."""
 
 import os
 import re

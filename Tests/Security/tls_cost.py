@@ -1,4 +1,4 @@
-"""The rates of SET and GET with TLS everywhere and a login, as a share of those without: `make tls-cost`."""
+"""The rates of SET and GET with TLS everywhere and a login, as a share of those without: `make bench PART=tls-cost`."""
 
 import argparse
 import os

@@ -1,5 +1,5 @@
 // `coterie-dev catch-up`: a node is away while keys change, comes back, and has them again: how long that takes and
-// what it moves, beside the size of what has changed. For `make catch-up`.
+// what it moves, beside the size of what has changed. For `make bench PART=catch-up`.
 
 import ArgumentParser
 import CoterieClient

@@ -1,5 +1,5 @@
 // `coterie-dev collections`: what an addition to a set costs at different sizes, and how large counters, sets and maps
-// are after many updates. For `make collections`.
+// are after many updates. For `make bench PART=collections`.
 
 import ArgumentParser
 import CoterieCausality

@@ -1,5 +1,5 @@
 // `coterie-dev rebalance`: a local cluster grows and shrinks with many keys under a steady load: what moves, how long it
-// takes, what requests notice of it, and whether anything acknowledged is lost. For `make rebalance`.
+// takes, what requests notice of it, and whether anything acknowledged is lost. For `make bench PART=rebalance`.
 
 import ArgumentParser
 import CoterieClient

@@ -1,6 +1,6 @@
 // `coterie-dev trouble`: a cluster of real processes under load, each node killed, halted and restarted in turn, then
 // the cluster parted with writes on both sides. What was refused, what is unknown, how long healing takes and what it
-// moves. For `make trouble`.
+// moves. For `make soak PART=trouble`.
 
 import ArgumentParser
 import CoterieClient

@@ -1,0 +1,208 @@
+"""What `make test`, `make soak` and `make bench` run. The Makefile passes the paths and sizes in the environment."""
+
+import os
+import sys
+from collections.abc import Iterable
+from dataclasses import dataclass
+from enum import Enum, auto
+
+PRODUCTS = os.environ["PRODUCTS"]
+COTERIE = f"{PRODUCTS}/release/coterie"
+DEV = f"{COTERIE}-dev"
+SWIFT_TESTS = os.environ["SWIFT_TESTS"]
+FIRST_SEED = int(os.environ["FROM"])
+SEEDS_FACTOR = int(os.environ["SEEDS"])
+
+SCRIPTS = "Tests/Scripts"
+UNPRIVILEGED = f"{SCRIPTS}/unprivileged"
+OPERATION = f"{UNPRIVILEGED} python3 Tests/Operations"
+MAKE_BUILT = "make --no-print-directory --assume-old=release"
+ON_CLUSTER = f"{SCRIPTS}/on-cluster {COTERIE}"
+
+
+class Build(Enum):
+    """The make target that a check waits for. Each includes the one before."""
+
+    NOTHING = ""
+    RELEASE = "release"
+    DEV = "dev"
+    TESTS = "test-build"
+
+
+class Kind(Enum):
+    COMPUTES = auto()
+    # For sockets, processes or disks.
+    WAITS = auto()
+    # Also installs from PyPI, and so needs the machine's network.
+    FETCHES = auto()
+
+
+@dataclass(frozen=True)
+class Check:
+    name: str
+    command: str
+    kind: Kind = Kind.WAITS
+    build: Build = Build.RELEASE
+    # System packages, by their names in Debian.
+    packages: str = ""
+
+
+# Many sessions at nodes that are slow to wake, so that writes travel in batches.
+BATCHES = "--with 'wake=2000 sessions=24 keys=40 mix=get,blindPut,put,update,delete'"
+# Each swarm's options, and its number of seeds.
+SWARMS = {
+    "plain": ("", 1500),
+    "layouts": ("--layouts", 800),
+    "members": ("--layouts --members", 600),
+    "small-disks": ("--small-disks", 500),
+    "bad-disks": ("--two-bad-disks", 1000),
+    "bad-disks-layouts": ("--two-bad-disks --layouts", 500),
+    "embedded": ("--embedded", 700),
+    "embedded-layouts": ("--embedded --layouts", 350),
+    "batches": (BATCHES, 600),
+    "batches-layouts": (f"{BATCHES} --layouts", 200),
+    "ordered": ("--ordered", 1000),
+    "ordered-layouts": ("--ordered --layouts", 500),
+    "ordered-members": ("--ordered --layouts --members", 500),
+    "ordered-bad-disks": ("--ordered --two-bad-disks", 400),
+    "ordered-small-disks": ("--ordered --small-disks", 100),
+    "transactions": ("--transactions", 200),
+    "transactions-members": ("--transactions --layouts --members", 100),
+}
+LONG_SWARMS = {
+    "plain": "",
+    "layouts": "--layouts",
+    "members": "--layouts --members",
+    "embedded": "--embedded --layouts --members",
+    "bad-disks": "--two-bad-disks --layouts",
+    "batches": f"{BATCHES} --layouts --members",
+    "one-replica": "--layouts --members --with 'replicas=1 operations=100'",
+    "ordered": "--ordered",
+    "ordered-members": "--ordered --layouts --members",
+    "ordered-bad-disks": "--ordered --two-bad-disks --layouts",
+    "transactions": "--transactions",
+    "transactions-members": "--transactions --layouts --members",
+}
+
+# The tests of these modules wait, and run one at a time in their process. All others compute.
+WAITING_MODULES = {"Transport", "HTTP", "Client", "Server", "DataCommand", "FileDisk", "CommandLine"}
+
+
+def swift_tests(identifiers: Iterable[str]) -> list[Check]:
+    """One process for each module. The command line's suites start clusters, so each of those gets its own."""
+    checks = {}
+    for identifier in identifiers:
+        target, _, rest = identifier.partition(".")
+        module = target.removeprefix("Coterie").removesuffix("Tests")
+        name, pattern = module, f"^{target}[.]"
+        if module == "CommandLine":
+            suite = rest.split("/")[0].split("(")[0]
+            name, pattern = f"{module}/{suite}", f"{pattern}{suite}[/(]"
+        waits = module in WAITING_MODULES
+        command = f"{UNPRIVILEGED} {SWIFT_TESTS} --filter '{pattern}'" + (" --no-parallel" if waits else "")
+        checks[name] = Check(f"swift/{name}", command, Kind.WAITS if waits else Kind.COMPUTES, Build.TESTS)
+    return list(checks.values())
+
+
+def simulator() -> list[Check]:
+    runs = {
+        "digests": "digests --compare Tests/CoterieSimulationTests/digests.txt",
+        "canaries": "canaries",
+        "laws": f"laws --from {FIRST_SEED}",
+    }
+    for name, (options, seeds) in SWARMS.items():
+        runs[name] = f"swarm --from {FIRST_SEED} --seeds {seeds * SEEDS_FACTOR} {options}"
+    return [Check(f"sim/{name}", f"{COTERIE} sim {words}", Kind.COMPUTES) for name, words in runs.items()]
+
+
+def test() -> list[Check]:
+    """All but the Swift tests, which are listed once they are built."""
+    harness = "cd Tests/Benchmarks && python3 -m unittest matrix.test_figures matrix.test_replay"
+    checks = [
+        Check("lint", f"{MAKE_BUILT} lint", Kind.FETCHES, Build.NOTHING),
+        Check("bench-harness", harness, build=Build.NOTHING),
+        Check("runner", "cd Tests/Checks && python3 -m unittest test_run", build=Build.NOTHING),
+        Check("demo", f"{MAKE_BUILT} demo"),
+        Check("scenarios", f"{UNPRIVILEGED} {COTERIE} scenario run Scenarios --on processes"),
+        Check("backup", f"{OPERATION}/backup.py {COTERIE}"),
+        Check("feed", f"{OPERATION}/feed.py {COTERIE}"),
+        Check("alerts", f"{OPERATION}/alerts.py {COTERIE}", packages="redis-tools prometheus"),
+        Check("clients/redis-tools", f"{SCRIPTS}/redis-tools {COTERIE} 20000", packages="redis-tools"),
+        Check("clients/redis-differential", f"{SCRIPTS}/redis-differential {COTERIE}", packages="redis-server"),
+        Check(
+            "clients/redis-libraries",
+            f"{SCRIPTS}/redis-libraries {COTERIE} {PRODUCTS}/redis-libraries",
+            Kind.FETCHES,
+            packages="python3-venv",
+        ),
+        Check(
+            "clients/riak",
+            f"{SCRIPTS}/riak-client {COTERIE} {PRODUCTS}/riak-client",
+            Kind.FETCHES,
+            packages="python3-venv",
+        ),
+        *simulator(),
+    ]
+    if sys.platform != "linux":
+        return checks
+    return checks + [
+        Check(
+            "clients/secure-hosts",
+            f"{SCRIPTS}/secure-hosts {COTERIE} {PRODUCTS}/riak-client",
+            Kind.FETCHES,
+            packages="redis-tools curl openssl python3-venv iproute2",
+        ),
+        Check(
+            "package",
+            f"{MAKE_BUILT} package && {SCRIPTS}/check-package {PRODUCTS}/packages",
+            packages="binutils dpkg-dev",
+        ),
+        Check("parts", f"python3 Tests/Benchmarks/parts.py --program {DEV}", Kind.COMPUTES, Build.DEV, "valgrind"),
+    ]
+
+
+def soak() -> list[Check]:
+    tests = f"{UNPRIVILEGED} {SWIFT_TESTS} --no-parallel"
+    swarm = f"{COTERIE} sim swarm --from {FIRST_SEED} --minutes {os.environ['MINUTES']}"
+    old = os.environ.get("OLD_COTERIE", f"{PRODUCTS}/6e9d7128/coterie")
+    build_old = f"[ -x {old} ] || {SCRIPTS}/build-commit 6e9d7128 {os.path.dirname(old)} swift build"
+    # What remains of the deleted keys must be constant: the open segment, and those that wait for a checkpoint.
+    deletes = (
+        f"{ON_CLUSTER} --nodes 3 --durability os --storage-segment-bytes 8MiB --storage-checkpoint-bytes 8MiB"
+        " --replication-round-interval 1s --replication-markers-remembered 1000000"
+        f" -- {DEV} deletes --keys 1000000 --most 40000000"
+    )
+    return [
+        Check("tests", f"COTERIE_SEEDS=200 COTERIE_CRASH_ROUNDS=1000 {tests}", build=Build.TESTS),
+        Check("connections", f"COTERIE_CONNECTIONS=10000 {tests} --filter HostileClientTests", build=Build.TESTS),
+        Check("scenarios", f"{COTERIE} scenario run Scenarios --seeds 10"),
+        *(Check(f"sim/{name}", f"{swarm} {options}") for name, options in LONG_SWARMS.items()),
+        Check("demo", f"{COTERIE} demo --keys 100000 --seconds 60"),
+        Check("deletes", deletes, build=Build.DEV),
+        Check("trouble", f"{ON_CLUSTER} --nodes 5 --allow-faults -- {DEV} trouble", build=Build.DEV),
+        Check("contexts", f"python3 Tests/Models/retirement.py && {OPERATION}/contexts.py {COTERIE}"),
+        Check("upgrade", f"{build_old}; python3 Tests/StoredData/upgrade.py {old} {COTERIE}"),
+        *(check for check in bench() if check.name in ("one-winner", "catch-up", "restarts")),
+    ]
+
+
+def bench() -> list[Check]:
+    def script(name: str, path: str, packages: str = "") -> Check:
+        return Check(name, f"python3 Tests/{path} --coterie {COTERIE}", packages=packages)
+
+    def tool(name: str, cluster: str, options: str = "") -> Check:
+        return Check(name, f"{ON_CLUSTER} {cluster} -- {DEV} {name} {options}", build=Build.DEV)
+
+    return [
+        script("matrix", "Benchmarks/bench.py"),
+        script("scale", "Benchmarks/scale.py", "redis-tools gcc"),
+        script("one-winner", "Benchmarks/races.py"),
+        script("restarts", "Benchmarks/restarts.py"),
+        script("tls-cost", "Security/tls_cost.py", "redis-tools"),
+        tool("rebalance", "--nodes 5 --durability os", "--keys 100000 --calm 60 --kill"),
+        # Three nodes with three replicas have no fallbacks, so anti-entropy alone repairs.
+        tool("catch-up", "--nodes 3 --durability os", "--present 100000 --changed 100000"),
+        tool("collections", "--nodes 3"),
+        Check("collection-costs", f"PYTHONPATH=Tests/Clients python3 Tests/Operations/collection_costs.py {COTERIE}"),
+        Check("index-costs", f"python3 Tests/Operations/index_costs.py {COTERIE}"),
+    ]
