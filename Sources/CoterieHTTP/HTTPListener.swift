@@ -10,7 +10,6 @@ import CoterieWire
 import Logging
 import NIOCore
 import NIOPosix
-import ServiceLifecycle
 import Tracing
 
 /// A node's HTTP server. `run` once.
@@ -90,9 +89,8 @@ public struct HTTPListener: Sendable {
         self.users = users
     }
 
-    /// Serves until its task is cancelled or a graceful shutdown is asked for; then takes no new requests, lets those
-    /// in progress end, and returns; after `stopTimeout` at the latest, with the connections of those that have not
-    /// ended closed.
+    /// Serves until its task is cancelled. Then it takes no new requests, and returns when those in progress have ended.
+    /// After `stopTimeout` it closes the connections that remain.
     ///
     /// - Parameter onListening: called once, when connections are taken, with the address and its real port.
     /// - Throws: `HTTPListenError` where it cannot listen.
@@ -114,7 +112,9 @@ public struct HTTPListener: Sendable {
         }
         await onListening(Endpoint(host: bind.host, port: port))
         await withTaskCancellationHandler {
-            try? await gracefulShutdown()
+            // Only cancellation ends this stream.
+            let endless = AsyncStream<Void> { _ in }
+            for await _ in endless {}
         } onCancel: {
             service.tasks.stop()
         }

@@ -2,38 +2,29 @@
 
 import CoterieClient
 import InMemoryTracing
-import Logging
 import MetricsTestKit
-import ServiceLifecycle
 import Testing
 import Tracing
 
-struct ClientService: Service {
-    let client: CoterieClient
-
-    func run() async throws {
-        await withGracefulShutdownHandler {
-            await client.run()
-        } onGracefulShutdown: {
-            Task { await client.close() }
-        }
-    }
+func serve(with client: CoterieClient, until shutdown: () async -> Void) async {
+    async let running: Void = client.run()
+    await shutdown()
+    await client.close()
+    await running
 }
 
 @Suite struct ServiceTests {
     @Test func aGracefulShutdownWaitsForWhatWasAsked() async throws {
         let toys = try await ToyCluster.start()
         let client = try CoterieClient(configuration: .init(seeds: toys.endpoints))
-        let group = ServiceGroup(
-            services: [ClientService(client: client)], gracefulShutdownSignals: [], cancellationSignals: [],
-            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-        let running = Task { try await group.run() }
+        let (shutdowns, shutdown) = AsyncStream<Void>.makeStream()
+        let running = Task { await serve(with: client) { for await _ in shutdowns {} } }
         let carts = client.bucket("carts")
         try await carts.put("alice", "milk")
         let asked = (0 ..< 50).map { number in Task { try await carts.put("k\(number)", "x") } }
         for task in asked.prefix(1) { _ = try await task.value }
-        await group.triggerGracefulShutdown()
-        try await running.value
+        shutdown.finish()
+        await running.value
         for task in asked {
             // Each was taken and done, or came too late and was not.
             let result = await task.result
