@@ -125,11 +125,11 @@ import CoterieTypes
 
     /// Whether this node can tell which content is too old. An old copy cannot before its jump is durable.
     package var knowsRound: Bool {
-        rounds.current > 0 && (!rounds.isJumping || node.settings.omitted.contains(.roundBeforeRebuild))
+        rounds.current > 0 && (!rounds.isJumping || node.settings.omitted == .roundBeforeRebuild)
     }
 
     /// Whether a majority confirms this node's clock, so that the node can tell that a key has expired.
-    package var isClockAgreed: Bool { clocks.isAgreed || node.settings.omitted.contains(.agreeingOnTime) }
+    package var isClockAgreed: Bool { clocks.isAgreed || node.settings.omitted == .agreeingOnTime }
 
     // MARK: Introductions and votes
 

@@ -24,7 +24,7 @@ extension NodePart {
     }
 
     /// Whether a test has switched this rule off.
-    @inlinable package func omits(_ rule: OmittedRules) -> Bool { view.node.settings.omitted.contains(rule) }
+    @inlinable package func omits(_ rule: OmittedRule) -> Bool { view.node.settings.omitted == rule }
 
     /// Answers a listener's request that involves no quorum.
     package func reply(_ result: ClientResult, to token: ReplyToken, _ effects: inout Effects) {

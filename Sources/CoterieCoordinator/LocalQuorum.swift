@@ -25,7 +25,7 @@ extension ClusterView {
         let near = owners.count - far.nonzeroBitCount
         options.asked.quorum = (near > 0 ? near : owners.count) / 2 + 1
         if options.asked.durable > 0, !options.durableOwnersOnly { options.asked.durable = options.asked.quorum }
-        options.uncounted = near > 0 && !node.settings.omitted.contains(.localCounting) ? far : 0
+        options.uncounted = near > 0 && node.settings.omitted != .localCounting ? far : 0
         if near > 0 { fallbacks.removeAll { !zones.areNear(asker, $0) } }
     }
 
@@ -38,7 +38,7 @@ extension ClusterView {
     }
 
     /// Whether some owners are nearer than others.
-    var prefersZone: Bool { spansZones && !node.settings.omitted.contains(.preferringZone) }
+    var prefersZone: Bool { spansZones && node.settings.omitted != .preferringZone }
 
     /// The members of this node's zone first, and otherwise in their order.
     func nearestFirst(_ members: [MemberNumber]) -> [MemberNumber] {

@@ -330,7 +330,7 @@ extension ClusterView {
         if let underWay {
             // A successor has a part in the group already.
             fallbacks.removeAll { $0 == underWay.successor }
-            if isRead, node.settings.omitted.contains(.readsFromOwners) { owners[underWay.place] = underWay.successor }
+            if isRead, node.settings.omitted == .readsFromOwners { owners[underWay.place] = underWay.successor }
         }
         return RequestPlan(
             group: group, owners: owners, underWay: underWay, fallbacks: fallbacks, options: options,

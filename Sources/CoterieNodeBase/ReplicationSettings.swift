@@ -80,8 +80,8 @@ public struct ReplicationSettings: Hashable, Sendable {
     public var foldedEntries = 32
     /// Entries of ended identities are retired from a value's context once it has this many; 0: never.
     public var retiredEntries = 8
-    /// Rules that mutation tests switch off.
-    public var omitted: OmittedRules = []
+    /// The rule that a mutation test switches off.
+    public var omitted: OmittedRule?
     /// A read asks only as many owners as it needs. It asks the others after this time, or after three times what most reads take if that
     /// is longer. On an idle node the hedge may wait until the next multiple of `hintInterval`. With zero, a read asks all owners at once;
     /// so does a read whose timeout is at most two such intervals.

@@ -49,11 +49,11 @@ class Check:
 
 # Many sessions at nodes that are slow to wake, so that writes travel in batches.
 BATCHES = "--with 'wake=2000 sessions=24 keys=40 mix=get,blindPut,put,update,delete'"
-# Each swarm's options, and its number of seeds.
+# Options and numbers of seeds. Past bugs are checked only with at least the seeds of their FixedSwarm.
 SWARMS = {
     "plain": ("", 1500),
     "layouts": ("--layouts", 800),
-    "members": ("--layouts --members", 600),
+    "members": ("--layouts --members", 1200),
     "small-disks": ("--small-disks", 500),
     "bad-disks": ("--two-bad-disks", 1000),
     "bad-disks-layouts": ("--two-bad-disks --layouts", 500),

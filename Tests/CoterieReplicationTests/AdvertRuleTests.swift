@@ -11,8 +11,8 @@ import Testing
 @Suite struct AdvertRuleTests {
     /// Directed schedule 13: a clock is told while its owner's disk fails, and then the owner goes back to what was durable.
     /// The others have the delete for it still.
-    @Test(arguments: [OmittedRules(), .durableClock]) func nobodyForgetsForWhatACrashTakesBack(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.durableClock]) func nobodyForgetsForWhatACrashTakesBack(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         let written = cluster.call(1, put("k", "v") { $0.w = .all })
@@ -36,7 +36,7 @@ import Testing
         cluster.onSend = nil
         cluster.pass(.seconds(30))
         let read = cluster.call(3, get("k") { $0.r = .one })
-        if omitted.isEmpty {
+        if omitted == nil {
             #expect(cluster.copies("k") == 0)
             #expect(read.object?.isEmpty == true)
         } else {
@@ -45,8 +45,8 @@ import Testing
     }
 
     /// An owner's record went back to an older one. What its index says that the record had, it does not offer.
-    @Test(arguments: [OmittedRules(), .provenEvents]) func anEventComesWithAnObjectThatKnowsIt(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.provenEvents]) func anEventComesWithAnObjectThatKnowsIt(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         let (group, bytes) = (cluster.layout.group(for: key("k"), n: 3), key("k").bytes)
@@ -59,10 +59,10 @@ import Testing
         cluster.onSend = nil
         try cluster[1].engine.apply(Batch([Change(group: group, key: bytes, action: .put(old))]))
         cluster.pass(.seconds(30))
-        #expect(cluster[1].notes.contains(.quarantined) == omitted.isEmpty)
+        #expect(cluster[1].notes.contains(.quarantined) == (omitted == nil))
         for node in [1, 3] {
             #expect(
-                cluster.held(node, "k")?.values == (omitted.isEmpty ? ["new"] : ["old"]),
+                cluster.held(node, "k")?.values == (omitted == nil ? ["new"] : ["old"]),
                 "without the rule two of three owners vouch for an acknowledged write that they have not")
         }
     }

@@ -203,8 +203,8 @@ import Testing
     }
 
     /// A replica's part of a read is dropped likewise: nothing is read for it, and its asker is told.
-    @Test(arguments: [OmittedRules(), .shedding]) func aReadOfAReplicaIsDroppedWhenItsRequestIsOver(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.shedding]) func aReadOfAReplicaIsDroppedWhenItsRequestIsOver(
+        without omitted: OmittedRule?
     ) throws {
         var settings = ReplicationSettings()
         settings.omitted = omitted
@@ -237,12 +237,12 @@ import Testing
             cluster.feed(.peer(.fetch(fetch), from: MemberNumber(1)), to: MemberNumber(2))
         }
         cluster.settle()
-        #expect((statuses[1] == .refused(.overloaded)) == omitted.isEmpty)
+        #expect((statuses[1] == .refused(.overloaded)) == (omitted == nil))
         guard case .object = statuses[2] else {
             Issue.record("the fetch that had time was answered \(String(describing: statuses[2]))")
             return
         }
-        #expect(cluster[2].machine.counters.expired == (omitted.isEmpty ? 1 : 0))
+        #expect(cluster[2].machine.counters.expired == (omitted == nil ? 1 : 0))
     }
 
     /// A request that waits for owners to be connected is not begun when its time is up.

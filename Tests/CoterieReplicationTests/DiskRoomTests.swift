@@ -59,7 +59,7 @@ import Testing
 
     /// The second owner has accepted a batch, and does not hear that it is chosen.
     @Test(arguments: [true, false]) func aWriteWaitsForTheRoomThatAnUnappliedBatchHolds(roomComes: Bool) throws {
-        let play = try OrderingSchedule(without: [])
+        let play = try OrderingSchedule(without: nil)
         let (cluster, (a, b, _)) = (play.cluster, play.three)
         try play.makeHolder(a)
         play.allowAll(never: [.chosen])

@@ -15,7 +15,7 @@ private let names = (0 ..< 24).map { "k\($0)" }
 extension TestCluster {
     /// A cluster with the bucket type `t`.
     fileprivate static func withType(
-        _ kind: TypeKind = .siblings, n: Int = 3, nodes: Int = 3, seed: UInt64 = 1, without omitted: OmittedRules = []
+        _ kind: TypeKind = .siblings, n: Int = 3, nodes: Int = 3, seed: UInt64 = 1, without omitted: OmittedRule? = nil
     ) throws -> TestCluster {
         try TestCluster(
             nodes: nodes, seed: seed, settings: .fastRounds(without: omitted),
@@ -96,14 +96,14 @@ extension TestCluster {
         #expect(cluster.records == n)
     }
 
-    @Test(arguments: [[], OmittedRules.restOfDroppedTypes])
-    func theNameWaitsForAMemberThatIsAway(omitted: OmittedRules) throws {
+    @Test(arguments: [nil, OmittedRule.restOfDroppedTypes])
+    func theNameWaitsForAMemberThatIsAway(omitted: OmittedRule?) throws {
         let cluster = try TestCluster.withType(n: 1, without: omitted)
         cluster.fill()
         cluster.kill(3)
         try cluster.drop()
         cluster.pass(.seconds(60))
-        #expect(cluster.isNameFree == !omitted.isEmpty)
+        #expect(cluster.isNameFree == (omitted != nil))
         if !cluster.isNameFree {
             #expect(cluster.status(1).waiting.contains { $0.what == "the drop of t" })
             cluster.restart(3)
@@ -112,10 +112,10 @@ extension TestCluster {
         try cluster.create(n: 1)
         cluster.restart(3)
         cluster.pass(.seconds(5))
-        #expect(cluster.survivors().isEmpty == omitted.isEmpty)
+        #expect(cluster.survivors().isEmpty == (omitted == nil))
     }
 
-    @Test(arguments: [[], OmittedRules.roundsAwaitPurge]) func theNameWaitsForASlowMember(omitted: OmittedRules) throws
+    @Test(arguments: [nil, OmittedRule.roundsAwaitPurge]) func theNameWaitsForASlowMember(omitted: OmittedRule?) throws
     {
         let cluster = try TestCluster.withType(n: 1, without: omitted)
         let names = (0 ..< 600).map { "k\($0)" }
@@ -125,11 +125,11 @@ extension TestCluster {
         try cluster.drop()
         for _ in 0 ..< 600 where !cluster.isNameFree { cluster.pass(.seconds(1)) }
         try cluster.create(n: 1)
-        #expect(cluster.survivors(of: names).isEmpty == omitted.isEmpty)
+        #expect(cluster.survivors(of: names).isEmpty == (omitted == nil))
     }
 
-    @Test(arguments: [[], OmittedRules.emptyingArrivals])
-    func aHintThatArrivesAfterThePurgeBringsNoValue(omitted: OmittedRules) throws {
+    @Test(arguments: [nil, OmittedRule.emptyingArrivals])
+    func aHintThatArrivesAfterThePurgeBringsNoValue(omitted: OmittedRule?) throws {
         let cluster = try TestCluster.withType(n: 1, without: omitted)
         cluster.kill(3)
         cluster.pass(.seconds(20))
@@ -143,7 +143,7 @@ extension TestCluster {
         cluster.onSend = nil
         cluster.pass(.seconds(120))
         try cluster.create(n: 1)
-        #expect(cluster.survivors().isEmpty == omitted.isEmpty)
+        #expect(cluster.survivors().isEmpty == (omitted == nil))
     }
 
     @Test(arguments: [false, true]) func aCopyFromBeforeTheDropBringsNothingBack(isCreatedAgain: Bool) throws {

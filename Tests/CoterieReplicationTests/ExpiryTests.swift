@@ -13,7 +13,7 @@ import Testing
 @Suite struct ExpiryTests {
     private let one = MemberNumber(1)
 
-    private func cluster(nodes: Int = 3, without omitted: OmittedRules = []) throws -> TestCluster {
+    private func cluster(nodes: Int = 3, without omitted: OmittedRule? = nil) throws -> TestCluster {
         var settings = ReplicationSettings()
         settings.omitted = omitted
         let n = min(3, nodes)
@@ -44,7 +44,7 @@ import Testing
 
     /// The third owner has neither removal when it takes the addition.
     @Test(arguments: [false, true]) func aNewKeyInheritsNoTTLThroughAnOwnerThatLags(isMutant: Bool) throws {
-        let cluster = try cluster(without: isMutant ? .droppingOrphanedTTLs : [])
+        let cluster = try cluster(without: isMutant ? .droppingOrphanedTTLs : nil)
         let end = fill(cluster, lasting: .seconds(900))
         cluster.onSend = { _, _, to in to != MemberNumber(3) }
         let tokens = [
@@ -60,7 +60,7 @@ import Testing
     }
 
     @Test(arguments: [false, true]) func anAdditionOnTheSmallSideOfAPartitionExpires(isMutant: Bool) throws {
-        let cluster = try cluster(nodes: 5, without: isMutant ? .markingAdditions : [])
+        let cluster = try cluster(nodes: 5, without: isMutant ? .markingAdditions : nil)
         fill(cluster, lasting: .seconds(5))
         let owners = cluster.owners("k", type: "redis")
         let small = [owners[2], try #require((1 ... 5).first { !owners.contains($0) })]
@@ -77,7 +77,7 @@ import Testing
 
     /// One other member cannot say which of two clocks is wrong, and is enough for a quorum.
     @Test(arguments: [false, true]) func aNodeThatStartsWithAWrongClockRemovesNothing(isMutant: Bool) throws {
-        let cluster = try cluster(without: isMutant ? .agreeingOnTime : [])
+        let cluster = try cluster(without: isMutant ? .agreeingOnTime : nil)
         let end = fill(cluster, lasting: .seconds(3_600))
         cluster.skews[one] = .seconds(7_200)
         cluster.restart(1, reaching: [2])

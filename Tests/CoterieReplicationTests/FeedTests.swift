@@ -62,7 +62,7 @@ extension TestCluster {
 }
 
 @Suite struct FeedTests {
-    private func cluster(nodes: Int = 3, without omitted: OmittedRules = [], types: [BucketType]? = nil) throws
+    private func cluster(nodes: Int = 3, without omitted: OmittedRule? = nil, types: [BucketType]? = nil) throws
         -> TestCluster
     {
         var settings = ReplicationSettings()
@@ -135,7 +135,7 @@ extension TestCluster {
     }
 
     @Test(arguments: [false, true]) func aStateThatOneOwnerAloneHasIsNotReported(isMutant: Bool) throws {
-        let cluster = try cluster(without: isMutant ? .confirmingPages : [])
+        let cluster = try cluster(without: isMutant ? .confirmingPages : nil)
         let watcher = try Watcher(cluster)
         cluster.swallow { message, from, _ in from == 1 && (message.isStore || message.isOfAntiEntropy) }
         #expect(cluster.call(1, put("k", "doomed") { $0.w = .one }).isStored)
@@ -147,7 +147,7 @@ extension TestCluster {
     }
 
     @Test(arguments: [false, true]) func anOwnerThatLagsReportsNoOlderState(isMutant: Bool) throws {
-        let cluster = try cluster(without: isMutant ? .coveringCursors : [])
+        let cluster = try cluster(without: isMutant ? .coveringCursors : nil)
         let watcher = try Watcher(cluster)
         cluster.swallow { message, from, to in (from == 3 || to == 3) && (message.isStore || message.isOfAntiEntropy) }
         #expect(cluster.call(1, put("k", "a")).isStored)
@@ -158,7 +158,7 @@ extension TestCluster {
     }
 
     @Test(arguments: [false, true]) func aDeleteIsKeptAsLongAsItsCursorIsValid(isMutant: Bool) throws {
-        let cluster = try cluster(without: isMutant ? .keepingTombstonesForFeeds : [])
+        let cluster = try cluster(without: isMutant ? .keepingTombstonesForFeeds : nil)
         cluster.set(BucketProperties(feed: FeedRetention(.seconds(40))))
         #expect(cluster.call(1, put("k", "v")).isStored)
         let watcher = try Watcher(cluster)
@@ -170,7 +170,7 @@ extension TestCluster {
     }
 
     @Test(arguments: [false, true]) func anOldCursorGetsAnErrorAndNoGap(isMutant: Bool) throws {
-        let cluster = try cluster(without: isMutant ? .refusingOldCursors : [])
+        let cluster = try cluster(without: isMutant ? .refusingOldCursors : nil)
         cluster.set(BucketProperties(feed: FeedRetention(.seconds(5))))
         #expect(cluster.call(1, put("k", "v")).isStored)
         let (sleeper, awake) = (try Watcher(cluster), try Watcher(cluster))

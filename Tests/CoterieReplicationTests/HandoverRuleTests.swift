@@ -43,7 +43,7 @@ import Testing
     }
 
     /// Rule 3: a successor that has nothing yet is no replica.
-    @Test(arguments: [OmittedRules(), .readsFromOwners]) func readsAskOwnersOnly(without omitted: OmittedRules) throws {
+    @Test(arguments: [nil, OmittedRule.readsFromOwners]) func readsAskOwnersOnly(without omitted: OmittedRule?) throws {
         let handover = try Handover(without: omitted)
         let (cluster, second) = (handover.cluster, handover.second)
         cluster.swallow { message, _, to in (message.isStore && to == second) || message.isOfAntiEntropy }
@@ -52,12 +52,12 @@ import Testing
         try handover.begin()
         cluster.kill(handover.third)
         let read = handover.read(second, r: 2)
-        #expect(read.values == (omitted.isEmpty ? ["v"] : []), "\(read.result)")
+        #expect(read.values == (omitted == nil ? ["v"] : []), "\(read.result)")
     }
 
     /// Schedule 7, rule 5: a coordinator has the old layout still.
-    @Test(arguments: [OmittedRules(), .fences]) func aNewOwnerWaitsUntilTheFormerOneKnows(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.fences]) func aNewOwnerWaitsUntilTheFormerOneKnows(
+        without omitted: OmittedRule?
     ) throws {
         let handover = try Handover(without: omitted)
         let cluster = handover.cluster
@@ -68,7 +68,7 @@ import Testing
         let write = handover.write(handover.successor, "v", w: 2)
         let read = handover.read(handover.third, r: 2)
         #expect(read.values == [])
-        #expect(write.isStored == !omitted.isEmpty, "an acknowledged write is missed by a quorum of the old layout")
+        #expect(write.isStored == (omitted != nil), "an acknowledged write is missed by a quorum of the old layout")
         cluster.onSend = nil
         cluster.pass(.seconds(3))
         #expect(handover.write(handover.successor, "w", w: 3).isStored)
@@ -135,8 +135,8 @@ import Testing
     }
 
     /// Rule 2: an event comes to the source when the scan has passed its key, and never to the successor.
-    @Test(arguments: [OmittedRules(), .startClock]) func aScanIsWorthWhatItsSourceHadWhenItBegan(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.startClock]) func aScanIsWorthWhatItsSourceHadWhenItBegan(
+        without omitted: OmittedRule?
     ) throws {
         let handover = try Handover(without: omitted) { $0.scanBatchBytes = 1 }
         let (cluster, successor) = (handover.cluster, handover.successor)
@@ -156,12 +156,12 @@ import Testing
         handover.finalise(at: handover.second)
         cluster.pass(.seconds(30))
         let held = cluster.held(successor, names[0])?.values
-        #expect(held == (omitted.isEmpty ? ["late", "v"] : ["v"]), "the successor vouches for what it never gets")
+        #expect(held == (omitted == nil ? ["late", "v"] : ["v"]), "the successor vouches for what it never gets")
     }
 
     /// Rule 3: the successor says that it has everything, and loses its power.
-    @Test(arguments: [OmittedRules(), .durableFlag]) func aSlotIsTakenOverWhenThatIsDurable(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.durableFlag]) func aSlotIsTakenOverWhenThatIsDurable(
+        without omitted: OmittedRule?
     ) throws {
         let handover = try Handover(without: omitted)
         let (cluster, owner, successor) = (handover.cluster, handover.owner, handover.successor)
@@ -173,8 +173,8 @@ import Testing
         cluster[successor].diskHangs = true
         cluster.swallow { message, _, _ in message.isOfAntiEntropy }
         cluster.pass(.seconds(10))
-        #expect(handover.status(owner).mayBeFinalised == !omitted.isEmpty)
-        guard !omitted.isEmpty else { return }
+        #expect(handover.status(owner).mayBeFinalised == (omitted != nil))
+        guard omitted != nil else { return }
         handover.finalise(at: owner)
         cluster.pass(.seconds(3))
         cluster.restart(successor, from: backup)

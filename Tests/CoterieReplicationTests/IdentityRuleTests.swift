@@ -12,8 +12,8 @@ import Testing
     // MARK: Rule 1
 
     /// INV 1: an old copy of a directory comes back, and its node writes before it has heard of anything.
-    @Test(arguments: [OmittedRules(), .incarnation]) func aStoreThatWentBackMintsNothingTwice(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.incarnation]) func aStoreThatWentBackMintsNothingTwice(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         let first = cluster.call(3, put("k", "a") { $0.w = .all })
@@ -24,7 +24,7 @@ import Testing
         cluster.settle()
         #expect(cluster.call(3, put("k", "c", context: first.context) { $0.w = .all }).isStored)
         let read = cluster.call(1, get("k") { $0.r = .all })
-        if omitted.isEmpty {
+        if omitted == nil {
             #expect(read.values == ["b", "c"])
         } else {
             #expect(read.values?.count == 1, "two writes under one dot, and one of them is lost")
@@ -33,8 +33,8 @@ import Testing
 
     /// INV 2: the record of an event that only its minter had is lost, the key is written elsewhere and comes back, and is
     /// written here; then the lost event's message, which was late, arrives.
-    @Test(arguments: [OmittedRules(), .renewal]) func whoHasLostARecordMintsUnderAnotherIdentity(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.renewal]) func whoHasLostARecordMintsUnderAnotherIdentity(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         let delayed = try cluster.loseWriteThatOneNodeHas("first")
@@ -45,7 +45,7 @@ import Testing
         #expect(cluster.call(1, put("k", "third") { $0.w = .all }).isStored)
         cluster.deliver(delayed, from: 1, to: 2)
         let held = cluster.held(2, "k")?.values
-        if omitted.isEmpty {
+        if omitted == nil {
             #expect(held == ["first", "second", "third"])
         } else {
             #expect(held == ["second", "third"], "an acknowledged write is covered by one that never saw it")
@@ -78,8 +78,8 @@ import Testing
     // MARK: Rule 13
 
     /// Directed schedule 4: a fallback mints, delivers, and mints again on a key of which it knows nothing any more.
-    @Test(arguments: [OmittedRules(), .fallbackIdentity]) func aFallbackThatHasDeliveredMintsUnderAnotherIdentity(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.fallbackIdentity]) func aFallbackThatHasDeliveredMintsUnderAnotherIdentity(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try TestCluster(nodes: 5, settings: .fastRounds(without: omitted))
         let list = cluster.layout.preferenceList(for: cluster.layout.group(for: key("k"), n: 3))
@@ -94,7 +94,7 @@ import Testing
             #expect(cluster[fallback].machine.hintsWaiting == 0)
         }
         let read = cluster.call(owners[0], get("k") { $0.r = .all })
-        if omitted.isEmpty {
+        if omitted == nil {
             #expect(read.values == ["first", "second"])
         } else {
             #expect(read.values == ["second"], "the second covers the first, which it never saw")

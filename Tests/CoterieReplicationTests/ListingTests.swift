@@ -22,19 +22,19 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
     }
 
     /// Who takes a slot over has nothing of it yet.
-    @Test(arguments: [OmittedRules(), .readsFromOwners]) func aSuccessorIsNotAsked(without omitted: OmittedRules) throws
+    @Test(arguments: [nil, OmittedRule.readsFromOwners]) func aSuccessorIsNotAsked(without omitted: OmittedRule?) throws
     {
         let (handover, names) = try partitionWithKeys(without: omitted)
         handover.cluster.swallow { message, _, _ in message.isScanReply }
         try handover.begin()
         ask(handover, at: handover.successor)
         let told = try answer(handover.cluster)
-        #expect(told == (omitted.isEmpty ? names : []))
+        #expect(told == (omitted == nil ? names : []))
     }
 
     /// A walk waits for the disk; meanwhile its node is dropped from the partition and removes what it had.
-    @Test(arguments: [OmittedRules(), .listingsOfOwners]) func aWalkEndsWhereItsNodeIsNoOwnerAnyMore(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.listingsOfOwners]) func aWalkEndsWhereItsNodeIsNoOwnerAnyMore(
+        without omitted: OmittedRule?
     ) throws {
         let (handover, names) = try partitionWithKeys(without: omitted)
         let (cluster, owner) = (handover.cluster, handover.owner)
@@ -47,7 +47,7 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
         cluster[owner].disk.append(read)
         // Without the rule the walk goes on, and a second is over.
         let told = cutAnswer(handover) + (try answer(cluster))
-        #expect((told == names) == omitted.isEmpty, "\(told)")
+        #expect((told == names) == (omitted == nil), "\(told)")
     }
 
     @Test func aKeyWhoseRecordIsLostIsToldByAnotherOwner() throws {
@@ -179,7 +179,7 @@ private let bucket = ObjectKey.bucketPrefix(type: ByteBuffer(string: "default"),
     private let token = ReplyToken(rawValue: 1 << 40)
 
     /// The keys of one partition, on all of its owners that are up.
-    private func partitionWithKeys(without omitted: OmittedRules = [], ownerIsDown: Bool = false) throws -> (
+    private func partitionWithKeys(without omitted: OmittedRule? = nil, ownerIsDown: Bool = false) throws -> (
         Handover, [String]
     ) {
         let handover = try Handover(without: omitted)

@@ -9,8 +9,8 @@ import Testing
 
 @Suite struct MintingRuleTests {
     /// Rule 2: two writes of one key wait for the same record on disk. The second goes over what the first has stored.
-    @Test(arguments: [OmittedRules(), .reloading]) func aWriteThatWaitedForTheDiskGoesOverWhatCameMeanwhile(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.reloading]) func aWriteThatWaitedForTheDiskGoesOverWhatCameMeanwhile(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         _ = cluster.call(1, put("k", "old") { $0.w = .all })
@@ -21,7 +21,7 @@ import Testing
         cluster.settle()
         for token in tokens { #expect(cluster.reply(token)?.isStored == true) }
         let held = cluster.held(1, "k")?.values
-        if omitted.isEmpty {
+        if omitted == nil {
             #expect(held == ["old", "x", "y"])
         } else {
             #expect(held?.count == 2, "an acknowledged write is lost at its own minter")

@@ -41,8 +41,8 @@ import Testing
     }
 
     /// All owners are old copies, and the only one that has seen the delete restarts in the middle of its rebuild.
-    @Test(arguments: [OmittedRules(), .clocksOfOldCopies]) func anOldCopyRemembersItsDeletes(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.clocksOfOldCopies]) func anOldCopyRemembersItsDeletes(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try TestCluster(nodes: 5, settings: .fastRounds(without: omitted))
         let owners = cluster.owners("k")
@@ -60,11 +60,11 @@ import Testing
         for (owner, copy) in zip(owners.prefix(2), copies) { cluster.restart(owner, from: copy) }
         cluster.pass(.seconds(30))
         #expect(owners.allSatisfy { cluster[$0].machine.isServing })
-        #expect(cluster.copies("k") == (omitted.isEmpty ? 0 : 3))
+        #expect(cluster.copies("k") == (omitted == nil ? 0 : 3))
     }
 
-    @Test(arguments: [OmittedRules(), .hintsOfOldCopies]) func aWriteThatOnlyAnOldCopysHintHoldsSurvives(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.hintsOfOldCopies]) func aWriteThatOnlyAnOldCopysHintHoldsSurvives(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try TestCluster(nodes: 5, settings: .fastRounds(without: omitted))
         let (owners, fallback) = (cluster.owners("k"), cluster.stranger(to: "k"))
@@ -79,6 +79,6 @@ import Testing
         for node in 1 ... 5 where node != fallback { cluster.restart(node) }
         cluster.pass(.seconds(30))
         #expect(cluster[fallback].machine.hintsWaiting == 0)
-        #expect(cluster.call(owners[0], get("k") { $0.r = .all }).values == (omitted.isEmpty ? ["new"] : []))
+        #expect(cluster.call(owners[0], get("k") { $0.r = .all }).values == (omitted == nil ? ["new"] : []))
     }
 }

@@ -11,7 +11,7 @@ import Testing
     // MARK: Moving slots
 
     /// Rule 15: a promises c after its record was copied. So s never hears of that promise, and b has never heard of it.
-    @Test(arguments: [OmittedRules(), .ballotEpochs]) func aBallotEndsWithItsEpoch(without omitted: OmittedRules) throws
+    @Test(arguments: [nil, OmittedRule.ballotEpochs]) func aBallotEndsWithItsEpoch(without omitted: OmittedRule?) throws
     {
         let (play, move) = try OrderingSchedule.moving(without: omitted)
         let ((a, b, c), s) = (play.three, move.successor)
@@ -31,12 +31,12 @@ import Testing
         play.cluster.disconnect(link.0, link.1)
         play.cluster.connect(link.0, link.1)
         let reply = try #require(play.call(create("k", "c"), at: c), play.trace)
-        #expect(omitted.isEmpty ? reply.isUnmet : reply.isStored, play.trace)
+        #expect(omitted == nil ? reply.isUnmet : reply.isStored, play.trace)
     }
 
     /// Rule 15: a accepts after the scan, and s does not.
-    @Test(arguments: [OmittedRules(), .acceptingSuccessor]) func aMovingSlotAcceptsWithItsSuccessor(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.acceptingSuccessor]) func aMovingSlotAcceptsWithItsSuccessor(
+        without omitted: OmittedRule?
     ) throws {
         let (play, move) = try OrderingSchedule.moving(without: omitted)
         let ((a, b, c), s) = (play.three, move.successor)
@@ -50,12 +50,12 @@ import Testing
         play.pause()
         play.allow(c, s)
         try play.write(create("k", "c"), at: c)
-        #expect(omitted.isEmpty ? first == nil : first?.isStored == true, play.trace)
+        #expect(omitted == nil ? first == nil : first?.isStored == true, play.trace)
     }
 
     /// Rule 15: a holds a chosen batch unapplied when its move begins, so the scan finds no object.
-    @Test(arguments: [OmittedRules(), .copyingAcceptor]) func anUnappliedBatchMovesWithItsSlot(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.copyingAcceptor]) func anUnappliedBatchMovesWithItsSlot(
+        without omitted: OmittedRule?
     ) throws {
         let (play, move) = try OrderingSchedule.moving(without: omitted)
         let ((a, b, c), s) = (play.three, move.successor)
@@ -69,12 +69,12 @@ import Testing
         play.pause()
         play.allow(c, s)
         let reply = try #require(play.call(create("k", "c"), at: c), play.trace)
-        #expect(omitted.isEmpty ? reply.isUnmet : reply.isStored, play.trace)
+        #expect(omitted == nil ? reply.isUnmet : reply.isStored, play.trace)
     }
 
     /// Rule 15: s and c write under the new layout, while a and b read under the old one.
-    @Test(arguments: [OmittedRules(), .fencedVotes]) func aNewOwnerAcceptsWhenTheFormerOneKnows(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.fencedVotes]) func aNewOwnerAcceptsWhenTheFormerOneKnows(
+        without omitted: OmittedRule?
     ) throws {
         let (play, move) = try OrderingSchedule.moving(without: omitted)
         let (a, b, c) = play.three
@@ -84,7 +84,7 @@ import Testing
         move.finalise(at: move.successor)
         play.allowAll()
         let write = play.begin(create("k", "c"), at: c)
-        #expect(play.answer(to: write)?.isStored == (omitted.isEmpty ? nil : true), play.trace)
+        #expect(play.answer(to: write)?.isStored == (omitted == nil ? nil : true), play.trace)
         #expect(play.call(get("k"), at: b)?.values == [], play.trace)
         play.heal()
         #expect(play.answer(to: write)?.isStored == true, play.trace)
@@ -93,7 +93,7 @@ import Testing
     // MARK: Lost disks
 
     /// Rule 16: a and b choose a batch. A crash takes back a's applying of it, and b is wiped and meets c.
-    @Test(arguments: [OmittedRules(), .restoringAcceptors]) func aWipedOwnerDoesNotVote(without omitted: OmittedRules)
+    @Test(arguments: [nil, OmittedRule.restoringAcceptors]) func aWipedOwnerDoesNotVote(without omitted: OmittedRule?)
         throws
     {
         let play = try OrderingSchedule(without: omitted)
@@ -109,8 +109,8 @@ import Testing
         try play.restart(b, wiped: true)
         play.allow(b, c)
         let second = play.begin(create("k", "c"), at: c)
-        #expect(play.answer(to: second)?.isStored == (omitted.isEmpty ? nil : true), play.trace)
-        guard omitted.isEmpty else { return }
+        #expect(play.answer(to: second)?.isStored == (omitted == nil ? nil : true), play.trace)
+        guard omitted == nil else { return }
         play.heal()
         #expect(play.answer(to: second)?.isUnmet == true, play.trace)
         play.allow(b, c)
@@ -118,8 +118,8 @@ import Testing
     }
 
     /// Rule 16, with five owners: b counts a promise that a gave before it was wiped.
-    @Test(arguments: [OmittedRules(), .restoringFromAll]) func aWipedOwnerReturnsWhenAllHaveAnswered(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.restoringFromAll]) func aWipedOwnerReturnsWhenAllHaveAnswered(
+        without omitted: OmittedRule?
     ) throws {
         let play = try OrderingSchedule(without: omitted, replicas: 5)
         let ((a, b, c), d, e) = (play.three, play.owners[3], play.owners[4])
@@ -133,6 +133,6 @@ import Testing
         play.allow(b, c, d)
         play.release(.accept)
         #expect(play.answer(to: second)?.isStored == true, play.trace)
-        #expect(omitted.isEmpty ? first.failure?.outcome == .notApplied : first.isStored, play.trace)
+        #expect(omitted == nil ? first.failure?.outcome == .notApplied : first.isStored, play.trace)
     }
 }

@@ -13,7 +13,7 @@ import Testing
 
 @Suite struct OrderingRuleTests {
     /// A schedule in which a holds the group.
-    private func held(without omitted: OmittedRules, kind: TypeKind = .siblings) throws -> OrderingSchedule {
+    private func held(without omitted: OmittedRule?, kind: TypeKind = .siblings) throws -> OrderingSchedule {
         let play = try OrderingSchedule(without: omitted, kind: kind)
         try play.makeHolder(play.owners[0])
         return play
@@ -22,7 +22,7 @@ import Testing
     // MARK: Ballots and batches
 
     /// Rule 3: b has promised c, and the promise is slow. Then a's batch reaches b.
-    @Test(arguments: [OmittedRules(), .promises]) func anOwnerKeepsItsPromise(without omitted: OmittedRules) throws {
+    @Test(arguments: [nil, OmittedRule.promises]) func anOwnerKeepsItsPromise(without omitted: OmittedRule?) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
         play.allow(b, c, never: [.promise])
@@ -32,29 +32,29 @@ import Testing
         play.allow(b, c)
         play.release(.promise)
         let reply = try #require(play.answer(to: second), play.trace)
-        #expect(omitted.isEmpty ? reply.isUnmet : reply.isStored, play.trace)
+        #expect(omitted == nil ? reply.isUnmet : reply.isStored, play.trace)
     }
 
     /// Rule 4: a's batch reaches nobody, and under another holder the key gets another value.
-    @Test(arguments: [OmittedRules(), .keepingApart]) func aBatchThatIsNotChosenNeverShows(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.keepingApart]) func aBatchThatIsNotChosenNeverShows(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
         play.allow(a)
         let first = play.begin(create("k", "a"), at: a)
-        #expect(play.call(get("k") { $0.r = .one }, at: a)?.values == (omitted.isEmpty ? [] : ["a"]))
+        #expect(play.call(get("k") { $0.r = .one }, at: a)?.values == (omitted == nil ? [] : ["a"]))
         play.allow(b, c)
         #expect(play.values(at: c) == [], play.trace)
         try play.write(put("k", "c"), at: c)
         play.heal()
-        #expect(play.values(at: b) == (omitted.isEmpty ? ["c"] : ["a", "c"]), play.trace)
-        if omitted.isEmpty { #expect(play.answer(to: first)?.isStored == false, play.trace) }
+        #expect(play.values(at: b) == (omitted == nil ? ["c"] : ["a", "c"]), play.trace)
+        if omitted == nil { #expect(play.answer(to: first)?.isStored == false, play.trace) }
     }
 
     /// Rule 4: a writes plainly while its stale batch is open. That write's context must not pass for a sign that the batch was chosen.
-    @Test(arguments: [OmittedRules(), .orderedIdentity]) func aPlainWriteCoversNoOpenBatch(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.orderedIdentity]) func aPlainWriteCoversNoOpenBatch(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -66,13 +66,13 @@ import Testing
         play.allow(a, b)
         play.begin(orderedGet("k"), at: b)
         let reply = try #require(play.answer(to: stale), play.trace)
-        #expect(omitted.isEmpty ? reply.isUnmet : reply.isStored, play.trace)
+        #expect(omitted == nil ? reply.isUnmet : reply.isStored, play.trace)
     }
 
     // MARK: Accepting
 
     /// Rule 5: a condition fails on a value that only a has. The next holder must have it too.
-    @Test(arguments: [OmittedRules(), .writeBack]) func whatACommandHasSeenStays(without omitted: OmittedRules) throws {
+    @Test(arguments: [nil, OmittedRule.writeBack]) func whatACommandHasSeenStays(without omitted: OmittedRule?) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
         play.allow(a)
@@ -80,12 +80,12 @@ import Testing
         play.allow(a, b)
         #expect(play.call(create("k", "a"), at: a)?.isUnmet == true, play.trace)
         play.allow(b, c)
-        #expect(play.values(at: c) == (omitted.isEmpty ? ["plain"] : []), play.trace)
+        #expect(play.values(at: c) == (omitted == nil ? ["plain"] : []), play.trace)
     }
 
     /// Rule 5: b and c have acknowledged a write that the holder lacks.
-    @Test(arguments: [OmittedRules(), .aheadTest]) func aCommandSeesWhatAMajorityHasAcknowledged(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.aheadTest]) func aCommandSeesWhatAMajorityHasAcknowledged(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -93,11 +93,11 @@ import Testing
         try play.write(put("k", "plain"), at: b)
         play.allowAll()
         let reply = try #require(play.call(create("k", "a"), at: a), play.trace)
-        #expect(omitted.isEmpty ? reply.isUnmet : reply.isStored, play.trace)
+        #expect(omitted == nil ? reply.isUnmet : reply.isStored, play.trace)
     }
 
     /// Rule 5: b loses its power before its acceptance is on disk.
-    @Test(arguments: [OmittedRules(), .durableVotes]) func anAcceptanceIsDurable(without omitted: OmittedRules) throws {
+    @Test(arguments: [nil, OmittedRule.durableVotes]) func anAcceptanceIsDurable(without omitted: OmittedRule?) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
         let durable = play.cluster[b].engine.backup()
@@ -108,12 +108,12 @@ import Testing
         try play.restart(b, from: durable)
         play.allow(b, c)
         try play.write(create("k", "c"), at: c)
-        #expect(omitted.isEmpty ? first == nil : first?.isStored == true, play.trace)
+        #expect(omitted == nil ? first == nil : first?.isStored == true, play.trace)
     }
 
     /// Rule 7: each attempt meets a newer plain write at b.
-    @Test(arguments: [OmittedRules(), .exemptRetry]) func plainWritersCannotStarveACommand(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.exemptRetry]) func plainWritersCannotStarveACommand(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -126,15 +126,15 @@ import Testing
             play.allow(a, b, never: [.accept])
             play.release(.accept)
         }
-        #expect(play.answer(to: command)?.isStored == (omitted.isEmpty ? true : nil), play.trace)
-        #expect(play.cluster[a].machine.counters.withdrawnBatches == (omitted.isEmpty ? 1 : 5))
+        #expect(play.answer(to: command)?.isStored == (omitted == nil ? true : nil), play.trace)
+        #expect(play.cluster[a].machine.counters.withdrawnBatches == (omitted == nil ? 1 : 5))
     }
 
     // MARK: Saying no
 
     /// Rule 8: a does not know that it is deposed, and that the key is deleted.
-    @Test(arguments: [OmittedRules(), .confirmingReads]) func aFailedConditionNeedsAMajority(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.confirmingReads]) func aFailedConditionNeedsAMajority(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -143,12 +143,12 @@ import Testing
         try play.write(orderedDelete("k"), at: c)
         play.allow(a, b)
         let reply = try #require(play.call(create("k", "second"), at: a), play.trace)
-        #expect(omitted.isEmpty ? reply.isStored : reply.isUnmet, play.trace)
+        #expect(omitted == nil ? reply.isStored : reply.isUnmet, play.trace)
     }
 
     /// Rule 8: c has accepted an attempt that is withdrawn. The second attempt fails its condition.
-    @Test(arguments: [OmittedRules(), .buryingWithdrawn]) func aRefusedCommandNeverTakesEffect(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.buryingWithdrawn]) func aRefusedCommandNeverTakesEffect(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -160,13 +160,13 @@ import Testing
         play.release(.accept)
         #expect(play.answer(to: command)?.isUnmet == true, play.trace)
         play.allow(b, c)
-        #expect(play.values(at: c) == (omitted.isEmpty ? ["plain"] : ["a", "plain"]), play.trace)
+        #expect(play.values(at: c) == (omitted == nil ? ["plain"] : ["a", "plain"]), play.trace)
     }
 
     // MARK: Letting go
 
     /// The key "k" is created by a and b, and b does not hear that its batch is chosen.
-    private func chosenUntold(without omitted: OmittedRules, id: OperationID? = nil) throws -> (
+    private func chosenUntold(without omitted: OmittedRule?, id: OperationID? = nil) throws -> (
         play: OrderingSchedule, reply: ClientReply
     ) {
         let play = try held(without: omitted)
@@ -175,20 +175,20 @@ import Testing
     }
 
     /// Rule 9: two more batches are chosen without b, and then a is gone.
-    @Test(arguments: [OmittedRules(), .carryingPredecessor]) func aBatchBringsTheWritesOfItsPredecessor(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.carryingPredecessor]) func aBatchBringsTheWritesOfItsPredecessor(
+        without omitted: OmittedRule?
     ) throws {
         let play = try chosenUntold(without: omitted).play
         let (a, b, c) = play.three
         play.allow(a, c)
         for name in play.neighbours.prefix(2) { try play.write(create(name, "v"), at: a) }
         play.allow(b, c)
-        #expect(play.values(at: c) == (omitted.isEmpty ? ["a"] : []), play.trace)
+        #expect(play.values(at: c) == (omitted == nil ? ["a"] : []), play.trace)
     }
 
     /// Rule 9: a read hears c before c has the write, and b after b has accepted the batch after the next.
-    @Test(arguments: [OmittedRules(), .readingBeforeRelease]) func anOwnerReadsTheKeysOfABatchThatItLetsGo(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.readingBeforeRelease]) func anOwnerReadsTheKeysOfABatchThatItLetsGo(
+        without omitted: OmittedRule?
     ) throws {
         let play = try chosenUntold(without: omitted).play
         let (a, b, c) = play.three
@@ -201,25 +201,25 @@ import Testing
         try play.write(create(play.neighbours[1], "v"), at: a)
         play.allow(b, c)
         play.release(.fetch)
-        #expect(play.answer(to: read)?.values == (omitted.isEmpty ? ["a"] : []), play.trace)
+        #expect(play.answer(to: read)?.values == (omitted == nil ? ["a"] : []), play.trace)
     }
 
     // MARK: Takeovers
 
     /// Rule 10: a has answered, and tells nobody.
-    @Test(arguments: [OmittedRules(), .adopting]) func aTakeoverCompletesWhatMayBeChosen(without omitted: OmittedRules)
+    @Test(arguments: [nil, OmittedRule.adopting]) func aTakeoverCompletesWhatMayBeChosen(without omitted: OmittedRule?)
         throws
     {
         let play = try chosenUntold(without: omitted).play
         let (_, b, c) = play.three
         play.allow(b, c)
         let reply = try #require(play.call(create("k", "c"), at: c), play.trace)
-        #expect(omitted.isEmpty ? reply.isUnmet : reply.isStored, play.trace)
+        #expect(omitted == nil ? reply.isUnmet : reply.isStored, play.trace)
     }
 
     /// Rule 10: b alone holds a batch. The next holder shows that the key has another value, and then b takes over.
-    @Test(arguments: [OmittedRules(), .openingBatch]) func aTakeoverBuriesWhatAMinorityHolds(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.openingBatch]) func aTakeoverBuriesWhatAMinorityHolds(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -231,12 +231,12 @@ import Testing
         try play.write(put("k", "plain"), at: c)
         #expect(play.values(at: c) == ["plain"], play.trace)
         play.allow(b, c)
-        #expect(play.values(at: b) == (omitted.isEmpty ? ["plain"] : ["a", "plain"]), play.trace)
+        #expect(play.values(at: b) == (omitted == nil ? ["plain"] : ["a", "plain"]), play.trace)
     }
 
     /// Rule 11: c has missed an ordered write, takes over, and alone accepts a batch. Its restart takes its memory of that.
-    @Test(arguments: [OmittedRules(), .droppingAfterOrdered]) func aBatchThatMissedAnOrderedWriteIsDropped(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.droppingAfterOrdered]) func aBatchThatMissedAnOrderedWriteIsDropped(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -248,12 +248,12 @@ import Testing
         play.begin(create("k", "c"), at: c)
         try play.restart(c)
         play.allow(b, c)
-        #expect(play.values(at: b) == (omitted.isEmpty ? ["a"] : ["a", "c"]), play.trace)
+        #expect(play.values(at: b) == (omitted == nil ? ["a"] : ["a", "c"]), play.trace)
     }
 
     /// Rule 11: the same with a plain write, which may have come after the batch. Only c can tell that it did not.
-    @Test(arguments: [OmittedRules(), .countingHolders]) func aBatchThatMissedAPlainWriteNeedsAMajorityOfHolders(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.countingHolders]) func aBatchThatMissedAPlainWriteNeedsAMajorityOfHolders(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -264,30 +264,30 @@ import Testing
         try play.restart(a)
         play.allow(a, b)
         let read = play.begin(orderedGet("k"), at: a)
-        #expect((play.answer(to: read) == nil) == omitted.isEmpty, play.trace)
+        #expect((play.answer(to: read) == nil) == (omitted == nil), play.trace)
         play.allowAll()
-        #expect(play.answer(to: read)?.values == (omitted.isEmpty ? ["plain"] : ["a", "plain"]), play.trace)
+        #expect(play.answer(to: read)?.values == (omitted == nil ? ["plain"] : ["a", "plain"]), play.trace)
     }
 
     // MARK: Reads, ranks and retries
 
     /// Rule 12: of the two owners that are read, one holds the answered batch unapplied.
-    @Test(arguments: [OmittedRules(), .waitingReads]) func aMajorityReadWaitsForAnUnappliedBatch(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.waitingReads]) func aMajorityReadWaitsForAnUnappliedBatch(
+        without omitted: OmittedRule?
     ) throws {
         let play = try chosenUntold(without: omitted).play
         let (a, b, c) = play.three
         play.allow(b, c)
         #expect(play.call(get("k") { $0.r = .one }, at: b)?.values == [], "a weak read does not wait")
         let reads = [b, c].map { play.begin(get("k"), at: $0) }
-        for read in reads { #expect((play.answer(to: read) == nil) == omitted.isEmpty, play.trace) }
+        for read in reads { #expect((play.answer(to: read) == nil) == (omitted == nil), play.trace) }
         play.cluster.kill(a)
-        for read in reads { #expect(play.answer(to: read)?.values == (omitted.isEmpty ? ["a"] : []), play.trace) }
+        for read in reads { #expect(play.answer(to: read)?.values == (omitted == nil ? ["a"] : []), play.trace) }
     }
 
     /// Rule 13: a `SET` is minted before an `INCR` that misses it, and acknowledged after it. So the `SET` is the later one.
-    @Test(arguments: [OmittedRules(), .orderedRank]) func aPlainWriteThatACommandMissedWins(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.orderedRank]) func aPlainWriteThatACommandMissedWins(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted, kind: .redis)
         let (a, b, c) = play.three
@@ -299,11 +299,11 @@ import Testing
         play.allowAll()
         play.release(.store)
         #expect(play.answer(to: set)?.isStored == true)
-        #expect(play.call(orderedGet("k"), at: a)?.redisText == (omitted.isEmpty ? "50" : "11"), play.trace)
+        #expect(play.call(orderedGet("k"), at: a)?.redisText == (omitted == nil ? "50" : "11"), play.trace)
     }
 
     /// Rule 14: the answer is lost with its holder, and the client tries another owner.
-    @Test(arguments: [OmittedRules(), .rememberingAnswers]) func aRetryGetsTheFirstAnswer(without omitted: OmittedRules)
+    @Test(arguments: [nil, OmittedRule.rememberingAnswers]) func aRetryGetsTheFirstAnswer(without omitted: OmittedRule?)
         throws
     {
         let id = OperationID(client: 1, number: 1)
@@ -312,7 +312,7 @@ import Testing
         play.cluster.kill(a)
         play.allow(b, c)
         let again = try #require(play.call(create("k", "a", id: id), at: c), play.trace)
-        if omitted.isEmpty {
+        if omitted == nil {
             #expect(again.result == first.result && again.receipt.written == first.receipt.written)
             #expect(again.receipt.position == first.receipt.position)
         } else {
@@ -322,7 +322,7 @@ import Testing
 
     /// Rule 14: a misses the batches that decide its own. Its next takeover finds out, so the command runs once and is answered.
     @Test(arguments: [false, true]) func aDeposedHolderLearnsWhatBecameOfItsCommand(wasAdopted: Bool) throws {
-        let play = try held(without: [], kind: .redis)
+        let play = try held(without: nil, kind: .redis)
         let (a, b, c) = play.three
         play.allow(wasAdopted ? [a, b] : [a], never: [.accepted])
         let first = play.begin(increment, at: a)
@@ -336,8 +336,8 @@ import Testing
     // MARK: Tombstones and expiry
 
     /// Rule 17: b holds a write unapplied. The key is overwritten and deleted, rounds are wanted, and then b hears "chosen".
-    @Test(arguments: [OmittedRules(), .holdingRounds]) func anUnappliedBatchKeepsTheTombstoneOfItsKey(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.holdingRounds]) func anUnappliedBatchKeepsTheTombstoneOfItsKey(
+        without omitted: OmittedRule?
     ) throws {
         let play = try chosenUntold(without: omitted).play
         let (a, b, c) = play.three
@@ -346,17 +346,17 @@ import Testing
         play.allowAll(never: OrderingSchedule.Kind.steps)
         try play.write(delete("k", context: second.context) { $0.w = .all }, at: a)
         play.cluster.pass(.seconds(30))
-        #expect(play.cluster.held(b, "k")?.isTombstone == (omitted.isEmpty ? true : nil))
+        #expect(play.cluster.held(b, "k")?.isTombstone == (omitted == nil ? true : nil))
         play.release(.chosen)
-        #expect(play.cluster.held(b, "k")?.values == (omitted.isEmpty ? [] : ["a"]), play.trace)
-        guard omitted.isEmpty else { return }
+        #expect(play.cluster.held(b, "k")?.values == (omitted == nil ? [] : ["a"]), play.trace)
+        guard omitted == nil else { return }
         play.heal()
         #expect(play.cluster.copies("k") == 0, play.trace)
     }
 
     /// Rule 18: one owner removes an expired lock, while a holder whose clock is slow renews it.
-    @Test(arguments: [OmittedRules(), .orderedExpiry]) func aLockIsRenewedOrRemovedButNotBoth(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.orderedExpiry]) func aLockIsRenewedOrRemovedButNotBoth(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted, kind: .redis)
         let cluster = play.cluster
@@ -378,6 +378,6 @@ import Testing
         play.heal()
         let read = try #require(play.call(orderedGet("k"), at: remover), play.trace)
         #expect(read.object != nil && read.redisText == nil)
-        #expect((renewal.receipt.written == nil) == omitted.isEmpty, "a lock is renewed, and is gone")
+        #expect((renewal.receipt.written == nil) == (omitted == nil), "a lock is renewed, and is gone")
     }
 }

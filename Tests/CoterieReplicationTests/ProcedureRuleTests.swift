@@ -10,15 +10,15 @@ import Testing
 
 @Suite struct ProcedureRuleTests {
     /// A schedule in which a holds the group.
-    private func held(without omitted: OmittedRules = []) throws -> OrderingSchedule {
+    private func held(without omitted: OmittedRule? = nil) throws -> OrderingSchedule {
         let play = try OrderingSchedule.ofDatabase(without: omitted)
         try play.write(transaction(["SET", "other", "0"]), at: play.owners[0])
         return play
     }
 
     /// Rule 7: between two attempts b and c acknowledge x, and then a and c acknowledge y.
-    @Test(arguments: [OmittedRules(), .retestingSeveralKeys]) func aTransactionSeesPlainWritesInTheirOrder(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.retestingSeveralKeys]) func aTransactionSeesPlainWritesInTheirOrder(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -33,7 +33,7 @@ import Testing
         play.allow(a, b)
         play.release(.otherStep)
         #expect(
-            play.answer(to: read)?.replies == [.string(omitted.isEmpty ? "first" : "old"), .string("second")],
+            play.answer(to: read)?.replies == [.string(omitted == nil ? "first" : "old"), .string("second")],
             play.trace)
     }
 
@@ -56,8 +56,8 @@ import Testing
     }
 
     /// Rule 7: a has missed a list in pages. Each withdrawal brings it one level of the tree.
-    @Test(arguments: [OmittedRules(), .retestingNewKeys]) func aStaleHolderReadsEachPageAtAMajority(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.retestingNewKeys]) func aStaleHolderReadsEachPageAtAMajority(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let (a, b, c) = play.three
@@ -67,18 +67,18 @@ import Testing
         play.allow(a, b)
         let replies = try #require(play.call(transaction(["LPOP", "list"]), at: a)?.replies, play.trace)
         let lost = RESPValue.error(RESPError("ERR a page of this collection is lost; DEL removes the rest"))
-        #expect(replies == [omitted.isEmpty ? .string(pageElement(0)) : lost], play.trace)
+        #expect(replies == [omitted == nil ? .string(pageElement(0)) : lost], play.trace)
     }
 
     /// Rule 4: the second command is forbidden.
-    @Test(arguments: [OmittedRules(), .undoingProcedures]) func aProcedureThatFailsLeavesNothing(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.undoingProcedures]) func aProcedureThatFailsLeavesNothing(
+        without omitted: OmittedRule?
     ) throws {
         let play = try held(without: omitted)
         let rights = Procedure.Rights(readable: [], writable: [ByteBuffer(string: "x")])
         try play.write(transaction(["SET", "x", "1"], ["SET", "y", "1"], rights: rights), at: play.owners[0])
         let replies = play.call(transaction(["GET", "x"], isWrite: false), at: play.owners[0])?.replies
-        #expect(replies == [omitted.isEmpty ? .null : .string("1")], play.trace)
+        #expect(replies == [omitted == nil ? .null : .string("1")], play.trace)
     }
 
     @Test func aProcedureThatWaitsForTheDiskAppliesOnce() throws {

@@ -61,7 +61,7 @@ import Testing
         }
     }
 
-    private func cluster(nodes: Int = 3, without omitted: OmittedRules = []) throws -> TestCluster {
+    private func cluster(nodes: Int = 3, without omitted: OmittedRule? = nil) throws -> TestCluster {
         var settings = ReplicationSettings()
         settings.scrubInterval = .zero
         settings.membership.probeInterval = .seconds(60)
@@ -171,16 +171,16 @@ import Testing
         return cluster.reply(writes[1])?.context
     }
 
-    @Test(arguments: [Place.lww, .register], [[], OmittedRules.deletingHidden])
-    func deletingTheWinnerTakesWhatItHid(place: Place, omitted: OmittedRules) throws {
+    @Test(arguments: [Place.lww, .register], [nil, OmittedRule.deletingHidden])
+    func deletingTheWinnerTakesWhatItHid(place: Place, omitted: OmittedRule?) throws {
         let cluster = try cluster(without: omitted)
         let context = race(place.write(1), place.write(2), cluster)
         #expect(try place.read(cluster) == 2)
         #expect(cluster.call(2, delete("k", context: context, type: place.type)).isStored)
-        #expect(try place.read(cluster) == (omitted.isEmpty ? nil : 1))
+        #expect(try place.read(cluster) == (omitted == nil ? nil : 1))
     }
 
-    @Test(arguments: [[], OmittedRules.hidingTerms]) func anIndexFindsNoHiddenValue(omitted: OmittedRules) throws {
+    @Test(arguments: [nil, OmittedRule.hidingTerms]) func anIndexFindsNoHiddenValue(omitted: OmittedRule?) throws {
         func order(_ state: String) -> ClientRequest {
             var content = Content(ByteBuffer(string: state))
             content.indexes = [NamedValue("state_bin", state)]
@@ -198,7 +198,7 @@ import Testing
         cluster.settle()
         guard case .items(let items, _)? = cluster.listed[token] else { throw Failure(.internalError, "not listed") }
         let terms = items.compactMap { $0.term.map { String(buffer: $0) } }
-        #expect(terms == (omitted.isEmpty ? ["closed"] : ["closed", "open"]))
+        #expect(terms == (omitted == nil ? ["closed"] : ["closed", "open"]))
     }
 
     // MARK: Order and availability

@@ -195,7 +195,7 @@ import Testing
     // MARK: Rule 7
 
     /// One owner has not got the delete. The others keep its event until it has.
-    private func deleteThatOneOwnerMisses(without omitted: OmittedRules) throws -> TestCluster {
+    private func deleteThatOneOwnerMisses(without omitted: OmittedRule?) throws -> TestCluster {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         _ = cluster.call(1, put("k", "v") { $0.w = .all })
         cluster.pass(.seconds(5))
@@ -208,7 +208,7 @@ import Testing
     }
 
     @Test func anEventIsKeptUntilEveryOwnerHasIt() throws {
-        let cluster = try deleteThatOneOwnerMisses(without: [])
+        let cluster = try deleteThatOneOwnerMisses(without: nil)
         #expect(cluster.copies("k") == 0)
     }
 
@@ -288,7 +288,7 @@ import Testing
     // MARK: Rule 9
 
     /// e0 is late, and the rounds have not moved since it left its store.
-    private func putThatIsLateByNoRound(without omitted: OmittedRules) throws -> TestCluster {
+    private func putThatIsLateByNoRound(without omitted: OmittedRule?) throws -> TestCluster {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         var delayed: Message?
         cluster.swallow { message, _, to in
@@ -304,7 +304,7 @@ import Testing
     }
 
     @Test func aMarkerRestsUntilNothingThatIsOnItsWayCanContradictIt() throws {
-        let cluster = try putThatIsLateByNoRound(without: [])
+        let cluster = try putThatIsLateByNoRound(without: nil)
         #expect(cluster.held(3, "k")?.isTombstone == true)
         #expect(cluster[3].machine.counters.causalityFaults == 0)
         cluster.onSend = nil
@@ -318,7 +318,7 @@ import Testing
     }
 
     /// INV 14: the key is written again while its marker rests.
-    private func writeWhileAMarkerRests(without omitted: OmittedRules) throws -> TestCluster {
+    private func writeWhileAMarkerRests(without omitted: OmittedRule?) throws -> TestCluster {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         _ = cluster.call(1, put("k", "v") { $0.w = .all })
         cluster.swallow { message, _, _ in message.isRoundReport }
@@ -332,7 +332,7 @@ import Testing
     }
 
     @Test func aMarkerThatIsWrittenOverMeanwhileIsLeftAlone() throws {
-        let cluster = try writeWhileAMarkerRests(without: [])
+        let cluster = try writeWhileAMarkerRests(without: nil)
         for node in 1 ... 3 { #expect(cluster.held(node, "k")?.values == ["w"]) }
     }
 
@@ -375,8 +375,8 @@ import Testing
 
     // MARK: Rule 10
 
-    @Test(arguments: [OmittedRules(), .absence]) func aMarkerThatComesWhereItIsGoneStaysGone(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.absence]) func aMarkerThatComesWhereItIsGoneStaysGone(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         _ = cluster.call(1, put("k", "v") { $0.w = .all })
@@ -388,14 +388,14 @@ import Testing
         cluster.pass(.seconds(30))
         #expect(cluster.copies("k") == 0)
         cluster.deliver(cluster.repair("k", marker, round: cluster.reclaim(2).round), from: 3, to: 2)
-        #expect((cluster.held(2, "k") == nil) == omitted.isEmpty)
+        #expect((cluster.held(2, "k") == nil) == (omitted == nil))
     }
 
     // MARK: Rule 16
 
     /// Directed schedule 2: an owner is wiped; what left a store before the delete reaches it in time, while it has no
     /// clock yet; the others reclaim the marker; then it is refilled.
-    private func refillAfterAnAgedRepair(without omitted: OmittedRules) throws -> TestCluster {
+    private func refillAfterAnAgedRepair(without omitted: OmittedRule?) throws -> TestCluster {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         _ = cluster.call(1, put("k", "v") { $0.w = .all })
         let aged = try #require(cluster.held(1, "k"))
@@ -418,7 +418,7 @@ import Testing
     }
 
     @Test func whatTheSourcesHaveHandledAndHaveNothingOfIsDropped() throws {
-        let cluster = try refillAfterAnAgedRepair(without: [])
+        let cluster = try refillAfterAnAgedRepair(without: nil)
         #expect(cluster.copies("k") == 0)
         #expect(cluster[3].machine.counters.dropped == 1)
         #expect(cluster.call(3, get("k") { $0.r = .all }).object?.isEmpty == true)
@@ -427,6 +427,29 @@ import Testing
     @Test func mutantWithoutDroppingADeletedValueIsBack() throws {
         let cluster = try refillAfterAnAgedRepair(without: .dropping)
         #expect(cluster.held(3, "k")?.values == ["v"])
+    }
+
+    /// Node 1 sends the value before it has the delete. The tombstone is collected before node 2 is scanned.
+    @Test func whatOnlyAnOutdatedScanHoldsIsDropped() throws {
+        let cluster = try TestCluster(settings: .fastRounds())
+        var (uninformed, isScanHeld) = (1, true)
+        _ = cluster.call(1, put("k", "v") { $0.w = .all })
+        cluster.swallow { message, from, to in
+            message.isScanReply
+                ? from == 2 && isScanHeld : to == uninformed && (message.isStore || message.isOfAntiEntropy)
+        }
+        #expect(cluster.call(2, delete("k")).isStored)
+        cluster.pass(.seconds(5))
+        cluster.restart(3, wiped: true)
+        cluster.pass(.seconds(1))
+        try #require(cluster.held(3, "k")?.values == ["v"])
+        uninformed = 3
+        cluster.pass(.seconds(30))
+        try #require(cluster.held(2, "k") == nil && cluster.held(3, "k")?.values == ["v"])
+        isScanHeld = false
+        cluster.pass(.seconds(30))
+        #expect(cluster[3].machine.isServing && cluster[3].machine.counters.dropped == 1)
+        #expect(cluster.held(3, "k") == nil)
     }
 
     /// What one source has lost, and another holds, is not to become everybody's loss.

@@ -10,7 +10,7 @@ import Testing
 @Suite struct RestoringTests {
     private let names = (0 ..< 200).map { "k\($0)" }
 
-    private func clusterWithLoss(without omitted: OmittedRules = []) throws -> TestCluster {
+    private func clusterWithLoss(without omitted: OmittedRule? = nil) throws -> TestCluster {
         let cluster = try TestCluster(settings: .fastRounds(without: omitted))
         _ = cluster.ask(1, names.map { put($0, "v") { $0.w = .all } })
         cluster.pass(.seconds(5))
@@ -18,8 +18,8 @@ import Testing
         return cluster
     }
 
-    @Test(arguments: [OmittedRules(), .oneIdentityPerLoss]) func oneLossCostsOneIdentity(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.oneIdentityPerLoss]) func oneLossCostsOneIdentity(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try clusterWithLoss(without: omitted)
         var context: VersionVector?
@@ -27,8 +27,8 @@ import Testing
             #expect(cluster.call(1, get(name)).values == ["v"])
             context = cluster.call(1, put("hot", "v", context: context)).context
         }
-        #expect((context?.count == 1) == omitted.isEmpty)
-        #expect((cluster[1].machine.counters.renewals == 1) == omitted.isEmpty)
+        #expect((context?.count == 1) == (omitted == nil))
+        #expect((cluster[1].machine.counters.renewals == 1) == (omitted == nil))
     }
 
     /// INV 2: the identity that was taken for the loss has minted a dot that only a record of the same loss held.
@@ -44,14 +44,14 @@ import Testing
         #expect(cluster.held(2, "k")?.values == ["first", "second", "third"])
     }
 
-    @Test(arguments: [OmittedRules(), .restoringLostRecords]) func afterAFewAreFoundAllComeBack(
-        without omitted: OmittedRules
+    @Test(arguments: [nil, OmittedRule.restoringLostRecords]) func afterAFewAreFoundAllComeBack(
+        without omitted: OmittedRule?
     ) throws {
         let cluster = try clusterWithLoss(without: omitted)
         for name in names.prefix(4) { _ = cluster.call(1, get(name)) }
         cluster.pass(.seconds(2))
-        #expect(cluster[1].engine.corrupt.isEmpty == omitted.isEmpty)
-        guard omitted.isEmpty else { return }
+        #expect(cluster[1].engine.corrupt.isEmpty == (omitted == nil))
+        guard omitted == nil else { return }
         #expect(names.allSatisfy { cluster.held(1, $0)?.values == ["v"] })
         cluster.pass(.seconds(5))
         #expect(cluster[1].notes.count { if case .recordCorrupt = $0 { true } else { false } } == 1)

@@ -9,7 +9,7 @@ import NIOCore
 import Testing
 
 @Suite struct RetirementTests {
-    private func cluster(without omitted: OmittedRules = []) throws -> TestCluster {
+    private func cluster(without omitted: OmittedRule? = nil) throws -> TestCluster {
         var settings = ReplicationSettings.fastRounds(without: omitted)
         settings.retiredEntries = 3
         return try TestCluster(settings: settings)
@@ -121,19 +121,19 @@ import Testing
         #expect(cluster.reply(read)?.values == ["v"])
     }
 
-    @Test(arguments: [[], OmittedRules.restOfMarks])
-    func entriesStayWhileAnOwnerIsAway(omitted: OmittedRules) throws {
+    @Test(arguments: [nil, OmittedRule.restOfMarks])
+    func entriesStayWhileAnOwnerIsAway(omitted: OmittedRule?) throws {
         let cluster = try cluster(without: omitted)
         _ = try gatherEntries(in: cluster)
         cluster.kill(3)
         try markEntries(in: cluster)
-        #expect(try replace(at: 1, in: cluster).count == (omitted.isEmpty ? 7 : 1))
+        #expect(try replace(at: 1, in: cluster).count == (omitted == nil ? 7 : 1))
         cluster.restart(3)
         cluster.pass(.seconds(5))
         // The owner's replaced value looks like one that the others have lost.
         _ = cluster.call(3, get("k") { $0.r = .all })
         cluster.settle()
-        #expect((faults(in: cluster) == 0) == omitted.isEmpty)
+        #expect((faults(in: cluster) == 0) == (omitted == nil))
     }
 
     @Test func aReplayDoesNotOfferTheEventsOfRetiredEntries() throws {

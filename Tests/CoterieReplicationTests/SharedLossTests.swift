@@ -14,7 +14,7 @@ import Testing
     }
 
     /// Two owners. While a loss is open at node 1, it mints a value of "k" that both store and advertise, and then loses that record.
-    private func loseAdvertisedWrite(without omitted: OmittedRules = []) throws -> (TestCluster, lost: Dot) {
+    private func loseAdvertisedWrite(without omitted: OmittedRule? = nil) throws -> (TestCluster, lost: Dot) {
         let cluster = try TestCluster(nodes: 2, replicas: 2, settings: .fastRounds(without: omitted))
         try #require(cluster.call(1, put("other", "v") { $0.w = .all }).isStored)
         lose("other", at: 1, in: cluster, token: 9_000)
@@ -25,8 +25,8 @@ import Testing
         return (cluster, dot)
     }
 
-    @Test(arguments: [OmittedRules(), .renewalAfterSharedLoss])
-    func aDotThatAllOwnersHaveLostIsNotCovered(without omitted: OmittedRules) throws {
+    @Test(arguments: [nil, OmittedRule.renewalAfterSharedLoss])
+    func aDotThatAllOwnersHaveLostIsNotCovered(without omitted: OmittedRule?) throws {
         let (cluster, lost) = try loseAdvertisedWrite(without: omitted)
         cluster.restart(2, wiped: true)
         cluster.pass(.seconds(5))
@@ -38,7 +38,7 @@ import Testing
         try #require(cluster.call(1, put("k", "again") { $0.w = .all }).isStored)
         let object = try #require(cluster.held(1, "k"))
         #expect(object.values == ["again", "new"])
-        #expect(object.context.covers(lost) == !omitted.isEmpty, "the mutant covers a write that it has not seen")
+        #expect(object.context.covers(lost) == (omitted != nil), "the mutant covers a write that it has not seen")
     }
 
     /// The holder's second identity has minted nothing but an ordered dot. The other owner has not advertised it, or loses it too.

@@ -257,6 +257,23 @@ private func elements(_ names: String...) -> [ByteBuffer] { names.map { ByteBuff
         #expect(failure.outcome == .unknown, "\(failure)")
     }
 
+    /// An id that its operation keeps is in no ledger, so the next holder's refusal says nothing of the first holder's try.
+    @Test func anOrderedAdditionWhoseHolderIsLostAndThatTheNextRefusesIsUnknown() throws {
+        let cluster = try TestCluster(nodes: 5, settings: .fastRounds())
+        let owners = cluster.owners("k", type: "counters")
+        let stranger = try #require((1 ... 5).first { !owners.contains($0) })
+        let id = OperationID(client: 1, number: 1, round: cluster.call(1, put("gone", "v")).receipt.round)
+        try #require(cluster.call(1, delete("gone")).isStored)
+        cluster.pass(.seconds(20))
+        cluster.swallow { message, from, _ in message.kind == .response && from == owners[0] }
+        let token = cluster.ask(stranger, update("k", ReplicatedCounter.self, .add(1), id: id) { $0.ordered = .all })
+        cluster.settle()
+        cluster.kill(owners[0])
+        cluster.pass(.seconds(5))
+        let failure = try #require(cluster.reply(token)?.failure)
+        #expect(failure.code == .operationTooOld && failure.outcome == .unknown, "\(failure)")
+    }
+
     @Test func anAssignmentWhoseOwnerIsLostIsNotMadeAgain() throws {
         let cluster = try TestCluster(nodes: 5)
         let owner = cluster.owners("k", type: "registers")[0]

@@ -17,7 +17,7 @@ private final class Zones {
     /// Nodes that no store reaches.
     var deaf: Set<Int> = []
 
-    init(nodes: Int = 5, replicas: Int = 3, without omitted: OmittedRules = []) throws {
+    init(nodes: Int = 5, replicas: Int = 3, without omitted: OmittedRule? = nil) throws {
         var settings = ReplicationSettings()
         (settings.scrubInterval, settings.omitted) = (.zero, omitted)
         settings.membership.probeInterval = .seconds(60)
@@ -88,7 +88,7 @@ private final class Zones {
     }
 
     /// The write reaches one owner of three in the zone and both of the other zone, and the read asks the other two.
-    @Test(arguments: [[], OmittedRules.localCounting]) func answersOfOtherZonesDoNotCount(omitted: OmittedRules) throws
+    @Test(arguments: [nil, OmittedRule.localCounting]) func answersOfOtherZonesDoNotCount(omitted: OmittedRule?) throws
     {
         let zones = try Zones(replicas: 5, without: omitted)
         zones.deaf = [3, 5]
@@ -96,8 +96,8 @@ private final class Zones {
         zones.cluster.kill(1)
         zones.cutLink()
         let isMissed = written.isStored && zones.read(3, "k").values == []
-        #expect(isMissed == !omitted.isEmpty)
-        guard omitted.isEmpty else { return }
+        #expect(isMissed == (omitted != nil))
+        guard omitted == nil else { return }
         #expect(written.failure?.outcome == .unknown && written.receipt.met == 3 && written.receipt.zone?.met == 1)
         #expect(written.failure?.message.hasSuffix("W-value unsatisfied: 1/2 (only the asker's zone counts)") == true)
     }
@@ -122,14 +122,14 @@ private final class Zones {
     }
 
     /// The asker cannot reach its zone's owner, so an owner of the other zone mints the write.
-    @Test(arguments: [[], OmittedRules.askersZone]) func aForwardedWriteKeepsItsAskersZone(omitted: OmittedRules) throws
+    @Test(arguments: [nil, OmittedRule.askersZone]) func aForwardedWriteKeepsItsAskersZone(omitted: OmittedRule?) throws
     {
         let zones = try Zones(without: omitted)
         let key = try zones.key(near: 1)
         zones.cluster.disconnect(MemberNumber(UInt32(key.others[0])), MemberNumber(UInt32(key.near[0])))
         let receipt = zones.write(key.others[0], key.name).receipt
         #expect(key.far.contains(Int(receipt.coordinator.rawValue)))
-        #expect((receipt.zone == Receipt.Zone(name: "z1", owners: 1, met: 1)) == omitted.isEmpty)
+        #expect((receipt.zone == Receipt.Zone(name: "z1", owners: 1, met: 1)) == (omitted == nil))
     }
 
     @Test func aZoneWithoutAnOwnerAsksAMajorityOfAll() throws {

@@ -17,7 +17,7 @@ import Testing
         plan.bucketTypes = [BucketType(name: "default", n: 3, kind: .siblings)]
         plan.process.inputCost = 500_000
         plan.replication.background.operationsPerSecond = 2_000
-        if !yields { plan.replication.omitted = [.yielding] }
+        if !yields { plan.replication.omitted = .yielding }
         plan.workload.clients = 4
         plan.workload.sessionsPerClient = 100
         plan.workload.doorSessions = 0

@@ -27,13 +27,6 @@ import Testing
         #expect(report.statistics.succeeded == report.statistics.operations)
     }
 
-    /// A failed append left the first of a chosen batch's four events, and the takeover dropped the other three.
-    @Test func aChosenBatchSurvivesATornLog() throws {
-        var options = SimulationRun.Options()
-        options.isEmbedded = true
-        expectOK(try SimulationRun(plan: RunPlan(seed: 1_004_938_330_245, options: options)).run())
-    }
-
     /// Nodes that remember one key with notes took a tick of eight seconds for each, and the run's time was over before the last.
     private func planWithRoomForOneNote() -> RunPlan {
         var options = SimulationRun.Options()

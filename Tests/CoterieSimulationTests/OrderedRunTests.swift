@@ -25,54 +25,6 @@ import Testing
         #expect(needed.filter { probes[$0] == 0 } == [])
     }
 
-    /// In these runs a takeover needs a corrupt record, whose repair must not wait for the batch that the takeover would settle.
-    @Test(arguments: [404_195, 405_158, 405_249] as [UInt64]) func aRepairAndATakeoverDoNotWaitForEachOther(
-        _ seed: UInt64
-    ) throws {
-        expectOK(try SimulationRun(plan: plan(seed) { $0.hasTwoBadDisks = true }).run())
-    }
-
-    /// In these runs a takeover lasts longer than `hintAfter`.
-    @Test(arguments: [500_159, 500_540, 510_409, 510_641] as [UInt64]) func ownersDoNotDeposeEachOtherForEver(
-        _ seed: UInt64
-    ) throws {
-        expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
-    }
-
-    /// In this run each promise carries a held batch of 213 KB, over links of 1 MB/s.
-    @Test func repeatedPromisesDoNotFillASlowLink() throws {
-        expectOK(try SimulationRun(plan: plan(510_359) { $0.hasSmallDisks = true }).run())
-    }
-
-    @Test(arguments: [510_107, 510_344] as [UInt64]) func aChosenBatchWaitsForCompaction(_ seed: UInt64) throws {
-        expectOK(try SimulationRun(plan: plan(seed) { $0.hasSmallDisks = true }).run())
-    }
-
-    /// In this run a slow holder applies an addition to a set, and the next holder finds its id too old.
-    @Test func aRefusalOutsideTheLedgerLeavesAnEarlierTryUnknown() throws {
-        expectOK(try SimulationRun(plan: RunPlan(seed: 709_994_511_255, options: SimulationRun.Options())).run())
-    }
-
-    /// In this run a single node's plain writes reach the limit of siblings while an ordered one is under way.
-    @Test func anOrderedSiblingMayJoinAFullKey() throws {
-        expectOK(try SimulationRun(plan: RunPlan(seed: 1_524_240_562_369, options: SimulationRun.Options())).run())
-    }
-
-    /// In this run an owner is short of room while duelling owners ask it for promises.
-    @Test func promisesDoNotUseUpTheRoomForCompaction() throws {
-        expectOK(try SimulationRun(plan: plan(700_771) { $0.hasSmallDisks = true }).run())
-    }
-
-    /// In this run the record of a promise is larger than the disk's backlog may be.
-    @Test func aTakeoverOutlastsTheBacklogOfItsOwnPromise() throws {
-        expectOK(try SimulationRun(plan: plan(700_107) { $0.hasSmallDisks = true }).run())
-    }
-
-    /// In this run the sources' budgets delay each offer of one object beyond `repairTimeout`.
-    @Test func anOverdueOfferIsTaken() throws {
-        expectOK(try SimulationRun(plan: plan(700_617) { $0.hasSmallDisks = true }).run())
-    }
-
     @Test func aLedgerThatTwoOwnersHaveLostIsWrittenOff() throws {
         expectOK(try SimulationRun(plan: plan(603_651) { $0.hasTwoBadDisks = true }).run())
     }

@@ -31,7 +31,7 @@ import Testing
         plan.workload.keysPerType = 200
         plan.workload.skewness = 0
         plan.workload.mix = .only(get: 90, put: 10)
-        if !sheds { plan.replication.omitted = [.shedding] }
+        if !sheds { plan.replication.omitted = .shedding }
         return plan
     }
 

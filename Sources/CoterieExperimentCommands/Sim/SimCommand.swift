@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import CoterieCommandSupport
+import CoterieReplication
 import CoterieSimulation
 
 struct SimCommand: AsyncParsableCommand {
@@ -35,13 +36,11 @@ struct SimCommand: AsyncParsableCommand {
 
 extension Canary: ExpressibleByArgument {}
 
-extension OrderingRule: ExpressibleByArgument {
+extension OmittedRule: ExpressibleByArgument {
     public init?(argument: String) {
-        guard let rule = Self.all.first(where: { $0.name == argument }) else { return nil }
+        guard let rule = Self.allCases.first(where: { "\($0)" == argument }) else { return nil }
         self = rule
     }
-
-    public static var allValueStrings: [String] { all.map(\.name) }
 }
 
 /// What changes a run besides its seed.
@@ -49,8 +48,8 @@ struct SimFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Requests in all, instead of the drawn number.", valueName: "count"))
     var operations: Int?
     @Option(help: "Plant a bug, to see the checkers find it.") var canary: Canary?
-    @Option(help: ArgumentHelp("Leave out a rule of ordered commands, to see the checkers notice.", valueName: "rule"))
-    var omit: OrderingRule?
+    @Option(help: ArgumentHelp("Leave out a design rule, to see the checkers notice.", valueName: "rule"))
+    var omit: OmittedRule?
     @Flag(help: "Slots are handed over all the time, whatever the seed says.") var layouts = false
     @Flag(help: "With --layouts: members join, leave, are lost and change their weight, too.") var members = false
     @Flag(help: "Two members' disks rot, instead of one at most.") var twoBadDisks = false
@@ -94,7 +93,7 @@ struct SimFlags: ParsableArguments {
         var words: [String] = []
         if let operations { words += ["--operations", "\(operations)"] }
         if let canary { words += ["--canary", canary.rawValue] }
-        if let omit { words += ["--omit", omit.name] }
+        if let omit { words += ["--omit", "\(omit)"] }
         if layouts { words.append("--layouts") }
         if members { words.append("--members") }
         if twoBadDisks { words.append("--two-bad-disks") }

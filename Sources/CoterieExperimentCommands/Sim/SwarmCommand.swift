@@ -20,7 +20,8 @@ struct SwarmCommand: AsyncParsableCommand {
               coterie sim swarm --seeds 1000 --json | jq .outcomes
 
             Exit codes: 0 nothing is wrong, 20 safety, 21 liveness, 22 determinism, 23 crash: the gravest that was \
-            met (crash, safety, determinism, liveness). 130: ended by Ctrl-C, with the summary so far.
+            met (crash, safety, determinism, liveness). 24: a swarm as large as CI's, from seed 1, no longer reaches \
+            the rare paths of a past bug. 130: ended by Ctrl-C, with the summary so far.
             """)
 
     enum AtFailure: EnumerableFlag {
@@ -83,6 +84,7 @@ struct SwarmCommand: AsyncParsableCommand {
         if outcome.wasInterrupted { throw Interrupted(signal: SIGINT) }
         let status = summary.status(isStrict: strict)
         if status != .ok { throw CommandFailure(status, summary.replays) }
+        if let missed = summary.missedRegressions { throw CommandFailure(.expectationFailed, missed) }
     }
 
     private var plan: SwarmPlan {
@@ -97,6 +99,7 @@ struct SwarmCommand: AsyncParsableCommand {
         plan.stopsAtFirst = atFailure == .stopAtFirst
         plan.twice = twice
         plan.checked = checked
+        if with.isEmpty { plan.coverage = RegressionCoverage(of: flags.options) }
         return plan
     }
 }

@@ -21,11 +21,14 @@ struct SwarmPlan: Sendable {
     var checked: UInt64 = 16
     /// A seed that takes longer than this hangs.
     var patience = Duration.seconds(300)
+    /// With no run counted yet. Nil if no regression is kept for such runs.
+    var coverage: RegressionCoverage?
 }
 
 /// What came of it.
 struct SwarmOutcome: Sendable {
     var tally = SwarmTally()
+    var coverage: RegressionCoverage?
     var elapsed = Duration.zero
     var wasInterrupted = false
 }
@@ -64,6 +67,7 @@ final class SwarmRun {
         self.plan = plan
         self.showsProgress = showsProgress
         started = clock.now
+        outcome.coverage = plan.coverage
     }
 
     /// Until all seeds are done, the time is over, the first failure where that is asked for, or Ctrl-C.
@@ -149,6 +153,7 @@ final class SwarmRun {
         // What comes after the first failure is not asked for.
         guard !isEnding || outcome.wasInterrupted || !plan.stopsAtFirst else { return }
         outcome.tally.add(line)
+        outcome.coverage?.add(seed: line.seed, line.probes, checkedInvariants: line.seed.isOne(in: plan.checked))
         if line.kind.isFailure, plan.stopsAtFirst { end() }
     }
 

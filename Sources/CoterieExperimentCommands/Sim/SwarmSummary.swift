@@ -80,7 +80,30 @@ struct SwarmSummary {
             lines.append(
                 row("", output.styled("never reached: \(unreached.joined(separator: ", "))", .yellow), output))
         }
+        if let regressions { lines.append(row("past bugs", regressions, output)) }
         return lines.flatMap { Self.wrapped($0) }
+    }
+
+    /// Nil unless the swarm had to reach a past bug's probes, and has not.
+    var missedRegressions: String? {
+        guard let missed = outcome.coverage?.missed, !missed.isEmpty else { return nil }
+        return missed.map { regression in
+            "no run reached \(Self.probes(of: regression))\(regression.needsInvariants ? " under --checked" : ""), "
+                + "which this past bug needs: \(regression.bug)"
+        }.joined(separator: "\n")
+    }
+
+    private var regressions: String? {
+        guard let counts = outcome.coverage?.counts, let rarest = counts.min(by: { $0.runs < $1.runs }) else {
+            return nil
+        }
+        let reached = counts.count { $0.runs > 0 }
+        return "the rare paths of \(reached) of \(counts.count) were reached; "
+            + "the rarest, \(Self.probes(of: rarest.regression)), in \(grouped(rarest.runs)) runs"
+    }
+
+    private static func probes(of regression: Regression) -> String {
+        regression.probes.map(\.rawValue).joined(separator: " + ")
     }
 
     /// The last word: of a log whose end alone is kept, a failure can still be replayed.
@@ -185,6 +208,8 @@ struct SwarmSummary {
         let statistics: RunStatistics
         let probes: [String: Int]
         let unreached: [String]
+        /// By past bug, how many runs reached its probes.
+        let regressions: [String: Int]
         let failures: [Failure]
     }
 
@@ -198,6 +223,8 @@ struct SwarmSummary {
             seedsPerSecond: Double(tally.seeds) / seconds, operationsPerSecond: perSecond,
             operationsPerProcessorSecond: tally.perProcessorSecond, statistics: tally.statistics,
             probes: tally.probes.byName, unreached: tally.probes.unreached.map(\.rawValue),
+            regressions: Dictionary(
+                uniqueKeysWithValues: (outcome.coverage?.counts ?? []).map { ($0.regression.bug, $0.runs) }),
             failures: failures.map { failure in
                 JSON.Failure(
                     seed: failure.seed, outcome: failure.outcome,

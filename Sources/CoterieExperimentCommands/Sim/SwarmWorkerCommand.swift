@@ -40,12 +40,12 @@ struct SwarmWorkerCommand: ParsableCommand {
     private func line(for seed: UInt64) throws -> SeedLine {
         if seed == flags.trapAt { fatalError("seed \(seed) traps, as it was told to") }
         var options = flags.options
-        if checked > 0, seed % checked == 0 { options.checkEvery = 64 }
+        if seed.isOne(in: checked) { options.checkEvery = 64 }
         let plan = RunPlan(seed: seed, options: options).changed(by: with)
         let started = ProcessorClock.now
         let report = try SimulationRun.judged(plan, options)
         var line = SeedLine(report, nanoseconds: ProcessorClock.now - started)
-        guard twice > 0, seed % twice == 0 else { return line }
+        guard seed.isOne(in: twice) else { return line }
         let again = try SimulationRun.judged(plan, options)
         line.ranTwice = true
         line.nanoseconds = ProcessorClock.now - started
@@ -71,4 +71,9 @@ struct SwarmWorkerCommand: ParsableCommand {
         }
         return true
     }
+}
+
+extension UInt64 {
+    /// Whether this seed is one of every so many; with 0, none is.
+    func isOne(in count: UInt64) -> Bool { count > 0 && isMultiple(of: count) }
 }

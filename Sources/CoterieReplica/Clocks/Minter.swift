@@ -14,7 +14,7 @@ package struct Minter {
         identity = ReplicaID(member: member, incarnation: Incarnation(nonce: nonce))
     }
 
-    /// For the mutant `OmittedRules.incarnation`: continues the store's first identity, with the counters that the store knows.
+    /// For the mutant `OmittedRule.incarnation`: continues the store's first identity, with the counters that the store knows.
     init(goingOnIn store: UInt64, of member: MemberNumber, _ clocks: ReplicaClocks) {
         self.init(member: member, nonce: store)
         for group in clocks.known { counters[group, default: 0] = clocks.clock(of: group).last(of: identity) }

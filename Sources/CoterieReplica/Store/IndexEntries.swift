@@ -55,7 +55,7 @@ package final class IndexEntries: NodePart {
 
     /// Whether the key's values can have terms.
     @inline(__always)
-    package func mayHaveTerms(_ key: ObjectKey) -> Bool { !view.rule(of: key).isTyped && !omits(.indexEntries) }
+    package func mayHaveTerms(_ key: ObjectKey) -> Bool { !view.rule(of: key).isTyped }
 
     /// What must be applied together with the object. O(siblings), and no look-up, if neither the object nor its group has terms.
     func changes(storing object: CausalObject, _ key: ObjectKey, _ group: Group) -> [Change] {
@@ -124,7 +124,7 @@ package final class IndexEntries: NodePart {
 
     /// Whether a query of the bucket can go by the entries of these groups.
     package func cover(_ bucket: ByteBuffer, in groups: [Group]) -> Bool {
-        guard groups.allSatisfy(isBuilt), !omits(.indexEntries) else { return false }
+        guard groups.allSatisfy(isBuilt) else { return false }
         var known = withoutUnknownTerms[bucket] ?? GroupTable()
         let unseen = groups.filter { known.place(of: $0) == nil }
         if unseen.isEmpty { return true }

@@ -1,4 +1,4 @@
-// Mistakes in the counting of local quorums.
+// Mistakes in the counting of local quorums, and in keeping a request in its zone.
 
 import CoterieHistory
 import CoteriePrimitives
@@ -15,6 +15,8 @@ extension PlantedBug {
             plan.workload.quorums = [WorkloadPlan.Quorums(r: .localQuorum, w: .localQuorum)]
             (plan.workload.doorSessions, plan.workload.floors, plan.workload.thinkTime) = (1_000, 0, .zero)
             return plan
-        }
+        },
+        PlantedBug("mintersZone", within: 3) { try !ZoneRun(seed: $0, without: .askersZone).run().isEmpty },
+        PlantedBug("distantMinter", within: 3) { try !ZoneRun(seed: $0, without: .preferringZone).run().isEmpty },
     ]
 }

@@ -52,7 +52,7 @@ public struct PlantedBug: Sendable {
     }
 
     /// Keys of a type without one of its rules; `checker` must be what tells.
-    init(_ name: String, _ omitted: OmittedRules, of kind: TypeKind, _ checker: Checker, within seeds: UInt64) {
+    init(_ name: String, _ omitted: OmittedRule, of kind: TypeKind, _ checker: Checker, within seeds: UInt64) {
         self.init(name, omitted, checker, within: seeds) { seed in
             var plan = RunPlan(seed: seed, options: SimulationRun.Options())
             plan.use(kind)
@@ -62,7 +62,7 @@ public struct PlantedBug: Sendable {
 
     /// The runs of these plans without a rule; `checker` must be what tells.
     init(
-        _ name: String, _ omitted: OmittedRules, _ checker: Checker, within seeds: UInt64,
+        _ name: String, _ omitted: OmittedRule?, _ checker: Checker, within seeds: UInt64,
         in plans: @escaping @Sendable (UInt64) -> RunPlan
     ) {
         self.name = name
@@ -80,45 +80,48 @@ public struct PlantedBug: Sendable {
 
     /// Runs that tell by themselves whether they have found the bug.
     init(_ name: String, within seeds: UInt64, foundBy run: @escaping @Sendable (UInt64) throws -> Bool) {
-        self.init(name, [], .lostWrites, within: seeds) { RunPlan(seed: $0) }
+        self.init(name, nil, .lostWrites, within: seeds) { RunPlan(seed: $0) }
         ownRun = run
     }
 
     /// Runs in which data directories meet this fault, without a rule.
-    init(_ name: String, _ omitted: OmittedRules, under fault: DirectoryRun.Fault, within seeds: UInt64) {
+    init(_ name: String, _ omitted: OmittedRule, under fault: DirectoryRun.Fault, within seeds: UInt64) {
         self.init(name, within: seeds) { try !DirectoryRun(fault, seed: $0, without: omitted).run().isEmpty }
     }
 
     /// Runs in which keys expire, without a rule.
-    init(_ name: String, expiringWithout omitted: OmittedRules, within seeds: UInt64) {
+    init(_ name: String, expiringWithout omitted: OmittedRule, within seeds: UInt64) {
         self.init(name, within: seeds) {
             try !ExpiryRun(seed: $0, ordered: .off, without: omitted).run().violations.isEmpty
         }
     }
 
-    public static let all =
-        [
-            PlantedBug(.skippedFsync, within: 80), PlantedBug(.droppedSibling, within: 10),
-            PlantedBug(.inventedAcknowledgement, within: 30), PlantedBug(.forgottenRead, within: 60),
-            PlantedBug(.doubledWrite, within: 10), PlantedBug(.forgottenHints, within: 300),
-            PlantedBug(.swallowedHint, within: 300),
-            PlantedBug(.heedlessVoter, .layouts, changesLayouts: true, within: 60),
-            PlantedBug(.shortListing, .listings, within: 20),
-            PlantedBug(.shortProjection, .counters, isEmbedded: true, within: 60),
-            PlantedBug(.shortDelta, within: 60), .ignoredFreeSpace,
-            PlantedBug(.droppedNote, .resurrection, isEmbedded: true, within: 300),
-            PlantedBug("unrecognisedRepeat", .recognising, of: .counter, .counters, within: 60),
-            PlantedBug("unseenRemove", .takingIn, .sets, within: 60) { seed in
-                var plan = RunPlan(seed: seed, options: SimulationRun.Options())
-                plan.use(.set)
-                // An update that returns its object takes in what a majority holds anyway.
-                plan.workload.returnBody = 0
-                return plan
-            },
-            PlantedBug("earlyRetirement", within: 60) {
-                try RetirementRun(seed: $0, without: .restOfMarks).run().report.outcome == .safety(.retirement)
-            },
-        ] + ofRanks + ofZones + ofDirectories + ofExpiry + ofOrdering + ofIndexes + ofFeeds
+    public static let all: [PlantedBug] = [
+        ofReplication, ofRanks, ofZones, ofDirectories, ofExpiry, ofOrdering, ofIndexes, ofFeeds,
+    ].flatMap { $0 }
+
+    private static let ofReplication: [PlantedBug] = [
+        PlantedBug(.skippedFsync, within: 80), PlantedBug(.droppedSibling, within: 10),
+        PlantedBug(.inventedAcknowledgement, within: 30), PlantedBug(.forgottenRead, within: 60),
+        PlantedBug(.doubledWrite, within: 10), PlantedBug(.forgottenHints, within: 300),
+        PlantedBug(.swallowedHint, within: 300),
+        PlantedBug(.heedlessVoter, .layouts, changesLayouts: true, within: 60),
+        PlantedBug(.shortListing, .listings, within: 20),
+        PlantedBug(.shortProjection, .counters, isEmbedded: true, within: 60),
+        PlantedBug(.shortDelta, within: 60), .ignoredFreeSpace,
+        PlantedBug(.droppedNote, .resurrection, isEmbedded: true, within: 300),
+        PlantedBug("unrecognisedRepeat", .recognising, of: .counter, .counters, within: 60),
+        PlantedBug("unseenRemove", .takingIn, .sets, within: 60) { seed in
+            var plan = RunPlan(seed: seed, options: SimulationRun.Options())
+            plan.use(.set)
+            // An update that returns its object takes in what a majority holds anyway.
+            plan.workload.returnBody = 0
+            return plan
+        },
+        PlantedBug("earlyRetirement", within: 60) {
+            try RetirementRun(seed: $0, without: .restOfMarks).run().report.outcome == .safety(.retirement)
+        },
+    ]
 }
 
 extension RunPlan {

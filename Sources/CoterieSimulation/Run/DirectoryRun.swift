@@ -20,11 +20,11 @@ public struct DirectoryRun: Sendable {
 
     public var fault: Fault
     public var seed: UInt64
-    public var omitted: OmittedRules
+    public var omitted: OmittedRule?
     /// Whether a node stops on the store of another member, as the server does.
     var refusesForeignStores = true
 
-    public init(_ fault: Fault, seed: UInt64, without omitted: OmittedRules = []) {
+    public init(_ fault: Fault, seed: UInt64, without omitted: OmittedRule? = nil) {
         (self.fault, self.seed, self.omitted) = (fault, seed, omitted)
     }
 

@@ -26,12 +26,12 @@ public struct ExpiryRun: Sendable {
 
     public var seed: UInt64
     public var ordered: OrderedMode
-    public var omitted: OmittedRules
+    public var omitted: OmittedRule?
 
     fileprivate static let bucketType = "expiring"
 
     /// - Parameter ordered: the property of the keys' bucket type.
-    public init(seed: UInt64, ordered: OrderedMode, without omitted: OmittedRules = []) {
+    public init(seed: UInt64, ordered: OrderedMode, without omitted: OmittedRule? = nil) {
         (self.seed, self.ordered, self.omitted) = (seed, ordered, omitted)
     }
 

@@ -26,17 +26,19 @@ public struct FeedRun: Sendable {
     }
 
     public var seed: UInt64
-    public var omitted: OmittedRules
+    public var omitted: OmittedRule?
+    /// For how many rounds a cursor is valid. A tombstone rests five rounds anyway, so only a longer feed has to keep it.
+    public var retainedRounds: Int64 = 3
 
     /// For the watchers to catch up, once all owners hold the same.
     private static let drain = TimeSpan.seconds(120)
 
-    public init(seed: UInt64, without omitted: OmittedRules = []) { (self.seed, self.omitted) = (seed, omitted) }
+    public init(seed: UInt64, without omitted: OmittedRule? = nil) { (self.seed, self.omitted) = (seed, omitted) }
 
     public func run() throws(LayoutError) -> Result {
         let world = try World(plan)
         world.asideReplies = [:]
-        let watchers = Watchers(in: world, SeededGenerator(seed: seed ^ 0x4665_6564))
+        let watchers = Watchers(in: world, retainedRounds: retainedRounds, SeededGenerator(seed: seed ^ 0x4665_6564))
         while world.step() { watchers.tend() }
         let report = world.report()
         if case .ok = report.verdict {

@@ -21,9 +21,9 @@ public struct RetirementRun: Sendable {
     }
 
     public var seed: UInt64
-    public var omitted: OmittedRules
+    public var omitted: OmittedRule?
 
-    public init(seed: UInt64, without omitted: OmittedRules = []) { (self.seed, self.omitted) = (seed, omitted) }
+    public init(seed: UInt64, without omitted: OmittedRule? = nil) { (self.seed, self.omitted) = (seed, omitted) }
 
     public func run(trace: Trace = Trace()) throws(LayoutError) -> Result {
         let world = try World(plan, trace: trace)

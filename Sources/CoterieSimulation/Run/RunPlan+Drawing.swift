@@ -41,25 +41,13 @@ extension RunPlan {
         if options.lists { workload.listingInterval = .milliseconds(Int64(listings.weighted([0: 3, 5: 1, 100: 2]))) }
         var comings = draws.split()
         if options.changesMembers { drawMemberChanges(&comings) }
-        if !zones.isEmpty, options.usesZones { drawLocalRequests(&comings) }
+        if !zones.isEmpty { drawLocalRequests(&comings) }
         var creations = draws.split()
         if options.changesLayouts, options.createsTypes { drawLateTypes(&creations) }
         var disasters = draws.split()
         if options.changesMembers, options.hasDisasters { drawDisaster(&disasters) }
-        var indexes = draws.split()
-        if options.limitsMemory {
-            replication.maxIndexBytes = indexes.weighted([0: 1, 500: 1, replication.maxIndexBytes: 6])
-            if indexes.chance(1, in: 6) {
-                replication.diskStalledAfter = .milliseconds(Int64(indexes.weighted([1: 1, 20: 1])))
-                replication.maxDiskBacklogBytes = indexes.weighted([1_500: 1, 10_000: 1])
-            }
-            if indexes.chance(1, in: 6) {
-                replication.rememberedBytes = indexes.weighted([0: 1, 1_000: 1])
-                replication.maxLingeringBytes = 500
-                replication.endingsRemembered = 1
-            }
-            if indexes.chance(1, in: 4) { replication.exchangeEvents = indexes.weighted([1: 1, 8: 1]) }
-        }
+        var memory = draws.split()
+        drawMemoryLimits(&memory)
         var ends = draws.split()
         awaitsRest = ends.chance(1, in: 8)
         var rots = draws.split()
@@ -72,8 +60,7 @@ extension RunPlan {
         workload.operations = options.operations ?? max(1, workload.operations * options.operationsPercent / 100)
         checkEvery = options.checkEvery
         canary = options.canary
-        replication.omitted = options.omitted?.rule ?? []
-        if !options.usesZones { replication.omitted.insert(.preferringZone) }
+        replication.omitted = options.omitted
     }
 
     /// A probe that cannot be answered in time by anybody tells nothing: at least twice the round trip of a link as it is
@@ -129,6 +116,21 @@ extension RunPlan {
         if case .only = faults.losses { return }
         transitions.hasDisasters = true
         nodes = max(nodes, 2 * replicas)
+    }
+
+    /// In some runs the indexes of events, and what waits for a disk, have little room.
+    private mutating func drawMemoryLimits(_ draws: inout SeededGenerator) {
+        replication.maxIndexBytes = draws.weighted([0: 1, 500: 1, replication.maxIndexBytes: 6])
+        if draws.chance(1, in: 6) {
+            replication.diskStalledAfter = .milliseconds(Int64(draws.weighted([1: 1, 20: 1])))
+            replication.maxDiskBacklogBytes = draws.weighted([1_500: 1, 10_000: 1])
+        }
+        if draws.chance(1, in: 6) {
+            replication.rememberedBytes = draws.weighted([0: 1, 1_000: 1])
+            replication.maxLingeringBytes = 500
+            replication.endingsRemembered = 1
+        }
+        if draws.chance(1, in: 4) { replication.exchangeEvents = draws.weighted([1: 1, 8: 1]) }
     }
 
     private mutating func drawCluster(_ draws: inout SeededGenerator) {

@@ -3,6 +3,7 @@
 import CoterieCausality
 import CoterieHistory
 import CoteriePrimitives
+import CoterieReplication
 import CoterieRing
 
 /// Simulates one seed.
@@ -35,17 +36,13 @@ public struct SimulationRun: Sendable {
         /// The same with transactions, lists and collections in pages.
         public var hasTransactions = false
         /// The nodes go without this rule.
-        public var omitted: OrderingRule?
-        /// Whether somebody lists buckets meanwhile, where the seed says so. Seeds that were kept before anybody did go without.
+        public var omitted: OmittedRule?
+        /// Whether somebody lists buckets meanwhile, where the seed says so.
         public var lists = true
-        /// Whether bucket types are created while the layout changes, where the seed says so. Seeds that were kept before go without.
+        /// Whether bucket types are created while the layout changes, where the seed says so.
         public var createsTypes = true
-        /// Whether many members or disks are lost at once, where the seed says so. Seeds that were kept before go without.
+        /// Whether many members or disks are lost at once, where the seed says so.
         public var hasDisasters = true
-        /// Whether the indexes of events, and what waits for a disk, have little room, where the seed says so. Seeds that were kept before go without.
-        public var limitsMemory = true
-        /// Whether requests prefer their zone, and ask for local quorums where the seed says so. Seeds that were kept before go without.
-        public var usesZones = true
 
         public init() {}
     }

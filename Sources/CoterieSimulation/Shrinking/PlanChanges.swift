@@ -147,7 +147,7 @@ extension RunPlan {
 
 extension WorkloadPlan.Mix {
     /// What is not among these is off. At least reads are left.
-    fileprivate mutating func keep(_ kinds: Set<PlanChanges.OperationKind>) {
+    mutating func keep(_ kinds: Set<PlanChanges.OperationKind>) {
         if !kinds.contains(.get) { get = 0 }
         if !kinds.contains(.blindPut) { blindPut = 0 }
         if !kinds.contains(.put) { put = 0 }

@@ -31,6 +31,7 @@ final class Watchers {
     static let expiringType = "expiring"
 
     private let world: World
+    private let retainedRounds: Int64
     private var draws: SeededGenerator
     private let watchers: [Watcher]
     private let expiring = (0 ..< 6).map { ObjectKey(type: expiringType, bucket: "b", key: "k\($0)") }
@@ -42,8 +43,8 @@ final class Watchers {
     private(set) var changes = 0
     private(set) var restarts = 0
 
-    init(in world: World, _ draws: SeededGenerator) {
-        (self.world, self.draws) = (world, draws)
+    init(in world: World, retainedRounds: Int64, _ draws: SeededGenerator) {
+        (self.world, self.retainedRounds, self.draws) = (world, retainedRounds, draws)
         let buckets = Dictionary(grouping: world.keys + expiring) { $0.prefixes.bucket }
         watchers = buckets.values.sorted { $0[0] < $1[0] }.map(Watcher.init)
     }
@@ -84,7 +85,7 @@ final class Watchers {
     private func poll(_ watcher: Watcher) {
         watcher.isWaiting = true
         let bucket = watcher.scope.prefixes.bucket
-        let feed = FeedRetention(world.plan.replication.roundInterval * 3)
+        let feed = FeedRetention(world.plan.replication.roundInterval * retainedRounds)
         ask { token, node in
             if watcher.start == .snapshot, node.machine?.overriddenProperties(bucket: bucket).feed == nil {
                 return .setProperties(token, PropertiesChange(bucket: bucket, properties: BucketProperties(feed: feed)))

@@ -14,9 +14,7 @@ import NIOCore
 
 extension World {
     /// Values have terms in the runs that list buckets.
-    var storesIndexEntries: Bool {
-        plan.workload.listingInterval > .zero && !plan.replication.omitted.contains(.indexEntries)
-    }
+    var storesIndexEntries: Bool { plan.workload.listingInterval > .zero }
 
     /// The first difference at any owner.
     var indexFault: String? {

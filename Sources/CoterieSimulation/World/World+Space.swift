@@ -58,7 +58,7 @@ extension RunPlan {
 
 extension PlantedBug {
     /// The store does not look at free space: garbage fills the disk.
-    static let ignoredFreeSpace = PlantedBug("ignoredFreeSpace", [], .space, within: 10) { seed in
+    static let ignoredFreeSpace = PlantedBug("ignoredFreeSpace", nil, .space, within: 10) { seed in
         var options = SimulationRun.Options()
         options.hasSmallDisks = true
         var plan = RunPlan(seed: seed, options: options)

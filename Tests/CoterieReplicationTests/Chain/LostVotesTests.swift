@@ -48,7 +48,7 @@ extension TestCluster {
     }
 
     /// Five nodes come back from copies of their directories, of which that of n5 is the newest by far.
-    private func restoredFromCopies(without omitted: OmittedRules) throws -> TestCluster {
+    private func restoredFromCopies(without omitted: OmittedRule?) throws -> TestCluster {
         let cluster = try TestCluster(nodes: 5, settings: .fastRounds(without: omitted))
         for name in ["kept", "deleted"] { #expect(cluster.call(1, put(name, "v") { $0.w = .all }).isStored) }
         cluster.pass(.seconds(2))
@@ -63,7 +63,7 @@ extension TestCluster {
     }
 
     @Test(arguments: [false, true]) func votesReturnAfterARestoreFromCopiesOfDifferentAges(isBroken: Bool) throws {
-        let cluster = try restoredFromCopies(without: isBroken ? .regainingVotes : [])
+        let cluster = try restoredFromCopies(without: isBroken ? .regainingVotes : nil)
         #expect(cluster.passUntil(within: 15) { haveVotes(cluster) } != isBroken)
         let reply = try #require(try cluster.createType("wishes", at: 5))
         #expect(reply.isStored != isBroken)
@@ -173,7 +173,7 @@ extension TestCluster {
 
     /// n2 and n3 answer that they have no vote, regain it, and decide a layout with n4. Only then n5 loses its vote, and answers.
     @Test(arguments: [false, true]) func votesThatComeAndGoDuringASurveyForceNothing(isBroken: Bool) throws {
-        let cluster = try TestCluster(nodes: 5, settings: .fastRounds(without: isBroken ? .secondSurvey : []))
+        let cluster = try TestCluster(nodes: 5, settings: .fastRounds(without: isBroken ? .secondSurvey : nil))
         func asksFifth(_ message: Message, _ to: Int) -> Bool { message.kind == .layoutRequest && to == 5 }
         cluster.swallow { message, _, to in message.isOfTheChain || asksFifth(message, to) }
         cluster.wipe(2, 3)

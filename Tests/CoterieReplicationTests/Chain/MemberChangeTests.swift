@@ -77,7 +77,7 @@ import Testing
     }
 
     @Test(arguments: [false, true]) func aDeadSourceIsDeclaredLostDuringTheTransition(isBroken: Bool) throws {
-        let cluster = try TestCluster(nodes: 4, settings: .fastRounds(without: isBroken ? .sourcesAfterLoss : []))
+        let cluster = try TestCluster(nodes: 4, settings: .fastRounds(without: isBroken ? .sourcesAfterLoss : nil))
         fill(cluster)
         cluster.kill(4)
         try commit(StagedChange(node: "n4", standing: .leaving), cluster)
@@ -87,6 +87,18 @@ import Testing
         try commit(StagedChange(node: "n4", standing: .lost), cluster)
         #expect(cluster.passUntil(within: 20) { cluster.layouts.allSatisfy { $0.members.count == 3 } } != isBroken)
         if !isBroken { expectEveryCopy(cluster) }
+    }
+
+    @Test func aRebuildDoesNotWaitForAMemberThatIsDeclaredLost() throws {
+        let cluster = try TestCluster(nodes: 5)
+        fill(cluster)
+        cluster.kill(5)
+        cluster.restart(4, wiped: true)
+        cluster.pass(.seconds(10))
+        try #require(!cluster[4].machine.isServing, "n5 may have the only copy of a write")
+        try commit(StagedChange(node: "n5", standing: .lost), cluster)
+        #expect(cluster.passUntil { cluster[4].machine.isServing && cluster[4].machine.layout.members.count == 4 })
+        expectEveryCopy(cluster)
     }
 
     /// n5 leaves, and n4, which gives and takes slots and votes, dies at some point of that.

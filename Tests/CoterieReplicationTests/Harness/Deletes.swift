@@ -10,7 +10,7 @@ import Testing
 
 extension ReplicationSettings {
     /// Rounds follow each other as fast as all members can.
-    static func fastRounds(without omitted: OmittedRules = []) -> ReplicationSettings {
+    static func fastRounds(without omitted: OmittedRule? = nil) -> ReplicationSettings {
         var settings = ReplicationSettings()
         settings.roundInterval = .zero
         // Each rule stands for itself.

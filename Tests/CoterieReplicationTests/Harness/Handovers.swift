@@ -20,7 +20,7 @@ struct Handover {
     let successor: Int
 
     init(
-        nodes: Int = 4, without omitted: OmittedRules = [], types: [BucketType]? = nil,
+        nodes: Int = 4, without omitted: OmittedRule? = nil, types: [BucketType]? = nil,
         _ change: (inout ReplicationSettings) -> Void = { _ in }
     ) throws {
         var settings = ReplicationSettings()

@@ -63,7 +63,7 @@ final class OrderingSchedule {
     }
 
     /// The owners are in the order of their numbers, which break ties between ballots.
-    convenience init(without omitted: OmittedRules, replicas: Int = 3, kind: TypeKind = .siblings) throws {
+    convenience init(without omitted: OmittedRule?, replicas: Int = 3, kind: TypeKind = .siblings) throws {
         var settings = ReplicationSettings.fastRounds(without: omitted)
         Self.tune(&settings)
         let cluster = try TestCluster(
@@ -73,7 +73,7 @@ final class OrderingSchedule {
     }
 
     /// The owners are those of Redis' database 1.
-    static func ofDatabase(without omitted: OmittedRules) throws -> OrderingSchedule {
+    static func ofDatabase(without omitted: OmittedRule?) throws -> OrderingSchedule {
         var settings = ReplicationSettings.fastRounds(without: omitted)
         tune(&settings)
         let cluster = try TestCluster(nodes: 4, settings: settings, types: BucketType.redisDatabases)
@@ -81,7 +81,7 @@ final class OrderingSchedule {
     }
 
     /// The first owner's slot can be moved.
-    static func moving(without omitted: OmittedRules) throws -> (OrderingSchedule, Handover) {
+    static func moving(without omitted: OmittedRule?) throws -> (OrderingSchedule, Handover) {
         let move = try Handover(nodes: 5, without: omitted, tune)
         return (try Self(move.cluster, owners: [move.owner, move.second, move.third], besides: move.successor), move)
     }
