@@ -13,12 +13,11 @@ import Testing
         #expect(result.changes > 0 || result.report.statistics.succeeded == 0)
     }
 
-    /// The feed outlasts the usual rest of a tombstone, as for the planted bug `missedDelete`.
-    @Test(arguments: 1 ... 4 * seedsFactor) func aLongFeedKeepsItsDeletes(seed: Int) throws {
+    @Test(arguments: 1 ... 4 * seedsFactor) func aLongFeedKeepsItsDeletesAndRefusesNoCursor(seed: Int) throws {
         var run = FeedRun(seed: UInt64(seed))
-        run.retainedRounds = 15
+        run.isLong = true
         let result = try run.run()
         expectOK(result.report)
-        #expect(result.violations == [])
+        #expect(result.violations == [] && result.restarts == 0)
     }
 }

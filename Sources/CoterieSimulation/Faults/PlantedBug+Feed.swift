@@ -4,17 +4,22 @@ import CoterieReplication
 
 extension PlantedBug {
     static let ofFeeds = [
-        PlantedBug("unconfirmedChange", watchingWithout: .confirmingPages, within: 300),
+        PlantedBug("unconfirmedChange", watchingWithout: .confirmingPages, isLong: true, within: 60),
         PlantedBug("laggingFeedSource", watchingWithout: .coveringCursors, within: 60),
         PlantedBug("resumedOldCursor", watchingWithout: .refusingOldCursors, within: 60),
-        PlantedBug("missedDelete", within: 300) { seed in
-            var run = FeedRun(seed: seed, without: .keepingTombstonesForFeeds)
-            run.retainedRounds = 15
-            return try !run.run().violations.isEmpty
-        },
+        PlantedBug("missedDelete", watchingWithout: .keepingTombstonesForFeeds, isLong: true, within: 60),
     ]
 
-    private init(_ name: String, watchingWithout omitted: OmittedRule, within seeds: UInt64) {
-        self.init(name, within: seeds) { try !FeedRun(seed: $0, without: omitted).run().violations.isEmpty }
+    /// A seed counts only if it passes with the rule. A long feed must also refuse no cursor.
+    private init(_ name: String, watchingWithout omitted: OmittedRule, isLong: Bool = false, within seeds: UInt64) {
+        self.init(name, within: seeds) { seed in
+            func fails(without omitted: OmittedRule?) throws -> Bool {
+                var run = FeedRun(seed: seed, without: omitted)
+                run.isLong = isLong
+                let result = try run.run()
+                return !result.violations.isEmpty || isLong && result.restarts > 0
+            }
+            return try fails(without: omitted) && !fails(without: nil)
+        }
     }
 }

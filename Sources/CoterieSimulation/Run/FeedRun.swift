@@ -27,8 +27,8 @@ public struct FeedRun: Sendable {
 
     public var seed: UInt64
     public var omitted: OmittedRule?
-    /// For how many rounds a cursor is valid. A tombstone rests five rounds anyway, so only a longer feed has to keep it.
-    public var retainedRounds: Int64 = 3
+    /// Whether the feed outlasts every pause of a watcher, and the five rounds that a tombstone rests anyway.
+    var isLong = false
 
     /// For the watchers to catch up, once all owners hold the same.
     private static let drain = TimeSpan.seconds(120)
@@ -36,9 +36,9 @@ public struct FeedRun: Sendable {
     public init(seed: UInt64, without omitted: OmittedRule? = nil) { (self.seed, self.omitted) = (seed, omitted) }
 
     public func run() throws(LayoutError) -> Result {
-        let world = try World(plan)
+        let world = try World(isLong ? planOfLongFeed : plan)
         world.asideReplies = [:]
-        let watchers = Watchers(in: world, retainedRounds: retainedRounds, SeededGenerator(seed: seed ^ 0x4665_6564))
+        let watchers = Watchers(in: world, retainedRounds: isLong ? 100 : 3, SeededGenerator(seed: seed ^ 0x4665_6564))
         while world.step() { watchers.tend() }
         let report = world.report()
         if case .ok = report.verdict {
@@ -50,6 +50,23 @@ public struct FeedRun: Sendable {
         }
         return Result(
             report: report, changes: watchers.changes, restarts: watchers.restarts, violations: watchers.violations)
+    }
+
+    /// Many keys, so that a delete is often a key's last write. With even seeds, blackouts take back what slow disks have not synced.
+    private var planOfLongFeed: RunPlan {
+        var plan = RunPlan(seed: seed)
+        plan.use(.siblings)
+        plan.bucketTypes.append(BucketType(name: Watchers.expiringType, n: plan.replicas, kind: .siblings))
+        (plan.partitions, plan.awaitsRest, plan.replication.omitted) = (2, false, omitted)
+        (plan.replication.roundInterval, plan.replication.exchangeInterval) = (.milliseconds(100), .milliseconds(20))
+        (plan.workload.keysPerType, plan.workload.skewness, plan.workload.ordered) = (60, 0, .off)
+        plan.workload.mix.keep([.blindPut, .blindDelete])
+        (plan.workload.mix.blindDelete, plan.workload.thinkTime) = (15, .milliseconds(200))
+        guard seed.isMultiple(of: 2) else { return plan }
+        plan.disk.fsync = DelayPlan(least: 30_000_000, spread: 30_000_000)
+        plan.faults.kinds = [.blackout]
+        (plan.faults.interval, plan.faults.longest) = (.milliseconds(700), .milliseconds(50))
+        return plan
     }
 
     /// The feed promises nothing once two owners of a key have lost it.
