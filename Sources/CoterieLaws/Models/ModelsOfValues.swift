@@ -113,8 +113,9 @@ extension ReplicatedFlag: Lawful {
 
 extension Content {
     fileprivate static func random(using random: inout SeededGenerator) -> Content {
+        // No media type: with one, a value's time also carries its date for HTTP, which the models leave out.
         Content(
-            .random(using: &random), contentType: random.chance(1, in: 4) ? "text/plain" : defaultContentType,
+            .random(using: &random), contentEncoding: random.chance(1, in: 4) ? "gzip" : "",
             metadata: random.chance(1, in: 8) ? [NamedValue("k", "v")] : [])
     }
 }

@@ -104,7 +104,7 @@ extension Content {
             return greatest
         }
         var content = self
-        content.written = .next(at: occasion.now, after: greatest(Content.written(in:)))
+        content.written = time(.next(at: occasion.now, after: greatest(Content.written(in:))), datedAfter: object)
         let hasRank = isRanked && occasion.minter.isOrdered
         return content.encoded(rank: hasRank ? occasion.rank(after: greatest(Content.rank(in:))) : nil)
     }
