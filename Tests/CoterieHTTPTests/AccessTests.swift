@@ -74,10 +74,11 @@ import Testing
             ]
             let path =
                 "/" + pattern.split(separator: "/").map { names[String($0)] ?? String($0) }.joined(separator: "/")
+            let namesKey = ["/admin/ring", "/admin/explain", "/admin/lost"].contains(path)
             for method in try Resource(Target(parsing: path).segments).methods {
                 let before = node.requests.count
                 let answer = try await ask(
-                    method, path + "?keys=true&buckets=true&bucket=b&key=k",
+                    method, path + "?keys=true&buckets=true" + (namesKey ? "&bucket=b&key=k" : ""),
                     as: persona == .stranger ? nil : basic(persona.rawValue))
                 let need = try #require(
                     method == .get || method == .head ? needs.first : needs.dropFirst().first, "\(method) \(path)")

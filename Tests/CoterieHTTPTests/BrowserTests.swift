@@ -30,6 +30,18 @@ import Testing
         }
     }
 
+    @Test func healthChecksAndMetricsAreServedUnderAnyName() async throws {
+        for path in ["/ping", "/live", "/ready", "/metrics"] {
+            let (own, foreign) = (
+                try await exchange("GET \(path)", []), try await exchange("GET \(path)", ["Host: a.svc"])
+            )
+            #expect(foreign.status == own.status, "\(path)")
+        }
+        for path in ["/ui", "/stats", "/admin/status", "/nothing"] {
+            #expect(try await exchange("GET \(path)", ["Host: a.svc"]).status == 403, "\(path)")
+        }
+    }
+
     @Test func theCartPageKeepsItsOwnPolicy() async throws {
         let policy = try #require(try await exchange("GET /cart", [])["Content-Security-Policy"])
         #expect(policy.contains("script-src") && !policy.contains("sandbox"))

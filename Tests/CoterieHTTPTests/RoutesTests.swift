@@ -31,7 +31,7 @@ extension FakeNode {
         _ = try await node.answer(
             .get,
             "/buckets/b/keys/k?r=one&pr=0&w=all&node_confirms=quorum&basic_quorum=TRUE&notfound_ok=false"
-                + "&sloppy_quorum=false&n_val=3&timeout=250&dw=default&rw=2&unknown=x",
+                + "&sloppy_quorum=false&n_val=3&timeout=250&dw=default&rw=2&_unknown=x",
             [.minContext: CausalContext(context).text])
         var expected = RequestOptions()
         expected.r = .one
@@ -73,7 +73,7 @@ extension FakeNode {
         for (headers, condition) in cases {
             let node = FakeNode()
             _ = try await node.answer(.delete, "/buckets/b/keys/k", headers)
-            #expect(node.requests.first?.operation == .delete(context: nil, condition: condition))
+            #expect(node.requests.contains { $0.operation == .delete(context: nil, condition: condition) })
             _ = try await node.answer(.put, "/buckets/b/keys/k", headers + [.contentType: "a/b"], body: "x")
             let content = Content(ByteBuffer(string: "x"), contentType: "a/b")
             #expect(node.requests.last?.operation == .put(content, context: nil, condition: condition))

@@ -49,6 +49,16 @@ func withConnection(to node: FakeNode = FakeNode(), _ body: (inout RawConnection
         }
     }
 
+    @Test(arguments: ["PUT /riak/b/k", "POST /buckets/b/counters/k", "PUT /buckets/b/props"])
+    func aBodyNeedsALength(line: String) async throws {
+        let node = FakeNode()
+        try await withConnection(to: node) { connection in
+            try await connection.send("\(line) HTTP/1.0\r\nContent-Type: application/json\r\n\r\n1")
+            let answer = try await connection.answer()
+            #expect(answer.status == 400 && answer.text.contains("Content-Length") && node.requests.isEmpty)
+        }
+    }
+
     @Test func aClientCannotClaimAnotherVersion() async throws {
         try await withConnection { connection in
             let answer = try await connection.exchange("GET /ping", ["X-Coterie-Wire-Details: 1"])

@@ -21,7 +21,11 @@ final class CallRunner: @unchecked Sendable {
         self.routes = routes
         call = Call(
             method: head.method, target: head.target, headers: head.fields, host: head.host,
-            hasInvalidUTF8: head.hasInvalidUTF8, body: { try await connection.body(within: $0) })
+            hasInvalidUTF8: head.hasInvalidUTF8
+        ) { [lacksLength = head.lacksLength] limit in
+            if lacksLength { throw Problem.lengthMissing }
+            return try await connection.body(within: limit)
+        }
         trace = connection.service.tracer.map { tracer in
             var context = ServiceContext.topLevel
             tracer.extract(head.fields, into: &context, using: HeaderReader())
@@ -51,7 +55,9 @@ final class CallRunner: @unchecked Sendable {
     private func take(_ step: consuming Step) {
         switch consume step {
         case .answer(let answer): respond(routes.answer(call, with: answer))
-        case .body(let limit, let next): connection.collectBody(limit) { body in self.run { try next(body.get()) } }
+        case .body(let limit, let next):
+            if head.lacksLength { return respond(routes.answer(call, with: Problem.lengthMissing)) }
+            connection.collectBody(limit) { body in self.run { try next(body.get()) } }
         case .perform(let request, let next):
             traced {
                 routes.data.perform(request, from: nil) { [self] reply in

@@ -77,6 +77,9 @@ struct RequestHead {
 
     var hasBody: Bool { isChunked || contentLength ?? 0 > 0 }
 
+    /// Whether a body could not be told from none: HTTP/1.0 has no other framing than a length (RFC 1945, section 7.2.2).
+    var lacksLength: Bool { isHTTP10 && contentLength == nil }
+
     /// Why the request cannot be served; nil where it can. The connection ends behind such a request.
     var problem: Problem? {
         guard var problem = framingProblem ?? hostProblem else { return nil }

@@ -1,7 +1,7 @@
 // Conditional headers (RFC 9110, section 13) and Riak's `X-Riak-If-Not-Modified`.
 //
 // A read evaluates them on its answer. A store or a delete passes one on as a `Condition`, so that it means the same at
-// every protocol. HTTP dates have whole seconds and writes have milliseconds: a date stands for the whole of its second.
+// every protocol. HTTP dates have whole seconds, and are compared with a value's `date`.
 
 import CoterieCausality
 import CoteriePrimitives
@@ -80,18 +80,17 @@ struct Conditions: Sendable {
     }
 
     /// Evaluates a read's answer, in the order of RFC 9110, section 13.2.2.
-    func verdict(tag: String, modified: WallTime?) -> Verdict {
+    /// - Parameter date: `StoredValues.date`.
+    func verdict(tag: String, date: @autoclosure () -> WallTime?) -> Verdict {
         if let ifMatch {
             guard ifMatch.matches(tag) else { return .failed("If-Match") }
-        } else if let since = ifUnmodifiedSince, let modified, Self.isAfter(modified, since) {
+        } else if let since = ifUnmodifiedSince, let date = date(), date > since {
             return .failed("If-Unmodified-Since")
         }
         if let ifNoneMatch { return ifNoneMatch.matches(tag) ? .notModified : .proceed }
-        if let since = ifModifiedSince, let modified, !Self.isAfter(modified, since) { return .notModified }
+        if let since = ifModifiedSince, let date = date(), date <= since { return .notModified }
         return .proceed
     }
-
-    private static func isAfter(_ time: WallTime, _ date: WallTime) -> Bool { time > date.endOfSecond }
 
     /// The one condition of a store or a delete. An entity tag supersedes the date of the same direction, as RFC 9110
     /// says; any other two are refused, because a store takes one.

@@ -30,7 +30,9 @@ enum HTTPDate {
         return String(buffer: out)
     }
 
-    /// The same of the system's time.
+    static var now: WallTime { WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1_000)) }
+
+    /// The system's time, in the form of `format`.
     static func writeNow(to out: inout ByteBuffer) { write(Date().timeIntervalSince1970, to: &out) }
 
     /// Every answer needs a date, and Foundation's calendar takes many times as long as `gmtime_r`.

@@ -45,7 +45,7 @@ struct RequestParameters: Sendable {
         options.nodeConfirms = nodeConfirms?.resolved(n: n)
         options.basicQuorum = try Self.boolean(query, "basic_quorum")
         options.notfoundOK = try Self.boolean(query, "notfound_ok")
-        options.sloppy = try Self.boolean(query, "sloppy_quorum")
+        options.sloppy = try Self.sloppy(query)
         if let text = query["ordered"] { options.ordered = try OrderedMode(parameter: text) }
         if let text = query["ttl"], text != "default" {
             guard !isDelete else { throw .bad("a delete takes no ttl: it deletes at once") }
@@ -82,6 +82,14 @@ struct RequestParameters: Sendable {
         case "default": return nil
         default: throw .bad("\(name) query parameter must be true or false or default, not \"\(shown(text))\"")
         }
+    }
+
+    /// `sloppy_quorum` is Riak's name for the option.
+    private static func sloppy(_ query: Query) throws(Problem) -> Bool? {
+        guard !query.pairs.isEmpty else { return nil }
+        let (own, riak) = (try boolean(query, "sloppy"), try boolean(query, "sloppy_quorum"))
+        if let own, let riak, own != riak { throw .bad("sloppy and sloppy_quorum are one option: give one of them") }
+        return own ?? riak
     }
 
     private static func copies(_ query: Query) throws(Problem) -> Int? {

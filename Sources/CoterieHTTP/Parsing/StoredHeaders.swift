@@ -1,4 +1,4 @@
-// The headers of a store that are kept with its value: type, charset, encoding, user metadata, indexes, links.
+// The headers of a store that are kept with its value: type, charset, encoding, Cache-Control, user metadata, indexes, links.
 
 import CoterieRiakConventions
 import CoterieTypes
@@ -16,6 +16,8 @@ struct StoredHeaders: Sendable {
 
     static let metadataPrefix = "X-Riak-Meta-"
     static let indexPrefix = "X-Riak-Index-"
+    /// What a read answers with unless the value has its own. Not stored, because many HTTP tools send it with every request.
+    static let defaultCacheControl = "no-cache"
 
     /// `hasInvalidUTF8`: see `Call`.
     init(_ headers: HTTPFields, bucket: ByteBuffer, hasInvalidUTF8: Bool = false) throws(Problem) {
@@ -43,7 +45,8 @@ struct StoredHeaders: Sendable {
     }
 
     private static func isKept(_ name: HTTPField.Name) -> Bool {
-        [.contentType, .contentEncoding, .link].contains(name) || suffix(of: name, behind: metadataPrefix) != nil
+        [.contentType, .contentEncoding, .cacheControl, .link].contains(name)
+            || suffix(of: name, behind: metadataPrefix) != nil
             || suffix(of: name, behind: indexPrefix) != nil
     }
 
@@ -55,8 +58,12 @@ struct StoredHeaders: Sendable {
 
     /// Lines with one name are one entry, as HTTP has it.
     private static func metadata(_ headers: HTTPFields) -> [NamedValue] {
-        let lines = headers.compactMap { field in
+        var lines = headers.compactMap { field in
             suffix(of: field.name, behind: metadataPrefix).map { NamedValue(MetadataName.decode($0), field.value) }
+        }
+        if let directives = headers[.cacheControl], directives != defaultCacheControl {
+            lines.removeAll(where: \.isCacheControl)
+            lines.append(NamedValue(HTTPField.Name.cacheControl.rawName, directives))
         }
         return lines.joinedByName { $0.lowercased() }
     }
@@ -101,6 +108,11 @@ struct StoredHeaders: Sendable {
         else { return nil }
         return String(raw.dropFirst(prefix.count))
     }
+}
+
+extension NamedValue {
+    /// A value's `Cache-Control` is kept as user metadata of that name, so that every protocol can set and carry it.
+    var isCacheControl: Bool { !value.isEmpty && name.lowercased() == HTTPField.Name.cacheControl.canonicalName }
 }
 
 extension [NamedValue] {

@@ -111,6 +111,9 @@ extension Answer {
         headers.add(.vclock, values.context.vclock)
         headers.add(.vary, "Accept")
         if let tag { headers.add(.eTag, "\"\(tag)\"") }
-        if let modified = values.modified { headers.add(.lastModified, HTTPDate.format(modified)) }
+        if let modified = values.lastModified { headers.add(.lastModified, HTTPDate.format(modified)) }
+        if values.values.count == 1, let stored = values.values[0].content.metadata.first(where: \.isCacheControl) {
+            headers.add(.cacheControl, stored.value)
+        }
     }
 }

@@ -52,6 +52,13 @@ struct Problem: Error, Sendable {
         return problem
     }
 
+    /// 400, for a route that needs the body of an HTTP/1.0 request without a length.
+    static var lengthMissing: Problem {
+        var problem = bad("this HTTP/1.0 request needs a Content-Length, also if its body is empty")
+        problem.closesConnection = true
+        return problem
+    }
+
     static func unknownBucketType(_ name: ByteBuffer) -> Problem {
         Problem(
             .notFound, ErrorCode.unknownBucketType.description,

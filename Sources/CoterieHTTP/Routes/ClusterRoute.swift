@@ -213,7 +213,7 @@ extension Routes {
         let layout = gateway.layout
         let lost = layout.members.filter { $0.standing == .lost }.map(\.number)
         let members = try members(after: staged, advice: "; coterie cluster clear NODE takes a staged change back")
-        let acceptsLoss = query.bytes("accept_loss").map { String(buffer: $0) } == "true"
+        let acceptsLoss = try RequestParameters.boolean(query, "accept_loss") ?? false
         let plan: Plan
         do throws(PlanError) {
             plan = try Plan(of: layout, members: members, acceptingLoss: acceptsLoss)

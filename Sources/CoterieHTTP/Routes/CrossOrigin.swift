@@ -19,8 +19,8 @@ enum CrossOrigin {
         var answer = Answer(.noContent)
         answer.headers[.accessControlAllowMethods] = resource.methods.map(\.rawValue).joined(separator: ", ")
         answer.headers[.accessControlAllowHeaders] =
-            "Accept, Authorization, Content-Type, If-Match, If-None-Match, X-Riak-Vclock, X-Coterie-Min-Context, "
-            + "X-Coterie-Operation-Id"
+            "Accept, Authorization, Cache-Control, Content-Type, If-Match, If-None-Match, X-Riak-Vclock, "
+            + "X-Coterie-Min-Context, X-Coterie-Operation-Id"
         answer.headers[.accessControlMaxAge] = "600"
         return answer
     }

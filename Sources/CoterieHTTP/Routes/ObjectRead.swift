@@ -36,7 +36,7 @@ extension Routes {
                 let isEnvelope = accept.prefersEnvelope
                 if !isEnvelope { try ObjectRendering.check(values, accept: accept) }
                 let tag = isEnvelope ? valueTag + ObjectJSON.tagSuffix : valueTag
-                switch conditions.verdict(tag: tag, modified: values.modified) {
+                switch conditions.verdict(tag: tag, date: values.date) {
                 case .proceed where isEnvelope:
                     return Self.json(values, objectKey, reply.receipt, .read, ReceiptText(layout: gateway.layout))
                 case .proceed: return ObjectRendering(path: path, boundary: drawName).answer(values, accept: accept)

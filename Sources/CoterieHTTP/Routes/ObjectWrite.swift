@@ -32,7 +32,8 @@ extension Routes {
             var options = parameters.options
             options.operationID = operationID
             let operation = Operation.put(stored.content(value), context: context, condition: condition)
-            return .perform(ClientRequest(key: objectKey, operation: operation, options: options)) { [self] reply in
+            let request = ClientRequest(key: objectKey, operation: operation, options: options)
+            return perform(write: request, type) { [self] reply in
                 try receipted(reply.receipt, .write, path, wantsFreshness: wantsFreshness) { () throws(Problem) in
                     switch reply.result {
                     case .failed(let failure): throw Self.refused(failure, reply.receipt, condition)
@@ -100,7 +101,9 @@ extension Routes {
                 }
             }
         }
-        guard context == nil, call.headers.contains(.ifMatch) else { return .perform(request, then: answer) }
+        guard context == nil, call.headers.contains(.ifMatch) else {
+            return perform(write: request, type, then: answer)
+        }
         // The delete of an absent key is 404 with a condition as without (RFC 9110, section 13.2.1).
         (options.operationID, options.decidesWrite) = (nil, true)
         let read = ClientRequest(key: objectKey, operation: .get, options: options)

@@ -180,8 +180,11 @@ enum Resource: Hashable, Sendable {
             "there is nothing at this path; a slash within a bucket or a key is %2F. Paths are \(known)")
     }
 
+    /// Whether it is a health check or the metrics. These hold no keys, and monitors ask for them under any host name.
+    var isProbe: Bool { [.ping, .live, .ready, .metrics].contains(self) }
+
     /// Whether both ports of a node with `http.adminPort` serve it.
-    var isOnEveryPort: Bool { [.ping, .live, .ready, .metrics, .dashboard].contains(self) }
+    var isOnEveryPort: Bool { isProbe || self == .dashboard }
 
     /// Its methods, as an `Allow` header lists them.
     var methods: [HTTPRequest.Method] {

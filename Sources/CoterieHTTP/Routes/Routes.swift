@@ -55,7 +55,12 @@ final class Routes: @unchecked Sendable {
 
     /// The first step of a call.
     func begin(_ call: Call) throws -> Step {
-        try sites.check(host: call.host, in: gateway.layout)
+        do {
+            try sites.check(host: call.host, in: gateway.layout)
+        } catch {
+            guard error.status == .forbidden, (try? Resource(Target(parsing: call.target).segments))?.isProbe == true
+            else { throw error }
+        }
         if call.hasInvalidUTF8, call.target.replacementCharacters > 0 {
             throw Problem.bad("bytes in a path or a query that are not UTF-8 must be percent-encoded, as in %FF")
         }
@@ -97,6 +102,10 @@ final class Routes: @unchecked Sendable {
         if let origin = call.headers[.origin], sites.trusts(origin: origin, host: call.host, in: gateway.layout) {
             CrossOrigin.allow(origin, &answer)
         }
+        // Otherwise a cache may guess how long the answer stays fresh (RFC 9111, section 4.2.2).
+        if call.reads, !answer.headers.contains(.cacheControl) {
+            answer.headers.add(.cacheControl, StoredHeaders.defaultCacheControl)
+        }
         // A body may hold what a client stored. A browser must not run that as a page of this origin, which may write.
         if answer.headers.contains(.contentType) {
             if !answer.headers.contains(.contentSecurityPolicy) {
@@ -137,6 +146,7 @@ final class Routes: @unchecked Sendable {
             if isAudited { audit(call, outcome: error.code) }
             throw error
         }
+        try resource.checkParameters(query, reads: reads)
         // Every route under /admin that changes something takes this way, and so is audited.
         func task(_ route: @escaping @Sendable (Routes) async throws -> Answer) -> Step {
             .task { [self] in .answer(try await isAudited ? audited(call, route) : route(self)) }
@@ -171,9 +181,8 @@ final class Routes: @unchecked Sendable {
         case .metrics: return task { await $0.metrics() }
         case .adminStatus: return task { Answer(.ok, json: await $0.gateway.status()) }
         case .adminLayout:
-            return task {
-                Answer(.ok, json: LayoutDescription($0.gateway.layout, withOwners: query["owners"] == "true"))
-            }
+            let withOwners = try RequestParameters.boolean(query, "owners") ?? false
+            return task { Answer(.ok, json: LayoutDescription($0.gateway.layout, withOwners: withOwners)) }
         case .adminFaults:
             guard let injection = gateway.faults else { throw Resource.unknown }
             return task { try await $0.faults(call, injection) }
