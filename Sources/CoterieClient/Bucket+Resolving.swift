@@ -45,14 +45,17 @@ extension Bucket {
             .run { try await change(Self.resolve($0, with: resolver)) }.get()
     }
 
-    /// `update` for a change that makes text or bytes.
+    /// `update` for a change that makes text or bytes. The resolved value's metadata, index terms and links stay.
     @discardableResult
     public func update<Value: ByteConvertible>(
         _ key: some ByteConvertible, resolving resolver: some Resolver, attempts: Int = 5, isIdempotent: Bool = false,
         options: RequestOptions = RequestOptions(), _ change: (Content?) async throws -> Value
     ) async throws -> Updated {
         try await ReadModifyWrite(self, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options)
-            .run { try await change(Self.resolve($0, with: resolver)).content }.get()
+            .run { fetched in
+                let current = try Self.resolve(fetched, with: resolver)
+                return try await change(current).content.inheriting(from: current)
+            }.get()
     }
 
     /// `update` for a change that cannot fail, so that every error is a `CoterieError`.
@@ -72,8 +75,10 @@ extension Bucket {
         options: RequestOptions = RequestOptions(), _ change: (Content?) async -> Value
     ) async throws(CoterieError) -> Updated {
         try await ReadModifyWrite(self, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options)
-            .run { fetched throws(CoterieError) in try await change(Self.resolve(fetched, with: resolver)).content }
-            .get()
+            .run { fetched throws(CoterieError) in
+                let current = try Self.resolve(fetched, with: resolver)
+                return await change(current).content.inheriting(from: current)
+            }.get()
     }
 
     private static func resolve(_ fetched: Fetched, with resolver: some Resolver) throws(CoterieError) -> Content? {

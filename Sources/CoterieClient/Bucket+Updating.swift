@@ -30,14 +30,14 @@ extension Bucket {
             .run { try await change($0.only) }.get()
     }
 
-    /// `update` for a change that makes text or bytes.
+    /// `update` for a change that makes text or bytes. The key's metadata, index terms and links stay.
     @discardableResult
     public func update(
         _ key: some ByteConvertible, attempts: Int = 5, conflicts: Int = 100,
         options: RequestOptions = RequestOptions(), _ change: (Content?) async throws -> some ByteConvertible
     ) async throws -> Updated {
         try await update(key, attempts: attempts, conflicts: conflicts, options: options) { current -> Content? in
-            try await change(current).content
+            try await change(current).content.inheriting(from: current)
         }
     }
 }

@@ -35,6 +35,32 @@ import Testing
         }
     }
 
+    @Test func anUpdateOfTheValueAloneKeepsWhatGoesWithIt() async throws {
+        struct First: Resolver {
+            func resolve(_ siblings: [Content]) -> Content { siblings[0] }
+        }
+        try await withToys { client, _ in
+            let (bucket, numbers) = (client.bucket("numbers"), client.bucket("numbers").values(of: Int.self))
+            var first = Content(ByteBuffer(string: "1")).indexed("city_bin", "London")
+            (first.metadata, first.links) = ([NamedValue("by", "ada")], [Link(bucket: "b", key: "k", tag: "t")])
+            try await bucket.put("n", first)
+            try await numbers.update("n") { ($0 ?? 0) + 1 }
+            try await numbers.update("n", merging: max) { ($0 ?? 0) + 1 }
+            try await bucket.update("n") { _ in "4" }
+            try await bucket.update("n", resolving: First()) { _ in "5" }
+            let kept = try #require(try await bucket.get("n").only)
+            #expect(kept.indexes == first.indexes && kept.metadata == first.metadata && kept.links == first.links)
+
+            try await bucket.put("n", first.indexed("city_bin", "Paris"))
+            try await numbers.update("n", merging: max) { $0 }
+            let merged = try #require(try await bucket.get("n").only)
+            #expect(merged.indexes.map(\.value).sorted() == ["London", "Paris"] && merged.metadata == first.metadata)
+
+            try await bucket.update("n") { _ in Content(ByteBuffer(string: "6")) }
+            #expect(try await bucket.get("n").only?.indexes == [])
+        }
+    }
+
     @Test func whatIsNoSuchValueIsAnErrorThatSaysSo() async throws {
         try await withToys { client, _ in
             try await client.bucket("profiles").put("bob", "milk")

@@ -46,7 +46,8 @@ public struct ValueBucket<Value: Sendable>: Sendable {
         try await bucket.put(key, try encode(value), context: context, condition: condition, id: id, options: options)
     }
 
-    /// Reads, changes and writes back so that no concurrent update is lost, as `Bucket.update` without a resolver.
+    /// Reads, changes and writes back so that no concurrent update is lost, as `Bucket.update` without a resolver. The key's metadata,
+    /// index terms and links stay.
     ///
     /// - Parameter change: from the present value, nil where there is none, to the new one; nil deletes the key.
     /// - Throws: what `change` throws, or `CoterieError`.
@@ -57,11 +58,12 @@ public struct ValueBucket<Value: Sendable>: Sendable {
     ) async throws -> Updated {
         try await bucket.update(key, attempts: attempts, conflicts: conflicts, options: options) {
             content -> Content? in
-            try await change(content.map(decode)).map(encode)
+            try await change(content.map(decode)).map(encode)?.inheriting(from: content)
         }
     }
 
-    /// Reads, merges siblings, changes and writes back, as `Bucket.update` with a resolver. It needs no majority.
+    /// Reads, merges siblings, changes and writes back, as `Bucket.update` with a resolver. It needs no majority. The index terms and
+    /// links of all siblings stay, and of metadata with one name the latest.
     ///
     /// - Parameters:
     ///   - merge: one value of two concurrent ones; the same whichever comes first, and however three are taken together.
@@ -77,7 +79,10 @@ public struct ValueBucket<Value: Sendable>: Sendable {
         try await ReadModifyWrite(
             bucket, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options
         )
-        .run { try await change(Self.merged($0.values.map(decode), by: merge)).map(encode) }.get()
+        .run {
+            try await change(Self.merged($0.values.map(decode), by: merge)).map(encode)?.inheriting(from: $0.values)
+        }
+        .get()
     }
 
     /// The same where neither function can fail, so that every error is a `CoterieError`.
@@ -90,7 +95,8 @@ public struct ValueBucket<Value: Sendable>: Sendable {
             bucket, key, .sibling(isIdempotent: isIdempotent), attempts: attempts, options: options
         )
         .run { fetched throws(CoterieError) in
-            try await change(Self.merged(fetched.values.map(decode), by: merge)).map(encode)
+            try await change(Self.merged(fetched.values.map(decode), by: merge)).map(encode)?
+                .inheriting(from: fetched.values)
         }.get()
     }
 
