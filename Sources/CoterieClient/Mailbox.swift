@@ -12,6 +12,8 @@ final class Mailbox: Sendable {
     enum Command: Sendable {
         case call(ClientRequest, AsyncCall, CheckedContinuation<Completion, Never>)
         case cancel(AsyncCall)
+        /// Connects, and tells why the first layout will not come, if that is known.
+        case wantLayout(waited: TimeSpan, CheckedContinuation<Unanswered?, Never>)
         case waitForClose(@Sendable () -> Void)
         case close(grace: TimeSpan, @Sendable () -> Void)
         case abort
@@ -63,6 +65,10 @@ final class Mailbox: Sendable {
             start()
             call.begin(request, on: client, continuation)
         case .cancel(let call): call.cancel(on: client)
+        case .wantLayout(let waited, let continuation):
+            start()
+            client.handle(.layoutWanted)
+            continuation.resume(returning: client.machine.obstacleToLayout(after: waited))
         case .waitForClose(let then):
             start()
             if desk.isClosed { then() } else { desk.whenClosed.append(then) }
@@ -74,7 +80,7 @@ final class Mailbox: Sendable {
     }
 
     private func start() {
-        guard !desk.isStarted else { return }
+        guard !desk.isStarted, !desk.isClosed else { return }
         desk.isStarted = true
         client.whenLearnt = { [weak self] layout in self?.state.withLock { $0.layout = layout } }
         client.whenRoundMoved = { [weak self] round in self?.state.withLock { $0.round = round } }

@@ -61,6 +61,8 @@ public enum ClientInput: Equatable, Sendable {
     case call(CallID, ClientRequest)
     /// Nobody waits any longer for the request that took this `nextRequestID`. Its `complete` comes at once.
     case cancel(RequestID)
+    /// Somebody waits for the first layout, and so for any connection.
+    case layoutWanted
     /// The connection stands and this is what the node said of itself.
     indirect case linkUp(LinkID, Hello)
     /// It does not, or no longer.

@@ -14,6 +14,16 @@ extension ClientMachine {
         effects.append(.setTimer(.layout, at: now + settings.layoutTimeout))
     }
 
+    /// Why a caller that has waited so long for the first layout should give up, as a call would. Nil while the layout may still come.
+    public func obstacleToLayout(after waited: TimeSpan) -> Unanswered? {
+        guard stage == .running else { return Unanswered(.closing, "the client is closing") }
+        if waited >= settings.reachPatience, cannotReach || isLoginRefused {
+            return Unanswered(unreachableReason, unreachableText)
+        }
+        guard waited >= settings.defaultTimeout else { return nil }
+        return Unanswered(.deadline, "no node has told the cluster's layout within \(settings.defaultTimeout)")
+    }
+
     private mutating func anyLink() -> LinkID? {
         turn &+= 1
         for i in nodes.indices {

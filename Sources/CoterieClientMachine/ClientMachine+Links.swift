@@ -169,7 +169,15 @@ extension ClientMachine {
         if cannotReach {
             addSeeds(at: now, into: &effects)
             failUnreachable(at: now, into: &effects)
+        } else if isLoginRefused {
+            failUnreachable(at: now, into: &effects)
         }
+    }
+
+    /// A node has refused the login, and the last attempt at each of the others has failed too. Nodes are slow to refuse, more so under
+    /// load, so some attempt is nearly always under way and `cannotReach` may never hold.
+    var isLoginRefused: Bool {
+        unreachableReason == .unauthenticated && nodes.allSatisfy { $0.isRetired || !$0.isUp && $0.trouble != nil }
     }
 
     /// Connects anew, at once where the link was of use, else after a pause that doubles with each failure.

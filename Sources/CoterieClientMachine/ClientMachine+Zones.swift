@@ -23,7 +23,7 @@ extension ClientMachine {
 
     /// Why no node that may take the call is connected or being tried; nil if one is.
     func obstacle(to call: borrowing Call) -> (reason: Unanswered.Reason, text: String)? {
-        if cannotReach { return (unreachableReason, unreachableText) }
+        if cannotReach || isLoginRefused { return (unreachableReason, unreachableText) }
         guard staysInZone(call), let layout, let zone, !nodes.contains(where: { $0.isNear && !$0.hasNoLink }) else {
             return nil
         }

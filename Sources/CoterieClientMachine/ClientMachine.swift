@@ -108,6 +108,7 @@ public struct ClientMachine: Sendable {
         case .moved(let link): moved(link, at: now)
         case .notSent(let link, let id): notSent(id, over: link, at: now, into: &effects)
         case .cancel(let id): cancel(id, at: now, into: &effects)
+        case .layoutWanted: shortenPauses(at: now, into: &effects)
         case .start: start(at: now, into: &effects)
         case .close: close(at: now, into: &effects)
         case .abort: abort(at: now, into: &effects)

@@ -77,6 +77,18 @@ import Testing
         #expect(rig.up(1) == [], "too late")
     }
 
+    @Test func aRefusedLoginIsToldAlthoughSomeNodeIsAlwaysBeingTried() {
+        var rig = Rig(seeds: [1, 2]) { $0.reachPatience = .zero }
+        let refusal = LinkFailure.refused(Refusal(.unauthenticated, "wrong user name or password"))
+        _ = rig.start()
+        _ = rig.get()
+        #expect(rig.down(1, refusal).isEmpty, "the other node may know a newer password")
+        #expect(rig.wait(100) == ["connect 1"])
+        #expect(rig.machine.obstacleToLayout(after: .zero) == nil)
+        #expect(rig.down(2, refusal) == ["1 unauthenticated notApplied"])
+        #expect(rig.machine.obstacleToLayout(after: .zero)?.reason == .unauthenticated)
+    }
+
     @Test func anotherClustersNodeIsRefused() {
         var rig = Rig(clusterName: "mine")
         _ = rig.start()

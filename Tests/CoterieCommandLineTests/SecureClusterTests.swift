@@ -111,6 +111,12 @@ final class SecureCluster {
         try await carts.put("alice", "milk")
         #expect(await #expect(throws: CoterieError.self) { try await carts.get("bob") }?.code == .forbidden)
         #expect(try await carts.keys().reduce(into: []) { $0.append($1) } == [ByteBuffer(string: "alice")])
+        let shop = "--data . --ca creds/ca.pem --user shop --password-file shop.password"
+        for line in [
+            "keys carts", "keys carts --index a_bin --term a", "get carts alice --type default", "export carts",
+        ] {
+            try await cluster.succeed("\(line) \(shop)")
+        }
         try await cluster.succeed("user revoke shop write --bucket carts --prefix a --data . --node n1")
         #expect(await #expect(throws: CoterieError.self) { try await carts.get("alice") }?.code == .forbidden)
         try await cluster.succeed("user remove shop --data . --node n1")
@@ -128,7 +134,7 @@ final class SecureCluster {
                 await #expect(throws: CoterieError.self) { try await client.bucket("carts").get("bob") }?.code == code)
             await client.close()
         }
-        for line in ["get carts bob --data .", "cluster status --data ."] {
+        for line in ["get carts bob --data .", "keys carts --data .", "cluster status --data ."] {
             #expect(try await cluster.run(line, loggedIn: false).status == 77)
         }
         let first = String(cluster.scratch.read("creds/admin.password").dropLast())

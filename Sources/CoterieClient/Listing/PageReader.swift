@@ -147,22 +147,3 @@ extension PageReader: NativeConnectionOwner {
         eventLoop.assumeIsolated().scheduleTask(in: pause) { if self.connection == nil { self.send() } }
     }
 }
-
-extension CoterieClient {
-    /// The layout, learnt first where that has not happened.
-    package func knownLayout() async throws(CoterieError) -> Layout {
-        if let layout { return layout }
-        let any = ObjectKey(type: "default", bucket: "default", key: "default")
-        var options = RequestOptions()
-        options.r = .one
-        options.head = true
-        do throws(CoterieError) {
-            _ = try await perform(ClientRequest(key: any, operation: .get, options: options))
-        } catch {
-            // A refusal taught the layout as well.
-            if layout == nil { throw error }
-        }
-        guard let layout else { throw CoterieError(.unreachable, "no node has told the layout of the cluster") }
-        return layout
-    }
-}
