@@ -20,6 +20,10 @@ struct OpenedStore {
 
     /// Locks the data directory and opens what is in it, blocking.
     init(settings: NodeSettings, logger: Logger) throws(NodeStartError) {
+        if let objection = UserFile.objection(toPath: settings.dataDirectory) {
+            throw .configuration("data: \(objection)")
+        }
+        try DirectoryFormat.check(settings.dataDirectory)
         let disk: FileDisk
         do throws(DiskError) {
             disk = try FileDisk(directory: settings.dataDirectory, maxDescriptors: settings.storeFiles)
@@ -36,6 +40,7 @@ struct OpenedStore {
             (engine, log) = (MemoryEngine(), nil)
             isDoubtful = false
         case .log:
+            try DirectoryFormat.record(in: settings.dataDirectory, logger: logger)
             let log: LogEngine
             do throws(StorageOpenError) {
                 log = try LogEngine.open(

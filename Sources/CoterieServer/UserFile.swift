@@ -12,8 +12,17 @@ package enum UserFile {
         package var isMalformed = false
     }
 
+    /// Why a text cannot be meant as a path: it begins like a URL (RFC 3986, section 3.1). Nil otherwise.
+    package static func objection(toPath path: String) -> String? {
+        let scheme = path.prefix { $0.isASCII && ($0.isLetter || $0.isNumber || "+-.".contains($0)) }
+        guard scheme.first?.isLetter == true, path[scheme.endIndex...].hasPrefix("://") else { return nil }
+        // The rest may hold a password.
+        return "\(scheme)://… is a URL, and only a local path is allowed here"
+    }
+
     /// The file's text as UTF-8, without a byte order mark. The path may name a pipe.
     package static func bytes(at path: String, limit: Int) throws(Failure) -> [UInt8] {
+        if let objection = objection(toPath: path) { throw Failure(description: objection) }
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             let reason = errno == ENOENT ? "there is no such file" : String(cString: strerror(errno)).lowercased()
