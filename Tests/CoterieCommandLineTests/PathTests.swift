@@ -21,7 +21,8 @@ import Testing
         "export carts URL", "import carts URL", "watch carts --cursor-file URL", "get carts ada --data URL",
         "get carts ada --ca URL", "local up --data URL", "serve --data URL", "serve --config URL",
         "credentials init URL --config c", "user add ada --new-password-file URL", "lab run --output URL",
-        "lab report here URL", "scenario run URL", "history convert here --to edn --out URL", "check --history URL",
+        "lab report URL", "scenario check here URL", "scenario run URL", "history convert here --to edn --out URL",
+        "check --history URL",
     ])
     func aURLIsNoPath(line: String) throws {
         let refusal = try refusal(of: line.replacing("URL", with: "s3://host/monday"))

@@ -16,8 +16,8 @@ import Testing
 
     @Test func withoutPermissionThePathIsAsUnknownAsAnyOther() async throws {
         let node = FakeNode()
-        let unknown = try await node.answer(.get, "/admin/fault")
         for method in [HTTPRequest.Method.get, .put, .delete, .post] {
+            let unknown = try await node.answer(method, "/admin/fault")
             let answer = try await node.answer(method, "/admin/faults", body: #"{"rules":[]}"#)
             #expect(answer.status == .notFound)
             #expect(answer.body == unknown.body)

@@ -58,12 +58,14 @@ extension CoterieWire.Operation {
 
     fileprivate func resolvingDate(by found: StoredValues) -> Self {
         switch self {
-        // A store under a date replaces only what its context covers. Under entity tags and without a context, it would replace all.
         case .put(let content, let context, let condition):
-            .put(content, context: context ?? VersionVector(), condition: condition?.resolvingDate(by: found))
+            let resolved = condition?.resolvingDate(by: found)
+            // A store under a date replaces only what its context covers. Under entity tags and without a context, it would replace all.
+            return .put(
+                content, context: resolved == condition ? context : context ?? VersionVector(), condition: resolved)
         case .delete(let context, let condition):
-            .delete(context: context, condition: condition?.resolvingDate(by: found))
-        case .get, .update: self
+            return .delete(context: context, condition: condition?.resolvingDate(by: found))
+        case .get, .update: return self
         }
     }
 }
