@@ -115,6 +115,11 @@ final class SecureCluster {
         for line in ["keys carts", "keys carts --index a_bin --term a", "get carts alice --type default"] {
             try await cluster.succeed("\(line) \(shop)")
         }
+        try await cluster.succeed("user grant shop monitor --data . --node n1")
+        try await cluster.succeed("cluster throttle \(shop)")
+        for line in ["cluster throttle --operations 9", "cluster write-off"] {
+            #expect(try await cluster.run("\(line) \(shop)").status == 77, "\(line)")
+        }
         try await cluster.succeed("user revoke shop write --bucket carts --prefix a --data . --node n1")
         #expect(await #expect(throws: CoterieError.self) { try await carts.get("alice") }?.code == .forbidden)
         try await cluster.succeed("user remove shop --data . --node n1")

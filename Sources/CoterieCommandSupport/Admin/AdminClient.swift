@@ -38,6 +38,16 @@ package struct AdminClient: Sendable {
         throw CommandFailure(.unreachable, ([which + ":"] + failures).joined(separator: "\n"))
     }
 
+    /// What `ask` returns, or nil if it fails. A refused login or a missing role is thrown: it must not pass for a silent node.
+    package func unlessSilent<Answer>(_ ask: (AdminClient) async throws -> Answer) async throws -> Answer? {
+        do {
+            return try await ask(self)
+        } catch {
+            guard (error as? CommandFailure)?.status == .notPermitted else { return nil }
+            throw error
+        }
+    }
+
     /// The nodes in order. Where an answer may take long, one that says at once that it is there comes first: another may be
     /// stopped, and would be waited for.
     func nodesToTry() async -> [KnownNode] {

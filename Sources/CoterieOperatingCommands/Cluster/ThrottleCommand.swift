@@ -64,14 +64,19 @@ extension KnownCluster {
         _ change: BackgroundRateDescription
     ) async throws -> [(name: String, rate: BackgroundRateDescription?)] {
         var answers: [(String, BackgroundRateDescription?)] = []
-        for (name, node) in try await chosenOrAll() { answers.append((name, await node.ask(change))) }
+        for (name, node) in try await chosenOrAll() { answers.append((name, try await node.ask(change))) }
         return answers
     }
 
     @inline(never)
-    private func ask(_ change: BackgroundRateDescription) async -> BackgroundRateDescription? {
-        try? await AdminClient(cluster: self).send(
-            .PUT, "/admin/background", change, as: BackgroundRateDescription.self)
+    private func ask(_ change: BackgroundRateDescription) async throws -> BackgroundRateDescription? {
+        try await AdminClient(cluster: self).unlessSilent { client in
+            // To look needs only the role monitor.
+            guard change != BackgroundRateDescription() else {
+                return try await client.get("/admin/background", as: BackgroundRateDescription.self).answer
+            }
+            return try await client.send(.PUT, "/admin/background", change, as: BackgroundRateDescription.self)
+        }
     }
 }
 

@@ -40,8 +40,10 @@ struct ClusterWriteOffCommand: AsyncParsableCommand {
         var rows: [Row] = []
         var silent: [String] = []
         for (name, node) in try await known.chosenOrAll() {
-            guard let lost = try? await AdminClient(cluster: node).get("/admin/lost", as: [LostRecord].self).answer
-            else {
+            let lost = try await AdminClient(cluster: node).unlessSilent {
+                try await $0.get("/admin/lost", as: [LostRecord].self).answer
+            }
+            guard let lost else {
                 silent.append(name)
                 continue
             }
