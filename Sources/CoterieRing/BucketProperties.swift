@@ -92,7 +92,9 @@ public struct BucketProperties: Hashable, Sendable {
                 name: "timeout", value: timeout.description,
                 allowed: "\(LayoutLimits.timeout.lowerBound) to \(LayoutLimits.timeout.upperBound)")
         }
-        if let ttl, !ttl.isAllowed { return InvalidProperty(name: "ttl", value: "\(ttl)", allowed: TTL.allowed) }
+        if let ttl, !ttl.isAllowedAsDefault {
+            return InvalidProperty(name: "ttl", value: "\(ttl)", allowed: TTL.allowed)
+        }
         return nil
     }
 

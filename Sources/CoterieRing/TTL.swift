@@ -1,4 +1,4 @@
-// How long a write's value lives, as users write it: a duration or `never`.
+// How long a write's value lives: a duration or `never`, as users write it, or the deadline that a copied value keeps.
 
 import CoteriePrimitives
 
@@ -8,6 +8,9 @@ public enum TTL: Hashable, Sendable, CustomStringConvertible {
     case never
     /// The value expires so long after it was written.
     case after(TimeSpan)
+    /// The value expires at this time, but no sooner and no later than the shortest and the longest duration allow. Only a request can
+    /// have this TTL, not a bucket.
+    case until(WallTime)
 
     public static func seconds(_ count: Int) -> TTL { of(count, .seconds(1)) }
     public static func minutes(_ count: Int) -> TTL { of(count, .seconds(60)) }
@@ -23,7 +26,9 @@ public enum TTL: Hashable, Sendable, CustomStringConvertible {
     /// What may be written, for messages.
     public static let allowed = "a duration from 1ms to 36500d, such as 30s, 30m, 12h or 7d, or never"
 
-    private static let longest = TimeSpan.seconds(36_500 * 86_400)
+    package static let longest = TimeSpan.seconds(36_500 * 86_400)
+    /// Marks a deadline in `code`. A node that knows no deadlines takes the code for too long a duration, and refuses the write.
+    private static let deadlineBit: UInt64 = 1 << 63
 
     /// Whether the duration lies within `allowed`.
     public var isAllowed: Bool {
@@ -39,19 +44,33 @@ public enum TTL: Hashable, Sendable, CustomStringConvertible {
         self = ttl
     }
 
-    /// `init(parsing:)` reads it back.
+    /// `init(parsing:)` reads a duration and `never` back.
     public var description: String {
-        guard case .after(let span) = self else { return "never" }
-        return SettingText.text(of: span)
+        switch self {
+        case .never: "never"
+        case .after(let span): SettingText.text(of: span)
+        case .until(let deadline): "until \(deadline.milliseconds) ms since 1970"
+        }
     }
 
-    /// The TTL in layouts and messages: nanoseconds, and 0 for `never`. A duration that is too short stays one.
+    /// The TTL in layouts and messages: nanoseconds, 0 for `never`, or `deadlineBit` and milliseconds since 1970. A duration that is too
+    /// short stays one.
     package var code: UInt64 {
-        guard case .after(let span) = self else { return 0 }
-        return UInt64(max(1, span.nanoseconds))
+        switch self {
+        case .never: 0
+        case .after(let span): UInt64(max(1, span.nanoseconds))
+        case .until(let deadline): Self.deadlineBit | UInt64(max(0, deadline.milliseconds))
+        }
     }
 
-    package init(code: UInt64) { self = code == 0 ? .never : .after(TimeSpan(nanoseconds: Int64(clamping: code))) }
+    package init(code: UInt64) {
+        let number = Int64(code & ~Self.deadlineBit)
+        if code >= Self.deadlineBit {
+            self = .until(WallTime(milliseconds: number))
+        } else {
+            self = code == 0 ? .never : .after(TimeSpan(nanoseconds: number))
+        }
+    }
 }
 
 extension TTL {
@@ -63,9 +82,15 @@ extension TTL {
 
     /// Nil for `never`.
     package func deadline(from now: WallTime) -> WallTime? {
-        guard case .after(let span) = self else { return nil }
-        return WallTime(milliseconds: now.milliseconds + span.milliseconds)
+        switch self {
+        case .never: nil
+        case .after(let span): WallTime(milliseconds: now.milliseconds + span.milliseconds)
+        case .until(let deadline): TTL(until: deadline, at: now).deadline(from: now)
+        }
     }
+
+    /// Whether a bucket can have it as its default.
+    var isAllowedAsDefault: Bool { if case .until = self { false } else { isAllowed } }
 }
 
 extension TypeKind {

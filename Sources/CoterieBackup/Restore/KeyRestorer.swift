@@ -33,7 +33,7 @@ struct KeyRestorer: Sendable {
 
     private func expiring(at deadline: WallTime?) -> KeyRestorer {
         var copy = self
-        copy.ttl = deadline.map { TTL(until: $0, at: .present) } ?? .never
+        copy.ttl = deadline.map(TTL.until) ?? .never
         return copy
     }
 
