@@ -79,6 +79,12 @@ import Testing
             ])
     }
 
+    @Test(arguments: ["[a.example, b.example]", "a.example, b.example", "\n    - a.example\n    - b.example"])
+    func aListIsASequenceOrHasCommas(_ list: String) throws {
+        let setting = try #require(SettingsTable.named("http.allowedHosts"))
+        #expect(setting.text(in: try load("http:\n  allowedHosts: \(list)\n").settings) == "a.example,b.example")
+    }
+
     @Test(arguments: [
         "plain", "with space", "a: b", "quote\"d", "back\\slash", "-dash", "null", "ünïcode", "#x", "true", "é",
         "~", "tab\there", "carriage\rreturn", "bell\u{7}", "line\u{2028}separator", " padded ",

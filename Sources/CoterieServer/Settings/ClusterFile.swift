@@ -125,10 +125,14 @@ public struct ClusterFile: Sendable {
         }
     }
 
-    /// `durability: {interval: 100ms}` is the one value that may be written as a mapping.
+    /// A list may be written as a sequence. `durability: {interval: 100ms}` is the one value that may be written as a mapping.
     private static func text(
         of value: Node, for setting: Setting, _ source: YAMLSource
     ) throws(SettingsError) -> String {
+        if case .list = setting.kind, case .sequence(let items) = value {
+            return try items.map { (item) throws(SettingsError) in try source.scalar(item, setting.name) }
+                .joined(separator: ",")
+        }
         guard case .durability = setting.kind, case .mapping = value else {
             return try source.scalar(value, setting.name)
         }

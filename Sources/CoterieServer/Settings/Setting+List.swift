@@ -1,4 +1,4 @@
-// Rows whose values are lists, written with commas between their items.
+// Rows whose values are lists, written with commas between their items, or in a file as a YAML sequence.
 
 import CoteriePrimitives
 
@@ -9,7 +9,7 @@ extension Setting {
         where isValid: @escaping @Sendable (String) -> Bool, _ documentation: String
     ) -> Setting {
         Setting(
-            name: name, kind: .text("a list with commas"), documentation: documentation,
+            name: name, kind: .list, documentation: documentation,
             read: { $0[keyPath: field].joined(separator: ",") }
         ) { (settings, text) throws(RejectedText) in
             let items = text.split { $0 == "," || $0 == " " }.map(String.init)

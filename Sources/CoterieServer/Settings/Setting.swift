@@ -21,6 +21,7 @@ public struct Setting: Sendable {
         case flag
         case text(String)
         case choice([String])
+        case list
         case durability
     }
 
@@ -71,6 +72,7 @@ extension Setting.Kind: CustomStringConvertible {
         case .flag: "true | false"
         case .text(let what): what
         case .choice(let names): names.joined(separator: " | ")
+        case .list: "a list with commas"
         case .durability: "fsync | interval:100ms | os"
         }
     }
