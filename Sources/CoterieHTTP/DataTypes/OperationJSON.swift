@@ -225,13 +225,17 @@ extension TypeJSON {
     }
 
     private static func plainField(_ text: String, _ place: JSONPlace) throws(TypeJSONError) -> Field {
-        guard let mark = text.lastIndex(of: "_"), fieldTypes.contains(String(text[text.index(after: mark)...])) else {
+        // Not by characters: the name's last scalar may form one with the underscore.
+        let scalars = text.unicodeScalars
+        guard let mark = scalars.lastIndex(of: "_"), case let type = String(scalars[mark...].dropFirst()),
+            fieldTypes.contains(type)
+        else {
             throw TypeJSONError(
                 place,
                 "\"\(printable(text))\" is no field: it ends in "
                     + "\(fieldTypes.map { "_\($0)" }.joined(separator: ", ")), by which its type is known")
         }
-        return Field(ByteBuffer(substring: text[..<mark]), type: String(text[text.index(after: mark)...]))
+        return Field(ByteBuffer(bytes: text.utf8[..<mark]), type: type)
     }
 }
 
