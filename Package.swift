@@ -106,7 +106,6 @@ let package = Package(
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.0"),
-        .package(url: "https://github.com/swiftcsv/SwiftCSV", from: "0.10.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
     ],
     targets: [
@@ -257,9 +256,9 @@ let package = Package(
             "DataCommands",
             uses: [
                 "Primitives", "Causality", "Types", "RedisTypes", "RedisTransfer", "Ring", "Wire", "Transport", "HTTP",
-                "RiakConventions", "Server", "Client", "CommandSupport",
+                "RiakConventions", "FileDisk", "Server", "Client", "CommandSupport",
             ],
-            [nioCore, nioPosix, argumentParser, .product(name: "SwiftCSV", package: "SwiftCSV")]),
+            [nioCore, nioPosix, argumentParser]),
         module(
             "Backup",
             uses: [
@@ -433,7 +432,7 @@ let package = Package(
             uses: [
                 "Primitives", "Causality", "Types", "Ring", "Wire", "History", "HTTP", "RESP", "Server", "Client",
                 "Latency", "Lab", "Simulation", "CommandSupport", "OperatingCommands", "ExperimentCommands",
-                "CommandLine",
+                "CommandLine", "RedisTypes", "RedisTransfer",
             ],
             [
                 nioCore, nioPosix, logging, tracing, inMemoryTracing, .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -446,7 +445,7 @@ let package = Package(
                 "HTTP", "Server",
                 "Client", "CommandSupport", "DataCommands", "OperatingCommands", "ExperimentCommands",
             ],
-            [nioCore, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
+            [nioCore, nioPosix, .product(name: "ArgumentParser", package: "swift-argument-parser")]),
         tests(
             "History", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "History"], [nioCore]),
         tests(

@@ -14,6 +14,15 @@ extension Scratch {
         return ran
     }
 
+    /// Starts a Redis, which the caller kills.
+    fileprivate func redis(port: Int, _ flags: [String]) async throws -> RunningCommand {
+        let redis = try Binary.start(
+            ["--port", "\(port)", "--bind", "127.0.0.1", "--save", ""] + flags, in: self,
+            of: Binary.installed("redis-server"))
+        #expect(await eventually { redis.text("out").contains("Ready to accept") })
+        return redis
+    }
+
     fileprivate func exported(_ bucket: String) async throws -> [String] {
         try await run("export \(bucket)").output.split(separator: "\n").map(String.init).sorted()
     }
@@ -48,6 +57,7 @@ extension Scratch {
             #expect(try await scratch.exported("carts") == [lines[0], lines[3]])
             try await scratch.run("export carts out.csv --type none", status: 64)
             #expect(!FileManager.default.fileExists(atPath: scratch.path + "/out.csv"))
+            #expect(try await scratch.run("import carts in.jsonl --type lww", status: 65).output.contains("2 written"))
         }
     }
 
@@ -80,14 +90,33 @@ extension Scratch {
         }
     }
 
+    @Test func aRowCountsOnceAlthoughANodeIsKilled() async throws {
+        try await Scratch.withCluster { scratch in
+            let keys = 0 ..< 3_000
+            try scratch.write(keys.map { #"{"key":"k\#($0)","value":7}"# }.joined(separator: "\n"), to: "in.jsonl")
+            let types = ["counters", "default"]
+            let imports = try types.map { try Binary.start(["import", "b", "in.jsonl", "--type", $0], in: scratch) }
+            try #require(await eventually { (try? await Binary.run(["get", "b", "k0"], in: scratch))?.status == 0 })
+            try await scratch.run("local kill n2")
+            for command in imports {
+                let ran = await command.end()
+                #expect(ran.status == 0, "\(ran)")
+            }
+            try await scratch.run("local start n2")
+            for type in types {
+                let rows = try await scratch.exported("b --type \(type) --r all")
+                let once = rows.count { $0.hasSuffix(#""value":7}"#) || $0.hasSuffix(#""value":"7"}"#) }
+                #expect(rows.count == keys.count && once == keys.count, "\(type)")
+            }
+        }
+    }
+
     @Test func aRunningRedisIsCopiedWithItsTTLs() async throws {
         try await Scratch.withCluster { scratch in
             let port = try #require(PortCheck.freeBasePort(nodes: 1)) + 1
-            let redis = try Binary.start(
-                ["--port", "\(port)", "--bind", "127.0.0.1", "--requirepass", "sesame", "--save", ""], in: scratch,
-                of: Binary.installed("redis-server"))
+            let redis = try await scratch.redis(
+                port: port, ["--requirepass", "sesame", "--rename-command", "INFO", ""])
             defer { kill(redis.process.processIdentifier, SIGKILL) }
-            try #require(await eventually { redis.text("out").contains("Ready to accept") })
             let members = (0 ..< 2_500).map { "m\($0)" }.joined(separator: " ")
             let filling = [
                 "AUTH sesame", "SELECT 2", "SET s text EX 5000", "HSET h a 1 b 2", "EXPIRE h 7000",
@@ -111,6 +140,43 @@ extension Scratch {
             let lifetimes: [Int] = answers.suffix(2).compactMap { Int($0.dropFirst()) }
             let thousands: [Int] = lifetimes.map { ($0 + 999) / 1_000 }
             #expect(thousands == [5, 7])
+
+            let all = try await scratch.run("import --from redis://:sesame@127.0.0.1:\(port) --ttl never", status: 65)
+            #expect(all.output.contains("5 written, 1 failed"))
+            #expect(try await askRedis(door, ["SELECT 2", "TTL s", "TTL h"], lines: 3) == ["+OK", ":-1", ":-1"])
+
+            // Without the password it never synchronises.
+            let replica = try await scratch.redis(port: port + 1_000, ["--replicaof", "127.0.0.1", "\(port)"])
+            defer { kill(replica.process.processIdentifier, SIGKILL) }
+            let refused = try await scratch.run("import --from redis://127.0.0.1:\(port + 1_000)", status: 1)
+            #expect(refused.errors.contains("is a replica"))
+        }
+    }
+
+    @Test func allOfARedisClusterIsCopiedThroughOneNode() async throws {
+        try await Scratch.withCluster(nodes: 1) { scratch in
+            let base = try #require(PortCheck.freeBasePort(nodes: 2))
+            var servers: [RunningCommand] = []
+            defer { for server in servers { kill(server.process.processIdentifier, SIGKILL) } }
+            for (node, slots) in [(1, "0 8191"), (2, "8192 16383")] {
+                let flags =
+                    "--cluster-enabled yes --cluster-port \(base + 1_000 + node) --cluster-config-file \(node).conf"
+                servers.append(try await scratch.redis(port: base + node, flags.split(separator: " ").map(String.init)))
+                _ = try await askRedis(base + node, ["CLUSTER ADDSLOTSRANGE \(slots)"], lines: 1)
+            }
+            let line = "import --from redis://127.0.0.1:\(base + 1)"
+            #expect(try await scratch.run(line, status: 1).errors.contains("no primary for some slots"))
+            _ = try await askRedis(base + 1, ["CLUSTER MEET 127.0.0.1 \(base + 2) \(base + 1_002)"], lines: 1)
+            // Each node takes its share, and redirects the rest.
+            let writes = (0 ..< 100).map { "SET k\($0) v" }
+            for node in 1 ... 2 {
+                try #require(
+                    await eventually {
+                        let answers = try? await askRedis(base + node, writes, lines: writes.count)
+                        return answers?.allSatisfy { $0 == "+OK" || $0.hasPrefix("-MOVED") } == true
+                    })
+            }
+            #expect(try await scratch.run(line).output.contains("100 written"))
         }
     }
 }

@@ -17,14 +17,17 @@ import Testing
     private static let records = RowShape.record(RecordCodec(kind: .siblings))
 
     /// All rows of a file with these bytes.
-    private func rows(_ bytes: some Sequence<UInt8>, _ format: FileFormat, _ shape: RowShape? = nil) async throws
-        -> [Row]
-    {
-        let input = InputFile(NSTemporaryDirectory() + "coterie-" + UUID().uuidString)
-        try Data(bytes).write(to: URL(fileURLWithPath: input.path))
-        defer { unlink(input.path) }
+    private func rows(
+        _ bytes: some Sequence<UInt8>, _ format: FileFormat, _ shape: RowShape? = nil, encoding: String? = nil,
+        hasQuotes: Bool = true
+    ) async throws -> [Row] {
+        let path = NSTemporaryDirectory() + "coterie-" + UUID().uuidString
+        let input = InputFile(path, encoding: encoding)
+        try Data(bytes).write(to: URL(fileURLWithPath: path))
+        defer { unlink(path) }
         let shape = shape ?? Self.records
-        var source: any RowSource = format == .csv ? try CSVFile(input, shape) : try JSONLinesFile(input, shape)
+        var source: any RowSource =
+            format == .csv ? try CSVFile(input, shape, hasQuotes: hasQuotes) : try JSONLinesFile(input, shape)
         var rows: [Row] = []
         while let more = try await source.next() { rows += more }
         return rows
@@ -63,6 +66,8 @@ import Testing
     @Test(arguments: [
         Array("key,value\nzoë,\"a, b\"\nbob,".utf8), Array("\u{FEFF}key,value\r\nzoë,\"a, b\"\r\nbob,\r\n".utf8),
         Array("Value ;KEY\na, b;zoë\n;bob\n".utf8), Array("\n,,\nkey,value,\n\nzoë,\"a, b\",\n,,\nbob,,\n\n".utf8),
+        Array("sep=;\r\nkey;value\r\nzoë;a, b\r\nbob;\r\n".utf8), Array("sep=|\nkey|value\nzoë|a, b\nbob|".utf8),
+        Array("key, value\rzoë, \"a, b\"\rbob, \r".utf8),
         "\u{FEFF}key\tvalue\r\nzoë\ta, b\r\nbob\t\r\n".utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] },
     ])
     func csvAsSpreadsheetsSaveItGivesTheSameKeys(_ bytes: [UInt8]) async throws {
@@ -72,18 +77,79 @@ import Testing
     @Test(arguments: [
         (Array("Carts of May\nkey,value\n".utf8), ":1: the first row must be the header"),
         (Array("key,value,price\n".utf8), "\"price\" is unknown"), (Array("key,value,Key\n".utf8), "\"key\" twice"),
-        (Array("key,value\na,\"1\n2\"\nb,5\" disk\n".utf8), ":4: a quote stands in the middle"),
+        (Array("key,value\na,\"1\n2\"\nb,\"5\" disk\n".utf8), ":4: text follows the quote"),
         (Array("key,value\na,1\nb,\"open\nc,3\n".utf8), ":3: a quote is not closed"),
-        (Array("key,value\nzo".utf8) + [0xEB], "is not UTF-8"), ([], "is empty"),
+        (Array("key,value\nzo".utf8) + [0xEB], ":2: the row is not UTF-8; name the file's encoding"), ([], "is empty"),
     ])
     func csvThatCannotBeReadIsRefusedWithItsCause(_ bytes: [UInt8], _ cause: String) async throws {
         let failure = await #expect(throws: CommandFailure.self) { try await rows(bytes, .csv) }
         #expect(failure?.message.contains(cause) == true, "\(failure?.message ?? "")")
     }
 
-    @Test func csvBeyondTheLimitIsRefusedWithoutReadingOn() {
-        let failure = #expect(throws: CommandFailure.self) { try CSVFile(InputFile("/dev/zero"), Self.records) }
-        #expect(failure?.message.contains("limit of 64MiB") == true)
+    @Test(
+        arguments: [",", "\t"],
+        ["  two spaces ", "\u{301}a", "\u{3000}b", "🏽", "\u{600}", "27\" wide", "a\"\"b", "a\u{2028}b"])
+    func aCellKeepsItsBytes(_ delimiter: String, _ cell: String) async throws {
+        let file = [["key", "value", "contentType"], ["k", cell, "x/y"]].map { $0.joined(separator: delimiter) }
+        #expect(
+            try await rows(file.joined(separator: "\n").utf8, .csv).map(\.entry) == [
+                .success(text("k", cell, type: "x/y"))
+            ])
+    }
+
+    @Test func withoutQuotesAQuoteIsText() async throws {
+        let read = try await rows("key\tvalue\na\t\"open\nb\t\"Al\" said\n".utf8, .csv, hasQuotes: false)
+        #expect(try read.map { try $0.entry.get() } == [text("a", "\"open"), text("b", "\"Al\" said")])
+    }
+
+    @Test func aFaultAtTheEndOfAFileIsFoundBeforeItsFirstRow() throws {
+        let path = NSTemporaryDirectory() + "coterie-" + UUID().uuidString
+        let text =
+            "key,value\n" + String(repeating: "k,\(String(repeating: "v", count: 97))\n", count: 2_000) + "k,\"open"
+        try Data(text.utf8).write(to: URL(fileURLWithPath: path))
+        defer { unlink(path) }
+        let failure = #expect(throws: CommandFailure.self) { try CSVFile(InputFile(path), Self.records) }
+        #expect(failure?.message.contains(":2002: a quote is not closed") == true)
+    }
+
+    @Test(arguments: FileFormat.allCases) func otherEncodingsAreConverted(_ format: FileFormat) async throws {
+        let (head, tail) = format == .csv ? ("key,value\nk,", "") : (#"{"key":"k","value":""#, #""}"#)
+        let western = try await rows(Array(head.utf8) + [0x80, 0xEB] + tail.utf8, format, encoding: "windows-1252")
+        #expect(western.map(\.entry) == [.success(text("k", "€ë"))])
+        // At one of the two offsets, a piece of the file ends within a character.
+        for padding in ["", "a"] {
+            let long = padding + String(repeating: "😀", count: 40_000)
+            let wide = ("\u{FEFF}" + head + long + tail).utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
+            #expect(try await rows(wide, format).map(\.entry) == [.success(text("k", long))])
+        }
+        for (encoding, cause) in [("ascii", "byte 1 is not ascii"), ("klingon", "\"klingon\" is unknown")] {
+            let failure = await #expect(throws: CommandFailure.self) {
+                try await rows([0x61, 0xEB], format, encoding: encoding)
+            }
+            #expect(failure?.message.contains(cause) == true)
+        }
+    }
+
+    @Test(arguments: [
+        (Array("[\n{\"key\":\"a\",\"value\":\"b\"}\n]".utf8), "is a JSON array"), ([0x1F, 0x8B, 8, 0], "gzip"),
+        (Array("{\n  \"key\": \"a\"\n}".utf8), "objects of several lines"),
+        ([0x7B, 0, 0x7D, 0], "--encoding utf-16le"),
+    ])
+    func whatIsNotJSONLinesIsRefusedWithItsCause(_ bytes: [UInt8], _ cause: String) async throws {
+        let failure = await #expect(throws: CommandFailure.self) { try await rows(bytes, .jsonl) }
+        #expect(failure?.message.contains(cause) == true, "\(failure?.message ?? "")")
+    }
+
+    @Test func onlyStrictJSONBecomesADocument() async throws {
+        let good = [#"{"id":"a","b":",}","c":"\",]\\","d":[[],{}],"e":-0.5E+3}"#]
+        let bad =
+            [#"{"id":"a",}"#, "\u{FEFF}" + #"{"id":"a"}"#]
+            + ["[1, ]", #"{"c":"\\",}"#, "01", "1.", "-.5", "1.e3", "+1", "1e", "nan", "\"\t\"", #""\x""#].map {
+                #"{"id":"a","b":\#($0)}"#
+            }
+        let shape = RowShape.document(Documents(keyName: "id", kind: .siblings))
+        let read = try await rows((good + bad).joined(separator: "\n").utf8, .jsonl, shape)
+        #expect(Set(faults(read).keys) == Set(bad.indices.map { .line($0 + 2) }))
     }
 
     @Test func badRowsAreNamedByTheirLines() async throws {

@@ -14,9 +14,9 @@ struct ImportCommand: AsyncParsableCommand {
             JSON document. A row replaces what its key holds, so an import can be repeated. Bad rows are reported by \
             line, the others are written, and the exit code is then 65.
 
-            JSON Lines may have any size, and CSV up to \(SettingText.text(ofSize: CSVFile.mostBytes)). From Redis, \
-            strings, lists, hashes, sets and sorted sets are copied with their TTLs, each database into that of its \
-            number. A URL that ends with a number copies only that database.
+            A file may have any size. From Redis or a Redis Cluster, strings, lists, hashes, sets and sorted sets are \
+            copied with their TTLs, each database into that of its number. A URL that ends with a number copies only \
+            that database.
 
             Examples:
               coterie import carts carts.jsonl
@@ -38,14 +38,27 @@ struct ImportCommand: AsyncParsableCommand {
         help: ArgumentHelp("Store each row as a JSON document, under this field or column.", valueName: "name"))
     var key: String?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp("The file's encoding, such as windows-1252 (default: UTF-8).", valueName: "name"))
+    var encoding: String?
+
+    @Flag(name: .long, help: "Quotes in the file's cells are ordinary characters, as in a database's TSV.")
+    var noQuotes = false
+
     @OptionGroup(title: "From Redis") var redis: RedisOptions
 
     func validate() throws {
         if redis.from == nil {
-            guard file != nil else { throw ValidationError("Give a bucket and a file, or --from redis://HOST:PORT.") }
-        } else if bucket != nil || format != nil || key != nil || flags.givenType != nil {
+            guard let file else { throw ValidationError("Give a bucket and a file, or --from redis://HOST:PORT.") }
+            if noQuotes, format ?? FileFormat(of: file) != .csv {
+                throw ValidationError("--no-quotes is for CSV: give --format csv too.")
+            }
+        } else if bucket != nil || format != nil || key != nil || flags.givenType != nil || encoding != nil || noQuotes
+        {
             throw ValidationError(
-                "--from takes no bucket, file, --format, --key or --type: it fills the buckets that Redis clients see.")
+                "--from takes no bucket, file, --format, --encoding, --no-quotes, --key or --type: it fills the buckets "
+                    + "that Redis clients see.")
         }
     }
 
@@ -54,14 +67,14 @@ struct ImportCommand: AsyncParsableCommand {
     }
 
     private func load(_ file: String, into bucket: String) async throws {
-        let input = InputFile(file)
+        let input = InputFile(file, encoding: encoding)
         try await DataSession.run(cluster, flags, isWrite: true) { session in
             let target = try await TransferBucket(bucket, type: flags.type, flags, session)
             let shape = try shape(for: target.kind)
             let progress = TransferProgress(file: input.name)
             switch format ?? FileFormat(of: file) {
             case .jsonl: try await run(JSONLinesFile(input, shape), into: target, progress)
-            case .csv: try await run(CSVFile(input, shape), into: target, progress)
+            case .csv: try await run(CSVFile(input, shape, hasQuotes: !noQuotes), into: target, progress)
             }
         }
     }
@@ -80,10 +93,8 @@ struct ImportCommand: AsyncParsableCommand {
 
     private func copy(_ server: RedisServer) async throws {
         try await DataSession.run(cluster, flags, isWrite: true) { session in
-            let connection = try await RedisConnection(to: server)
-            defer { connection.close() }
-            var databases = server.database.map { [$0] } ?? []
-            if databases.isEmpty { databases = try await connection.usedDatabases() }
+            let source = try await RedisSource(server)
+            let databases = source.databases
             if let beyond = databases.first(where: { redis.toDatabase ?? $0 >= RedisDatabase.count }) {
                 throw CommandFailure(
                     .usage,
@@ -93,15 +104,15 @@ struct ImportCommand: AsyncParsableCommand {
             let progress = TransferProgress()
             var names: [String] = []
             try await progress.watch {
-                for number in databases.isEmpty ? [0] : databases {
+                for number in databases {
                     let bucket = RedisDatabase.bucketName(redis.toDatabase ?? number)
                     let target = try await TransferBucket(bucket, type: RedisDatabase.typeName, flags, session)
-                    // A connection begins in database 0, and a Redis Cluster has no other.
-                    if number > 0 { try await connection.perform(["SELECT", "\(number)"]) }
-                    var source = RedisScan(connection, database: number)
-                    try await Importer(target: target, progress: progress).run(&source)
+                    try await source.scan(database: number) { scan in
+                        try await Importer(target: target, progress: progress).run(&scan)
+                    }
                     names.append(target.name)
                 }
+                try await source.checkUnchanged()
             }
             try progress.finish("imported into \(names.joined(separator: ", "))", json: flags.json, on: .standard)
         }

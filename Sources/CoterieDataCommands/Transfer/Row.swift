@@ -1,7 +1,9 @@
 // One key on its way into a bucket, and where it came from.
 
 import CoterieClient
+import CoterieCommandSupport
 import CoterieHTTP
+import CoteriePrimitives
 import CoterieRedisTypes
 import NIOCore
 
@@ -19,6 +21,25 @@ struct Entry: Hashable, Sendable {
     let data: KeyData
     /// Of a replicated type. Values and Redis keys hold their own deadlines.
     var expires: WallTime?
+
+    /// The same with one deadline in place of its own.
+    func expiring(at deadline: WallTime?) -> Entry {
+        switch data {
+        case .contents(var contents):
+            for index in contents.indices { contents[index].expires = deadline }
+            return Entry(key: key, data: .contents(contents))
+        case .redis(let value): return Entry(key: key, data: .redis(RedisValue(value.content, until: deadline)))
+        case .typed: return Entry(key: key, data: data, expires: deadline)
+        }
+    }
+}
+
+extension WallTime? {
+    /// Whether there is a deadline, and it is not ahead.
+    var hasPassed: Bool { map { $0 <= .present } ?? false }
+
+    /// Whether it could pass between a key's read and the last retry of its write. Nothing that was read can then be built on.
+    var isNear: Bool { map { $0.milliseconds - WallTime.present.milliseconds < 120_000 } ?? false }
 }
 
 extension Record {

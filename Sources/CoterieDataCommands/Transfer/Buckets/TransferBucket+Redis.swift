@@ -20,7 +20,10 @@ extension TransferBucket {
     }
 
     func assign(_ value: RedisValue, to key: ByteBuffer) async throws -> TransferProgress.Outcome {
-        if value.content(at: .present) == .nothing { return .gone }
+        if value.content(at: .present) == .nothing {
+            try await remote(key).replace(with: RedisValue(.nothing))
+            return .gone
+        }
         let handle = bucket.key(key, RedisUnion.self)
         if let assignment = value.assignment {
             try await handle.update(assignment, options: options)
@@ -29,7 +32,7 @@ extension TransferBucket {
         // What cannot be read can still be replaced.
         let found = try? await redisValue(of: key)
         if found == value { return .unchanged }
-        if found?.content == value.content {
+        if let found, found.content == value.content, !found.until.isNear {
             try await handle.update(.setLifetime(value.until), options: options)
         } else {
             try await remote(key).replace(with: value)

@@ -20,19 +20,24 @@ struct TransferBucket: Sendable {
     private static let pauses: [Duration] = [.milliseconds(100), .milliseconds(500), .seconds(2), .seconds(4)]
     private static let faultsOfOneKey: Set<CoterieError.Code> = [
         .badRequest, .keyTooLarge, .valueTooLarge, .tooManySiblings, .badOperation, .operationRefused,
-        .unreadableContent,
+        .unreadableContent, .preconditionFailed,
     ]
 
     let client: CoterieClient
     let bucket: Bucket
     let kind: TypeKind
-    private(set) var options: RequestOptions
+    /// Without a TTL: each write has that of its row.
+    let options: RequestOptions
+    /// `--ttl`, which replaces the rows' deadlines.
+    private let ttl: TTL?
 
     /// Reads one key, which teaches the client the layout, and fails early on a wrong name, quorum or login.
     init(_ name: String, type: String, _ flags: RequestFlags, _ session: DataSession) async throws {
         client = session.client
         bucket = client.bucket(name, type: type)
-        options = flags.options
+        var options = flags.options
+        ttl = options.ttl.take()
+        self.options = options
         try await Self.probe(bucket, options)
         guard let known = client.layout?.bucketType(named: type) else {
             throw CoterieError(.unreachable, "no node has told the layout of the cluster")
@@ -84,40 +89,40 @@ struct TransferBucket: Sendable {
         }
     }
 
+    /// Gives the key exactly the row's value and deadline. A row that has expired leaves the key absent.
     /// - Parameter isFresh: the key is known to have no value.
-    func replace(_ entry: Entry, isFresh: Bool) async throws -> Replacement {
-        try await retrying { isFirst in
-            switch entry.data {
-            case .contents(let contents): try await put(contents, at: entry.key, isFresh: isFresh && isFirst)
-            case .redis(let value): (try await assign(value, to: entry.key), false)
-            case .typed(let value): (try await expiring(at: entry.expires).change(entry.key, to: value), false)
-            }
+    func replace(_ row: Entry, isFresh: Bool) async throws -> Replacement {
+        // `Bucket` would refuse it, but not every write goes through `Bucket`.
+        guard row.key.readableBytes > 0 else { throw RowFault("bad_request: the key has 0 bytes") }
+        let entry = ttl.map { row.expiring(at: $0.deadline(from: .present)) } ?? row
+        switch entry.data {
+        case .contents(let contents):
+            return try await retrying { isFirst in try await put(contents, at: entry.key, isFresh: isFresh && isFirst) }
+        case .redis(let value): return (try await retrying { _ in try await assign(value, to: entry.key) }, false)
+        case .typed(let value): return (try await change(entry.key, to: value, until: entry.expires), false)
         }
     }
 
-    /// The same bucket, whose writes have that deadline unless `--ttl` says otherwise.
-    private func expiring(at deadline: WallTime?) -> TransferBucket {
-        var copy = self
-        copy.options.ttl = options.ttl ?? deadline.map { TTL(until: $0, at: .present) }
-        return copy
+    /// The options of a write with this deadline. Without one it says `never`, so that neither the bucket's default nor the key's earlier
+    /// deadline applies.
+    func options(until deadline: WallTime?) throws(RowFault) -> RequestOptions {
+        if let deadline, let latest = TTL.after(TTL.longest).deadline(from: .present), deadline > latest {
+            throw RowFault(
+                "\(ContentRecord.expiry) is more than \(TTL.after(TTL.longest)) ahead; it counts milliseconds since 1970"
+            )
+        }
+        var options = options
+        options.ttl = ttl ?? deadline.map(TTL.until) ?? .never
+        return options
     }
 
-    private func put(_ contents: [Content], at key: ByteBuffer, isFresh: Bool) async throws -> Replacement {
-        let found = isFresh || kind == .lww ? nil : try await bucket.get(key, options: options)
-        if let found, options.ttl == nil, found.values.count == contents.count,
-            Set(found.values.map(\.undated)) == Set(contents)
-        {
-            return (.unchanged, true)
-        }
-        // With one context for all, each replaces what was found, and none the others.
-        for content in contents {
-            try await bucket.put(key, content, context: found?.context, options: expiring(at: content.expires).options)
-        }
-        return (.written, found?.isEmpty == false)
+    /// Unlike `Bucket`, it names no write by itself: the ids of a whole import would fill the partitions' ledgers.
+    func perform(_ operation: CoterieWire.Operation, on key: ByteBuffer, _ options: RequestOptions) async throws {
+        _ = try await client.perform(ClientRequest(key: objectKey(key), operation: operation, options: options))
     }
 
     /// Begins `body` anew while the cluster is in trouble.
-    private func retrying<Result>(_ body: (_ isFirst: Bool) async throws -> Result) async throws -> Result {
+    func retrying<Result>(_ body: (_ isFirst: Bool) async throws -> Result) async throws -> Result {
         var attempt = 0
         while true {
             do {
@@ -125,24 +130,14 @@ struct TransferBucket: Sendable {
             } catch let fault as RedisKeyFault {
                 throw RowFault("\(fault)")
             } catch let error as CoterieError {
-                if Self.faultsOfOneKey.contains(error.code) { throw RowFault("\(error)") }
-                guard attempt < Self.pauses.count, mayRetry(after: error) else { throw error }
+                let mayPass =
+                    error.outcome == .unknown || error.exitStatus == .quorumNotMet || error.code == .preconditionFailed
+                guard mayPass, attempt < Self.pauses.count else {
+                    throw Self.faultsOfOneKey.contains(error.code) ? RowFault("\(error)") : error
+                }
                 try await Task.sleep(for: Self.pauses[attempt])
                 attempt += 1
             }
         }
-    }
-
-    private func mayRetry(after error: CoterieError) -> Bool {
-        // An addition that is yet to appear would count twice.
-        error.outcome == .unknown ? kind != .counter && kind != .map : error.exitStatus == .quorumNotMet
-    }
-}
-
-extension Content {
-    fileprivate var undated: Content {
-        var content = self
-        content.written = nil
-        return content
     }
 }

@@ -2,6 +2,7 @@
 
 import CoterieCommandSupport
 import CoterieHTTP
+import Foundation
 import NIOCore
 
 struct CSVColumns {
@@ -13,7 +14,7 @@ struct CSVColumns {
 
     init(header: [String], _ shape: RowShape) throws(RowFault) {
         (self.header, self.shape) = (header, shape)
-        let trimmed = header.map { String($0.reversed().drop(while: \.isWhitespace).reversed()) }
+        let trimmed = header.map { $0.trimmingCharacters(in: .whitespacesAndNewlines) }
         switch shape {
         case .record(let codec):
             let fields = codec.fields + [CSVRecords.extra]

@@ -1,73 +1,91 @@
-// Reads CSV with SwiftCSV, which needs the whole text in memory: hence the limit. The file is parsed to its end before the first
-// row is written, because behind a stray quote nobody knows where rows begin.
+// Reads CSV piece by piece, so that memory holds the longest row and not the file. A file that can be read twice is checked to its end
+// first: after a stray quote or in a wrong encoding, the earlier rows may be wrong too.
 
 import CoterieCommandSupport
-import CoterieHTTP
+import CoteriePrimitives
 import CoterieServer
-import NIOCore
-import SwiftCSV
 
 struct CSVFile: RowSource {
-    static let mostBytes = 64 << 20
-
-    private typealias Cells = (line: Int, cells: [String])
-
+    private var table: CSVTable
     private let columns: CSVColumns
-    private var rest: ArraySlice<Cells>
+    /// The rows that were read with the header.
+    private var first: [CSVTable.Cells]?
 
-    init(_ input: InputFile, _ shape: RowShape) throws(CommandFailure) {
+    init(_ input: InputFile, _ shape: RowShape, hasQuotes: Bool = true) throws(CommandFailure) {
         let name = input.name.printable
-        rest = try Self.rows(in: try Self.text(of: input), name)[...]
-        guard let header = rest.popFirst() else {
-            throw CommandFailure(.badData, "\(name): is empty, without a header")
-        }
+        table = try CSVTable(input, hasQuotes: hasQuotes)
+        var rows: [CSVTable.Cells] = []
+        while rows.isEmpty, let more = try table.next() { rows = more }
+        guard let header = rows.first else { throw CommandFailure(.badData, "\(name): is empty, without a header") }
         do { columns = try CSVColumns(header: header.cells, shape) } catch {
             throw CommandFailure(.badData, "\(name):\(header.line): \(error.reason.printable)")
         }
+        first = Array(rows.dropFirst())
+        guard input.canBeReadTwice else { return }
+        var trial = try CSVTable(input, hasQuotes: hasQuotes)
+        while try trial.next() != nil {}
     }
 
-    mutating func next() -> [Row]? {
-        guard !rest.isEmpty else { return nil }
-        defer { rest = rest.dropFirst(512) }
-        return rest.prefix(512).map { line, cells in
+    mutating func next() throws -> [Row]? {
+        var rows = first.take()
+        if rows == nil { rows = try table.next() }
+        return rows?.map { line, cells in
             Row(at: .line(line), bytes: cells.reduce(0) { $0 + $1.utf8.count }) { () throws(RowFault) in
                 try columns.entry(of: cells)
             }
         }
     }
+}
 
-    private static func text(of input: InputFile) throws(CommandFailure) -> String {
-        let bytes: [UInt8]
-        do { bytes = try UserFile.bytes(at: input.path, limit: mostBytes) } catch {
-            let advice = error.isMalformed ? "\nJSON Lines in UTF-8 may have any size" : ""
-            throw CommandFailure(CommandFailure(error).status, error.description.printable + advice)
-        }
-        guard let text = String(validating: bytes, as: UTF8.self), !bytes.prefix(4).contains(0) else {
-            throw CommandFailure(.badData, "\(input.name.printable): is not UTF-8 text; save it as \"CSV UTF-8\"")
-        }
-        return text
+/// The rows of a file that are not empty, as text.
+private struct CSVTable {
+    typealias Cells = (line: Int, cells: [String])
+
+    private let name: String
+    private let text: InputText
+    private var parser: CSVParser
+    /// The piece that has told the dialect.
+    private var start: [UInt8]?
+    /// Whether the first line is `sep=;`.
+    private let isDeclared: Bool
+    private var isAtEnd = false
+
+    init(_ input: InputFile, hasQuotes: Bool) throws(CommandFailure) {
+        (name, text) = (input.name.printable, try InputText(input))
+        start = try text.next()
+        let usual = UInt8(ascii: name.lowercased().hasSuffix(".tsv") ? "\t" : ",")
+        let found = CSVDialect.of(start: start ?? [], usual: usual, hasQuotes: hasQuotes)
+        (parser, isDeclared) = (CSVParser(found.dialect), found.isDeclared)
     }
 
-    /// The rows that are not empty.
-    private static func rows(in text: String, _ name: String) throws(CommandFailure) -> [Cells] {
-        var rows: [Cells] = []
-        var line = 1
-        let advice = "put the cell in quotes, and double each quote in it"
-        do {
-            // Without the line's end, the parser drops an empty last cell.
-            let table = try EnumeratedCSV(
-                string: text + "\n", delimiter: .guessed(string: text), loadColumns: false, rowLimit: 0)
-            try table.enumerateAsArray(startAt: 0, rowLimit: nil) { cells in
-                if cells.contains(where: { !$0.isEmpty }) { rows.append((line, cells)) }
-                line += cells.reduce(1) { $0 + $1.utf8.count { $0 == UInt8(ascii: "\n") } }
-            }
+    /// Nil at the end.
+    mutating func next() throws(CommandFailure) -> [Cells]? {
+        guard !isAtEnd else { return nil }
+        var piece = start.take()
+        if piece == nil { piece = try text.next() }
+        isAtEnd = piece == nil
+        let rows: [CSVParser.Row]
+        do throws(CSVParser.Fault) {
+            rows = if let piece { try parser.rows(in: piece) } else { try parser.finish() }
         } catch {
-            throw CommandFailure(.badData, "\(name):\(line): a quote stands in the middle of a cell; \(advice)")
+            let advice =
+                "put the cell in quotes and double each quote in it, or give --no-quotes if quotes are only text"
+            throw failure("\(error.reason); \(advice)", at: error.line)
         }
-        // The parser takes the rest of the file for that cell.
-        guard text.utf8.count(where: { $0 == UInt8(ascii: "\"") }).isMultiple(of: 2) else {
-            throw CommandFailure(.badData, "\(name):\(rows.last?.line ?? line): a quote is not closed; \(advice)")
+        guard parser.rowBytes <= InputFile.mostRowBytes else {
+            let limit = SettingText.text(ofSize: InputFile.mostRowBytes)
+            throw failure("the row is longer than the limit of \(limit); is a quote not closed?", at: parser.rowLine)
         }
-        return rows
+        return try rows.filter { !$0.isEmpty && !(isDeclared && $0.line == 1) }.map { (row) throws(CommandFailure) in
+            let cells = row.cells.compactMap { String(validating: $0, as: UTF8.self) }
+            guard cells.count == row.cells.count else {
+                throw failure("the row is not UTF-8; \(InputFile.encodingAdvice)", at: row.line)
+            }
+            return (row.line, cells)
+        }
+    }
+
+    private func failure(_ reason: String, at line: Int) -> CommandFailure {
+        CommandFailure(.badData, "\(name):\(line): \(reason)")
     }
 }

@@ -1,7 +1,5 @@
 // A record as a row of CSV, and back. The usual fields have columns. Whatever no cell can hold faithfully stands in the column
 // `extra` as a JSON object: bytes, control characters, metadata and siblings.
-//
-// SwiftCSV's writer is not used: it takes only a table that it has parsed, and leaves cells with line breaks unquoted.
 
 import CoterieCommandSupport
 import CoterieHTTP
@@ -50,21 +48,9 @@ struct CSVRecords: Sendable {
         return (text.isEmpty ? column == "value" : isPlain(text)) ? text : nil
     }
 
-    /// The parser reads `Character`s, so it would miss a quote that forms one with its neighbour.
-    private static func isPlain(_ text: String) -> Bool {
-        guard !text.unicodeScalars.contains(where: { $0.isControl && $0 != "\n" }) else { return false }
-        return text.utf8.allSatisfy { $0 < 0x80 }
-            || "\"\(text)\"".allSatisfy { $0 == "\"" || !$0.unicodeScalars.contains("\"") }
-    }
+    private static func isPlain(_ text: String) -> Bool { !text.unicodeScalars.contains { $0.isControl && $0 != "\n" } }
 
-    private static func json(_ value: JSONValue) -> String {
-        let text = value.line.printable
-        guard !isPlain(text) else { return text }
-        return text.utf16.map { unit in
-            unit < 0x80
-                ? String(Unicode.Scalar(UInt8(unit))) : "\\u" + String(0x10000 + Int(unit), radix: 16).dropFirst()
-        }.joined()
-    }
+    private static func json(_ value: JSONValue) -> String { value.line.printable }
 
     private static func quoted(_ text: String) -> String {
         "\""

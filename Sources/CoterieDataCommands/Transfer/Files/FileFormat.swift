@@ -11,13 +11,3 @@ enum FileFormat: String, CaseIterable, ExpressibleByArgument {
         self = [".csv", ".tsv"].contains { path.lowercased().hasSuffix($0) } ? .csv : .jsonl
     }
 }
-
-struct InputFile {
-    let path: String
-    /// As messages call it.
-    let name: String
-
-    init(_ argument: String) {
-        (path, name) = argument == "-" ? ("/dev/stdin", "stdin") : (argument, argument)
-    }
-}

@@ -12,10 +12,11 @@ struct RedisConnection {
     typealias Command = [ByteBuffer]
 
     private let channel: any Channel
-    private let name: String
+    /// As messages call the server.
+    let name: String
 
     /// Connects and logs in.
-    init(to server: RedisServer) async throws {
+    private init(to server: RedisServer) async throws {
         name = "Redis at \(server.endpoint)"
         do {
             channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
@@ -49,13 +50,21 @@ struct RedisConnection {
         throw refusal(of: words[0], secret.map { error.replacing($0, with: "…") } ?? error)
     }
 
-    /// The numbers of the databases that have keys, ascending.
-    func usedDatabases() async throws -> [Int] {
-        let text = String(buffer: try await perform(["INFO", "keyspace"]).bytes ?? ByteBuffer())
-        return text.matches(of: /db(\d+):keys=/).compactMap { Int($0.1) }.sorted()
+    /// Connects for the time of `body`.
+    static func with<Result>(_ server: RedisServer, _ body: (RedisConnection) async throws -> Result) async throws
+        -> Result
+    {
+        let connection = try await RedisConnection(to: server)
+        defer { connection.close() }
+        return try await body(connection)
     }
 
-    func close() { channel.close(promise: nil) }
+    /// The reply may be an error.
+    func ask(_ words: String...) async throws -> RedisReply {
+        try await send([words.map { ByteBuffer(string: $0) }])[0]
+    }
+
+    private func close() { channel.close(promise: nil) }
 
     /// - Returns: one reply for each command.
     func send(_ commands: [Command]) async throws -> [RedisReply] {
@@ -88,7 +97,7 @@ struct RedisConnection {
         let advice =
             error.hasPrefix("NOAUTH")
             ? "\ngive --from-password-file, or set REDISCLI_AUTH"
-            : command == "INFO" ? "\nend --from with the number of a database, such as /0" : ""
+            : command == "SELECT" && isLogin ? "\nallow it, or end --from with /0 to copy only that database" : ""
         return CommandFailure(
             isLogin ? .notPermitted : .failed, "\(name) refuses \(command): \(error.printable)\(advice)")
     }

@@ -8,7 +8,7 @@ import CoterieTransport
 import Foundation
 
 struct RedisServer: Sendable {
-    let endpoint: Endpoint
+    var endpoint: Endpoint
     let tls: ClientTLS?
     let user: String?
     let password: String?

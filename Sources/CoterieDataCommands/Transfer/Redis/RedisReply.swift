@@ -14,6 +14,9 @@ enum RedisReply: Equatable, Sendable {
     var integer: Int? { if case .integer(let number) = self { number } else { nil } }
     var error: String? { if case .error(let text) = self { text } else { nil } }
 
+    var elements: [RedisReply]? { if case .array(let items) = self { items } else { nil } }
+    var text: String? { bytes.map { String(buffer: $0) } }
+
     /// Of an array its strings, and of a string itself.
     var strings: [ByteBuffer] {
         if case .array(let items) = self { items.compactMap(\.bytes) } else { bytes.map { [$0] } ?? [] }

@@ -30,6 +30,8 @@ struct RedisScan: RowSource {
     private let database: Int
     private var cursor: ByteBuffer? = start
     private var listed: ArraySlice<Listed> = []
+    /// Until the server says that it lacks `HPTTL`, as Redis does before 7.4.
+    private var mayHaveFieldTTLs = true
 
     /// - Parameter database: the one that the connection has selected.
     init(_ connection: RedisConnection, database: Int) { (self.connection, self.database) = (connection, database) }
@@ -54,6 +56,37 @@ struct RedisScan: RowSource {
                 rows.append(try await row(ofLongList: key))
             } else {
                 rows.append(try await row(of: key, beginningWith: reply))
+            }
+        }
+        return try await refusingFieldTTLs(rows)
+    }
+
+    /// A hash of which a field expires becomes a bad row: in Coterie that field would stay for ever.
+    private mutating func refusingFieldTTLs(_ rows: [Row]) async throws -> [Row] {
+        var questions: [(row: Int, command: RedisConnection.Command)] = []
+        for (index, row) in rows.enumerated() where mayHaveFieldTTLs {
+            guard case .success(let entry) = row.entry, case .redis(let value) = entry.data,
+                case .hash(let pairs) = value.content
+            else { continue }
+            for names in pairs.map(\.name).runs(within: (Self.pageElements, .max), size: { _ in (1, 0) }) {
+                let count = ["FIELDS", "\(names.count)"].map { ByteBuffer(string: $0) }
+                questions.append((index, [ByteBuffer(string: "HPTTL"), entry.key] + count + names))
+            }
+        }
+        var rows = rows
+        for batch in questions.runs(within: (Self.pageElements * 100, .max), size: { ($0.command.count, 0) }) {
+            for (question, reply) in zip(batch, try await connection.send(batch.map(\.command))) {
+                let fault: RowFault
+                if let error = reply.error {
+                    mayHaveFieldTTLs = !["unknown", "support"].contains { error.lowercased().contains($0) }
+                    guard mayHaveFieldTTLs else { return rows }
+                    fault = RowFault("its fields may have TTLs, and Redis answers to HPTTL: \(error)")
+                } else if reply.elements?.contains(where: { $0.integer ?? -1 >= 0 }) == true {
+                    fault = RowFault("a field of it has a TTL, and in Coterie only whole keys expire")
+                } else {
+                    continue
+                }
+                rows[question.row] = Row(at: rows[question.row].place, bytes: 0) { () throws(RowFault) in throw fault }
             }
         }
         return rows
