@@ -192,7 +192,7 @@ let package = Package(
         module("Transport", uses: ["Primitives", "Ring", "Wire", "Latency"], [nioCore, nioPosix, nioSSL, logging]),
         module(
             "Credentials", uses: ["Transport"],
-            [nioCore, nioSSL, x509, crypto, .product(name: "SwiftASN1", package: "swift-asn1")]),
+            [nioCore, embedded, nioSSL, x509, crypto, .product(name: "SwiftASN1", package: "swift-asn1")]),
         module(
             "Access", uses: ["Primitives", "Causality", "Types", "Ring", "Wire", "Transport"],
             [nioCore, logging, crypto, cryptoExtras]),

@@ -4,24 +4,27 @@ import CoterieTransport
 import Crypto
 import Foundation
 import NIOCore
+import NIOSSL
 import SwiftASN1
 import X509
 
 package struct Authority: Sendable {
-    /// The text of `ca.pem`: this authority first, then any others that nodes are to trust.
+    /// The text of `ca.pem`: this authority, and any others that nodes are to trust.
     package let certificatePEM: String
-    private let certificate: Certificate
+    private let certificate: CertificateFields
+    /// This authority and those above it, without the root. A client that trusts only the root needs them.
+    private let intermediates: [NIOSSLCertificate]
     private let key: Certificate.PrivateKey
 
     /// Certificates begin a little in the past, for machines whose clocks are behind.
     private static let clockAllowance: TimeInterval = 3_600
 
     package init(forCluster cluster: String, validUntil end: Date) throws {
-        key = Certificate.PrivateKey(P256.Signing.PrivateKey())
+        let key = Certificate.PrivateKey(P256.Signing.PrivateKey())
         // The random part keeps the names of an old and a new authority apart while nodes trust both.
         let name = try DistinguishedName { CommonName("Coterie \(cluster.prefix(32)) \(UUID().uuidString.prefix(8))") }
         let identifier = SubjectKeyIdentifier(hash: key.publicKey)
-        certificate = try Certificate(
+        let certificate = try Certificate(
             version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: key.publicKey,
             notValidBefore: .now - Self.clockAllowance, notValidAfter: end, issuer: name, subject: name,
             extensions: Certificate.Extensions {
@@ -29,19 +32,32 @@ package struct Authority: Sendable {
                 Critical(KeyUsage(keyCertSign: true, cRLSign: true))
                 identifier
             }, issuerPrivateKey: key)
-        certificatePEM = try certificate.serializeAsPEM().pemString + "\n"
+        try self.init(certificatePEM: certificate.serializeAsPEM().pemString + "\n", key: key)
     }
 
     /// One that was made earlier, or an operator's own.
     package init(certificatePEM: String, keyPEM: String) throws(TLSFailure) {
+        let problem =
+            "ca.key is no \(NodeCertificate.keyKinds) key in PEM form without a passphrase (RSA: 2048 bits or more)"
+        let key = try TLSFailure.catching(problem) {
+            // Tools put a curve's parameters, or the certificate, into the same file.
+            try PEMDocument.parseMultiple(pemString: keyPEM.split(whereSeparator: \.isNewline).joined(separator: "\n"))
+                .first { $0.discriminator.hasSuffix("PRIVATE KEY") }.map(Certificate.PrivateKey.init(pemDocument:))
+        }
+        guard let key else { throw TLSFailure(problem) }
+        try self.init(certificatePEM: certificatePEM, key: key)
+    }
+
+    private init(certificatePEM: String, key: Certificate.PrivateKey) throws(TLSFailure) {
+        let all = try NIOSSLCertificate.all(inPEM: certificatePEM, of: "ca.pem")
+        guard let own = all.lazy.compactMap(CertificateFields.init).first(where: { $0.publicKey == key.publicKey })
+        else {
+            throw TLSFailure("ca.key is not the key of any certificate in ca.pem")
+        }
         self.certificatePEM = certificatePEM
-        certificate = try Certificate.all(inPEM: certificatePEM, of: "ca.pem")[0].parsed
-        key = try TLSFailure.catching("ca.key is no RSA or ECDSA key in PEM form without a passphrase") {
-            try Certificate.PrivateKey(pemEncoded: keyPEM.split(whereSeparator: \.isNewline).joined(separator: "\n"))
-        }
-        guard key.publicKey == certificate.publicKey else {
-            throw TLSFailure("ca.key is not the key of the first certificate in ca.pem")
-        }
+        self.key = key
+        certificate = own
+        intermediates = ([own] + own.issuers(among: all)).filter { !$0.isRoot }.map(\.tls)
     }
 
     package func keyPEM() throws -> String { try key.serializeAsPEM().pemString + "\n" }
@@ -64,18 +80,21 @@ package struct Authority: Sendable {
                 SubjectKeyIdentifier(hash: own.publicKey)
                 if let signer { AuthorityKeyIdentifier(keyIdentifier: signer) }
             }, issuerPrivateKey: key)
-        // A client that trusts only the root above an intermediate authority needs that too.
-        let chain = [issued] + (certificate.issuer == certificate.subject ? [] : [certificate])
+        let chain =
+            try [issued.serializeAsPEM()]
+            + intermediates.map {
+                PEMDocument(type: Certificate.defaultPEMDiscriminator, derBytes: try $0.toDERBytes())
+            }
         return NodeCertificate.Files(
-            authorities: certificatePEM, chain: try chain.map { try $0.serializeAsPEM().pemString + "\n" }.joined(),
+            authorities: certificatePEM, chain: chain.map { $0.pemString + "\n" }.joined(),
             key: try own.serializeAsPEM().pemString + "\n")
     }
 
     /// The member and the hosts that a node's certificate names.
     package static func subject(of chain: String) throws(TLSFailure) -> (node: CertifiedNode, hosts: [String]) {
-        let leaf = try Certificate.all(inPEM: chain, of: NodeCertificate.Files.names.chain)[0].parsed
+        let leaf = try NIOSSLCertificate.all(inPEM: chain, of: NodeCertificate.Files.names.chain)[0]
         guard let node = CertifiedNode(leaf) else { throw TLSFailure("the certificate names no member") }
-        return (node, leaf.alternativeNames.compactMap(\.host))
+        return (node, leaf._subjectAlternativeNames().compactMap(\.host))
     }
 }
 
@@ -90,12 +109,13 @@ extension GeneralName {
         case .unixDomainSocket, nil: self = .dnsName(host)
         }
     }
+}
 
+extension _SubjectAlternativeName {
     fileprivate var host: String? {
-        switch self {
-        case .dnsName(let name): name
-        case .ipAddress(let packed):
-            try? SocketAddress(packedIPAddress: ByteBuffer(bytes: packed.bytes), port: 0).ipAddress
+        switch nameType {
+        case .dnsName: String(decoding: contents, as: UTF8.self)
+        case .ipAddress: try? SocketAddress(packedIPAddress: ByteBuffer(bytes: contents), port: 0).ipAddress
         default: nil
         }
     }

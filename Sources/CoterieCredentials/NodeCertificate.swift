@@ -3,7 +3,6 @@
 import CoterieTransport
 import Foundation
 import NIOSSL
-import X509
 
 package struct NodeCertificate: Sendable {
     /// The texts of a node's three files, in PEM form.
@@ -27,59 +26,49 @@ package struct NodeCertificate: Sendable {
     /// When the first certificate above it in its chain expires; nil before `verified`.
     package private(set) var authorityExpires: Date?
     package let contexts: NodeTLS.Contexts
-    private let chain: [Certificate]
-    private let authorities: [Certificate]
+    private let chain: [NIOSSLCertificate]
+    private let authorities: [NIOSSLCertificate]
+
+    static let keyKinds = "RSA, ECDSA (P-256, P-384, P-521) or Ed25519"
 
     /// Checks the form of the files, and that the key is the certificate's.
     package init(_ files: Files) throws(TLSFailure) {
         let names = Files.names
-        let chain = try Certificate.all(inPEM: files.chain, of: names.chain)
-        let authorities = try Certificate.all(inPEM: files.authorities, of: names.authorities)
-        guard let node = CertifiedNode(chain[0].parsed) else {
+        let chain = try NIOSSLCertificate.all(inPEM: files.chain, of: names.chain)
+        let authorities = try NIOSSLCertificate.all(inPEM: files.authorities, of: names.authorities)
+        guard let node = CertifiedNode(chain[0]) else {
             throw TLSFailure(
                 "\(names.chain) must name one member, by a subject alternative name URI:coterie://CLUSTER/NODE")
         }
-        let key = try TLSFailure.catching("\(names.key) is no private key in PEM form without a passphrase") {
+        let key = try TLSFailure.catching("\(names.key) is no \(Self.keyKinds) key in PEM form without a passphrase") {
             // The callback keeps the library from asking at the terminal.
             try NIOSSLPrivateKey(bytes: Array(files.key.utf8), format: .pem) { (give: ([UInt8]) -> Void) in give([]) }
         }
-        contexts = try TLSFailure.catching("\(names.key) is not the key of the certificate in \(names.chain)") {
-            try NodeTLS.Contexts(chain: chain.map(\.tls), key: key, authorities: authorities.map(\.tls))
+        do {
+            contexts = try NodeTLS.Contexts(chain: chain, key: key, authorities: authorities)
+        } catch NIOSSLError.failedToLoadCertificate {
+            throw TLSFailure("the certificate in \(names.chain) is for no \(Self.keyKinds) key")
+        } catch {
+            throw TLSFailure("\(names.key) is not the key of the first certificate in \(names.chain)")
         }
         self.node = node
-        self.chain = chain.map(\.parsed)
-        self.authorities = authorities.map(\.parsed)
-        expires = chain[0].parsed.notValidAfter
+        self.chain = chain
+        self.authorities = authorities
+        expires = chain[0].expires
     }
 
     /// Checks that the other nodes will accept the certificate now, if they trust the same authorities.
     package func verified() async throws(TLSFailure) -> NodeCertificate {
-        let (names, leaf) = (Files.names, chain[0])
         guard .now < expires else {
             throw TLSFailure(
-                "\(names.chain) expired at \(expires.ISO8601Format()): coterie credentials renew makes a new one")
+                "\(Files.names.chain) expired at \(expires.ISO8601Format()): coterie credentials renew makes a new one")
         }
-        guard .now >= leaf.notValidBefore else {
-            throw TLSFailure(
-                "\(names.chain) is not valid before \(leaf.notValidBefore.ISO8601Format()): is the clock right?")
-        }
-        if let usage = try? leaf.extensions.extendedKeyUsage,
-            !(usage.contains(.serverAuth) && usage.contains(.clientAuth))
-        {
-            throw TLSFailure("\(names.chain) needs the extended key usages serverAuth and clientAuth: a node is both")
-        }
-        // BoringSSL trusts only a chain that ends at a self-signed authority.
-        let roots = authorities.filter { $0.issuer == $0.subject }
-        var verifier = Verifier(rootCertificates: CertificateStore(roots)) { RFC5280Policy() }
-        let result = await verifier.validate(
-            leaf: leaf, intermediates: CertificateStore(chain.dropFirst() + authorities))
-        guard case .validCertificate(let path) = result else {
-            throw TLSFailure(
-                "\(names.chain) is not signed by a root authority in \(names.authorities), or that authority has expired"
-            )
+        let path = CertificateFields(chain[0]).map { [$0] + $0.issuers(among: authorities + chain.dropFirst()) } ?? []
+        if let errors = contexts.errorsOfTrialHandshake() {
+            throw TLSFailure(ChainDiagnosis(path: path, trusted: authorities, errors: errors).reason)
         }
         var verified = self
-        verified.authorityExpires = path.dropFirst().map(\.notValidAfter).min()
+        verified.authorityExpires = path.dropFirst().map(\.tls.expires).min()
         return verified
     }
 }

@@ -110,6 +110,41 @@ import Testing
         #expect(try await NodeCertificate(files).verified().node == CertifiedNode(cluster: "test", name: "n1"))
     }
 
+    /// Every certificate here also names the address that the connection has.
+    @Test(arguments: [
+        ("db.example", "db.example", true), ("DB.example.", "db.EXAMPLE", true), ("127.0.0.1", "other.example", true),
+        ("n1.db.example", "*.db.example", true), ("db.example", "other.example", false),
+        ("db.example", "*.db.example", false), ("a.n1.db.example", "*.db.example", false),
+        ("n1.db.example", "n*.db.example", false), ("localhost", "*", false), ("n1", "other.example", false),
+    ])
+    func aClientSendsNothingUnlessTheCertificateNamesWhatWasDialled(host: String, named: String, isSent: Bool) throws {
+        let node = CertifiedNode(cluster: "test", name: "n1")
+        let files = try authority.issue(to: node, hosts: [named, "127.0.0.1"], validUntil: .now + 3_600)
+        for verifiesName in [true, false] {
+            let (client, server) = (EmbeddedChannel(), EmbeddedChannel())
+            let refusals = RefusalLog(logger: Logger(label: "test"))
+            _ = try ConnectionGuard(guarding: server, tls: tls(files, as: "n1"), refusals: refusals)
+            try ClientTLS(authorityPEM: authority.certificatePEM, verifiesName: verifiesName).secure(client, host: host)
+            for end in [client, server] { try end.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait() }
+            client.writeAndFlush(ByteBuffer(string: "password"), promise: nil)
+            var failure: TLSFailure?
+            do {
+                while let bytes = try client.readOutbound(as: ByteBuffer.self) {
+                    try server.writeInbound(bytes)
+                    while let bytes = try server.readOutbound(as: ByteBuffer.self) { try client.writeInbound(bytes) }
+                }
+            } catch {
+                failure = TLSFailure(error)
+            }
+            #expect(try (server.readInbound(as: ByteBuffer.self) != nil) == (isSent || !verifiesName))
+            #expect((failure?.description.contains("does not name the host") == true) == (!isSent && verifiesName))
+            for end in [client, server] {
+                end.close(promise: nil)
+                end.embeddedEventLoop.advanceTime(by: .hours(1))
+            }
+        }
+    }
+
     private func guarded() throws -> (EmbeddedChannel, ConnectionGuard, ReadCounter) {
         let channel = EmbeddedChannel()
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()

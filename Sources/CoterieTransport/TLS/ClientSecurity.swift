@@ -37,9 +37,18 @@ public struct ClientTLS: Sendable {
     /// Makes a new connection to `host` speak TLS. To be called before other handlers are added.
     package func secure(_ channel: any Channel, host: String) throws {
         // An address is no server name (RFC 6066, section 3): the library compares the certificate with the socket's.
-        let isAddress = (try? SocketAddress(ipAddress: host, port: 0)) != nil
-        try channel.pipeline.syncOperations.addHandler(
-            NIOSSLClientHandler(context: context, serverHostname: isAddress ? nil : host))
+        let name = (try? SocketAddress(ipAddress: host, port: 0)) == nil ? host : nil
+        let checksName = context.configuration.certificateVerification == .fullVerification
+        // The library also takes the socket's address for a name, although whoever answers the look-up chooses that address.
+        let handler = try NIOSSLClientHandler._makeSSLClientHandler(context: context, serverHostname: name) {
+            certificate, channel in
+            channel.eventLoop.makeCompletedFuture {
+                if checksName, let name, !certificate.hasDNSName(matching: name) {
+                    throw NIOSSLExtraError.failedToValidateHostname
+                }
+            }
+        }
+        try channel.pipeline.syncOperations.addHandler(handler)
     }
 }
 
@@ -73,6 +82,12 @@ extension TLSConfiguration {
         configuration.minimumTLSVersion = .tlsv12
         // Only forward-secret, authenticated ciphers. TLS 1.3 has no others.
         configuration.cipherSuites = "ECDHE+AESGCM:ECDHE+CHACHA20"
+        // The library's defaults lack Ed25519 and P-521, which certificates may have. TLS 1.2 needs a key's curve among the groups too.
+        configuration.verifySignatureAlgorithms = [
+            .ecdsaSecp256R1Sha256, .ecdsaSecp384R1Sha384, .ecdsaSecp521R1Sha512, .ed25519, .rsaPssRsaeSha256,
+            .rsaPssRsaeSha384, .rsaPssRsaeSha512, .rsaPkcs1Sha256, .rsaPkcs1Sha384, .rsaPkcs1Sha512,
+        ]
+        configuration.curves = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
         // A closing connection waits this long for the other end's close_notify, which many clients never send.
         configuration.shutdownTimeout = .milliseconds(250)
         return configuration

@@ -24,9 +24,9 @@ public final class NodeTLS: Sendable {
         /// Asks for no certificate, so browsers offer none.
         fileprivate let forClients: NIOSSLContext
         /// The peer port also serves native clients, so a certificate is verified if one is shown, and the hello decides who needs one.
-        fileprivate let forPeers: NIOSSLContext
+        package let forPeers: NIOSSLContext
         /// A peer is known by the member that its certificate names, not by its address.
-        fileprivate let dialling: NIOSSLContext
+        package let dialling: NIOSSLContext
 
         package init(chain: [NIOSSLCertificate], key: NIOSSLPrivateKey, authorities: [NIOSSLCertificate]) throws {
             func context(_ verification: CertificateVerification) throws -> NIOSSLContext {

@@ -11,7 +11,7 @@ public struct TLSFailure: Error, Hashable, Sendable, CustomStringConvertible {
     /// Nil if the error is none of TLS, or says only that the connection has ended.
     package init?(_ error: any Error) {
         if let error = error as? NIOSSLExtraError {
-            guard error == .failedToValidateHostname else { return nil }
+            guard error == .failedToValidateHostname || error == .serverHostnameImpossibleToMatch else { return nil }
             description = "TLS failed: the node's certificate does not name the host or address that was dialled"
             return
         }
