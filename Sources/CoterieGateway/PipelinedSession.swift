@@ -96,6 +96,7 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
 
     public func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        hold.attach(to: context) { [unowned self] in closeOverBudget() }
         lastHeard = context.eventLoop.now
         frameTimer = FramePatience(settings.frameTimeout, on: context.eventLoop) { [unowned self] in
             timeOut("a request stayed incomplete")
@@ -160,7 +161,7 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     public func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if !hold.holdsAnswers(in: context.channel) { closeOverBudget() }
+        hold.countAnswers()
         handler?.writabilityChanged()
         runTurn()
         context.fireChannelWritabilityChanged()
@@ -239,12 +240,8 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
         write(frame)
         isInTurn = false
         scheduleTurn()
-        if !isWritable, unsentBytes > limit { disconnect("it does not take its messages") }
+        if !isWritable, output.readableBytes + hold.unsentBytes > limit { disconnect("it does not take its messages") }
         return isOpen
-    }
-
-    private var unsentBytes: Int {
-        output.readableBytes + ((try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0)
     }
 
     /// To be called after writing to `output`.
@@ -260,10 +257,11 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
         // Emptied first: sending may call back to say that the channel can take more.
         var bytes = ByteBuffer()
         swap(&bytes, &output)
+        hold.willWrite(long ?? bytes)
         if bytes.readableBytes > 0 { context.write(wrapOutboundOut(bytes), promise: nil) }
         if let long { context.write(wrapOutboundOut(long), promise: nil) }
         context.flush()
-        if !context.channel.isWritable, !hold.holdsAnswers(in: context.channel) { closeOverBudget() }
+        hold.didFlush()
         // Where the operating system took all at once, the buffer is ours alone again and is reused.
         if output.capacity == 0, bytes.capacity <= Self.keptCapacity {
             bytes.clear()
@@ -279,8 +277,8 @@ public final class PipelinedSession: ChannelDuplexHandler, @unchecked Sendable {
         handler?.discardInput()
     }
 
-    /// The listener's clients hold too much together, and this one wants more.
-    public func closeOverBudget() { disconnect("clients hold too much (limits.maxHeldBytes)") }
+    /// The listener's clients hold too much together, and this one has to go.
+    public func closeOverBudget() { disconnect(ClientHold.overBudget) }
 
     private func disconnect(_ reason: String) {
         logger.warning("a client is disconnected: \(reason)")

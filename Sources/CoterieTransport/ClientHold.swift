@@ -1,12 +1,11 @@
-// What a client makes a node hold: a request that it does not end, requests under way, answers that it does not take. Each door bounds both
-// for a connection; here all connections of a door are bounded together, and in time, so that clients which never read, or
-// go away without a word, cost no more than was allowed.
+// What a client makes a node hold: a request that it does not end, requests under way, answers that it does not take. Each protocol
+// bounds these for a connection. Here they are counted against the budget of all its connections, and bounded in time, so that clients
+// which never read, or go away without a word, cost no more than was allowed.
 
 import CoteriePrimitives
 import CoterieWire
 import NIOCore
 import NIOPosix
-import Synchronization
 
 #if canImport(Glibc)
     import Glibc
@@ -14,47 +13,20 @@ import Synchronization
     import Darwin
 #endif
 
-/// Bytes that many may hold together. Any thread.
-public final class ByteBudget: Sendable {
-    public let limit: Int
-    private let whole: ByteBudget?
-    private let used = Mutex(0)
-
-    /// - Parameter whole: a budget that this one is a part of.
-    public init(limit: Int, within whole: ByteBudget? = nil) {
-        self.limit = limit
-        self.whole = whole
-    }
-
-    /// False, and nothing taken, where it would exceed the limit.
-    /// - Parameter held: what the asker gives up if refused. It is free at once, or another thread would be refused for the same bytes.
-    public func take(_ bytes: Int, orGive held: Int = 0) -> Bool {
-        used.withLock { used in
-            let fits = used + bytes <= limit
-            if !fits { whole?.give(held) }
-            let isTaken = fits && (whole?.take(bytes, orGive: held) ?? true)
-            used += isTaken ? bytes : -held
-            return isTaken
-        }
-    }
-
-    /// Counts bytes that are in memory already, also beyond the limit.
-    func add(_ bytes: Int) {
-        used.withLock { $0 += bytes }
-        whole?.add(bytes)
-    }
-
-    public func give(_ bytes: Int) { add(-bytes) }
-
-    public var usedBytes: Int { used.withLock { $0 } }
-}
-
 /// What one connection holds. Confined to its event loop.
 public final class ClientHold: @unchecked Sendable {
     public let flow = ClientFlow()
     private let budget: ByteBudget
-    private let patience: TimeAmount
+    private let account = ByteBudget.Account()
+    private let answerTimeout: TimeAmount
+    /// Those of the protocol's handler.
+    private var context: ChannelHandlerContext?
+    private var unwritten: (() -> Int)?
+    private var disconnect: (() -> Void)?
+    private var outbox: Outbox?
+    private var flushes = 0
     private var ofRequest = 0
+    /// Without the long buffers, which the budget counts one by one.
     private var ofAnswers = 0
     /// Requests that were read and are not answered yet, and results that are not written yet: their bytes, and how many are in the budget.
     private var underWay = (bytes: 0, counted: 0)
@@ -64,20 +36,52 @@ public final class ClientHold: @unchecked Sendable {
     /// What waited when it was last looked at; nil: more has come since.
     private var lastSeen: Int?
 
+    /// Why a connection is closed for the budget.
+    public static let overBudget = "clients hold too much (limits.maxHeldBytes)"
     /// Less than this is not counted: every busy connection has some.
-    private static let smallBytes = 64 << 10
+    static let smallBytes = 64 << 10
 
     public init(budget: ByteBudget, limits: Limits) {
         self.budget = budget
-        patience = limits.answerTimeout.timeAmount
+        answerTimeout = limits.answerTimeout.timeAmount
     }
+
+    /// Binds it to a connection until `end`.
+    /// - Parameters:
+    ///   - context: that of the handler which writes the answers.
+    ///   - unwritten: bytes of answers that this handler keeps back itself.
+    ///   - disconnect: closes the connection, whose memory the budget needs. Called once at most, also from within a write.
+    public func attach(
+        to context: ChannelHandlerContext, unwritten: (() -> Int)? = nil, disconnect: @escaping () -> Void
+    ) {
+        (self.context, self.unwritten, self.disconnect) = (context, unwritten, disconnect)
+        account.evict = { [weak self, loop = context.eventLoop] in
+            guard let self else { return }
+            loop.execute { self.disconnect.take()?() }
+        }
+    }
+
+    /// The connection has ended.
+    public func end() {
+        timer.take()?.cancel()
+        guard !hasEnded else { return }
+        hasEnded = true
+        (context, unwritten, disconnect, outbox) = (nil, nil, nil, nil)
+        budget.close(account)
+        budget.addRequests(-underWay.counted)
+        flow.set(.closed)
+    }
+
+    // MARK: Requests and results
 
     /// Notes the bytes of requests that have come and are not read yet.
     /// - Returns: false where the connections hold too much together: this one is to be closed.
     @inline(__always)
     public func holdsRequest(_ bytes: Int) -> Bool {
-        if bytes < Self.smallBytes, ofRequest == 0 { return true }
-        return change(&ofRequest, to: bytes < Self.smallBytes ? 0 : bytes)
+        let counted = Self.counted(bytes)
+        guard counted != ofRequest else { return true }
+        ofRequest = counted
+        return report(isProgress: true)
     }
 
     /// Notes that requests of so many bytes have begun, or with a negative number that they are answered.
@@ -86,7 +90,7 @@ public final class ClientHold: @unchecked Sendable {
         underWay.bytes += bytes
         let counted = Self.counted(underWay.bytes)
         guard counted != underWay.counted, !hasEnded else { return }
-        budget.add(counted - underWay.counted)
+        budget.addRequests(counted - underWay.counted)
         underWay.counted = counted
     }
 
@@ -104,67 +108,93 @@ public final class ClientHold: @unchecked Sendable {
     public func addResults(_ bytes: Int) -> Bool {
         results.bytes += bytes
         let counted = Self.counted(results.bytes)
-        return counted == results.counted || change(&results.counted, to: counted, closesIfRefused: false)
+        return counted == results.counted || countResults(counted)
+    }
+
+    private func countResults(_ bytes: Int) -> Bool {
+        let before = exchange(&results.counted, with: bytes)
+        if report(isProgress: false, closesIfRefused: false) { return true }
+        results.counted = before
+        return false
     }
 
     /// In whole steps, so that small requests take no lock.
     private static func counted(_ bytes: Int) -> Int { bytes / smallBytes * smallBytes }
 
-    /// Notes what was answered and not taken. To be called when the channel's writability has changed, and when more was
-    /// written to one that is not writable. A client that takes nothing for `Limits.answerTimeout` is disconnected.
-    /// - Parameter unsent: bytes that the channel has not been handed yet.
-    /// - Returns: as `holdsRequest`.
-    public func holdsAnswers(in channel: any Channel, unsent: Int = 0) -> Bool {
-        guard !hasEnded else { return true }
-        flow.set(channel.isWritable ? .open : .blocked)
-        guard !channel.isWritable else {
-            timer?.cancel()
-            timer = nil
-            return change(&ofAnswers, to: 0)
-        }
-        lastSeen = nil
-        if timer == nil { watch(channel) }
-        return change(&ofAnswers, to: Self.bytesWaiting(in: channel) + unsent)
+    private func report(isProgress: Bool, closesIfRefused: Bool = true) -> Bool {
+        let holding = ByteBudget.Holding(incompleteRequest: ofRequest, unreadAnswers: ofAnswers, kept: results.counted)
+        return hasEnded || budget.set(holding, of: account, isProgress: isProgress, closesIfRefused: closesIfRefused)
     }
 
-    /// The connection has ended.
-    public func end() {
-        timer?.cancel()
-        timer = nil
-        guard !hasEnded else { return }
-        hasEnded = true
-        budget.give(ofRequest + ofAnswers + underWay.counted + results.counted)
-        flow.set(.closed)
+    // MARK: Answers
+
+    /// To be called before each write to the channel.
+    @inline(__always)
+    public func willWrite(_ bytes: ByteBuffer) {
+        if bytes.storageCapacity > Self.smallBytes { addOutbox() }
     }
 
-    private func change(_ part: inout Int, to bytes: Int, closesIfRefused: Bool = true) -> Bool {
-        guard !hasEnded else { return true }
-        if bytes > part {
-            let givenUp = closesIfRefused ? part : 0
-            guard budget.take(bytes - part, orGive: givenUp) else {
-                part -= givenUp
-                return false
-            }
+    /// To be called after each flush. Short answers to a full socket keep a buffer each, long before the channel says that it is not
+    /// writable. To ask the channel is slow, so it is asked now and then.
+    @inline(__always)
+    public func didFlush() {
+        flushes &+= 1
+        if flushes & 63 == 0, outbox == nil, unsentBytes > 0 { addOutbox() }
+    }
+
+    /// Bytes that were written and that the operating system has not taken.
+    public var unsentBytes: Int {
+        ((try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0) + (outbox?.waitingBytes ?? 0)
+    }
+
+    /// To be called when the channel's writability has changed, and when `unwritten` has grown. A client that takes nothing for
+    /// `Limits.answerTimeout` is disconnected.
+    public func countAnswers() {
+        guard let channel = context?.channel else { return }
+        let isWritable = channel.isWritable
+        if !isWritable { addOutbox() }
+        flow.set(isWritable ? .open : .blocked)
+        if isWritable, outbox?.isEmpty != false {
+            timer.take()?.cancel()
         } else {
-            budget.give(part - bytes)
+            lastSeen = nil
+            if timer == nil { watch(channel) }
         }
-        part = bytes
-        return true
+        countShortAnswers()
     }
 
-    /// Looks twice within the patience: who has taken nothing in between has gone, or never reads.
+    /// A long buffer waits in the outbox, which keeps it until `removeUnsent`.
+    func addUnsent(_ buffer: ByteBuffer) {
+        // First, because the buffer may have been among the unwritten bytes.
+        countShortAnswers()
+        if !budget.add(ByteBudget.Extent(buffer), to: account) { disconnect.take()?() }
+    }
+
+    func removeUnsent(_ buffer: ByteBuffer) { budget.remove(ByteBudget.Extent(buffer), from: account) }
+
+    private func countShortAnswers() {
+        let counted = Self.counted((outbox?.shortBytes ?? 0) + (unwritten?() ?? 0))
+        let before = exchange(&ofAnswers, with: counted)
+        if counted != before, !report(isProgress: counted < before) { disconnect.take()?() }
+    }
+
+    private func addOutbox() {
+        guard outbox == nil, let context else { return }
+        let outbox = Outbox(of: self)
+        self.outbox = outbox
+        // It fails only for a channel that is closed.
+        try? context.pipeline.syncOperations.addHandler(outbox, position: .before(context.handler))
+    }
+
+    /// Looks twice within the timeout: who has taken nothing in between has gone, or never reads.
     private func watch(_ channel: any Channel) {
-        timer = channel.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(patience.nanoseconds / 2)) {
+        timer = channel.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(answerTimeout.nanoseconds / 2)) {
             self.timer = nil
-            let waiting = Self.bytesWaiting(in: channel)
+            let waiting = self.unsentBytes
             if let lastSeen = self.lastSeen, waiting >= lastSeen { return channel.close(promise: nil) }
             self.lastSeen = waiting
             self.watch(channel)
         }
-    }
-
-    private static func bytesWaiting(in channel: any Channel) -> Int {
-        (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
     }
 }
 

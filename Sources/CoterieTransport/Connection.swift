@@ -86,7 +86,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     /// It rests until fewer of its requests wait at the node.
     private var isHeldBack = false
     /// Of a client: what it makes this node hold, beyond its own bounds.
-    var hold: ClientHold?
+    private(set) var hold: ClientHold?
     /// Of a client: how long it may take for a frame.
     private var patience: FramePatience?
     private var helloTimer: Scheduled<Void>?
@@ -121,6 +121,15 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         self.maxFrameBytes = maxFrameBytes
         self.maxBacklogBytes = maxBacklogBytes
         self.pauseBytes = pauseBytes
+    }
+
+    /// From now on what the other end makes this node hold is counted.
+    func count(in hold: ClientHold) {
+        guard let context else { return }
+        self.hold = hold
+        hold.attach(
+            to: context, unwritten: { [unowned self] in unsentBytes },
+            disconnect: { [unowned self] in doom(Self.overBudget) })
     }
 
     /// From now on the other end may send messages that are longer than a frame.
@@ -256,7 +265,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             finish(doom)
         } else {
             handOver()
-            if unsentBytes > 0, let context { countHeldAnswers(context) }
+            if unsentBytes > 0 { hold?.countAnswers() }
         }
     }
 
@@ -279,19 +288,19 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         if bytes.readableBytes > 0 { write(bytes, to: context) }
         guard faults == nil else { return resumeWhereDrained() }
         context.flush()
+        hold?.didFlush()
         // Where the operating system took all at once, the buffer is ours alone again and is used on.
         if outbound.capacity == 0, bytes.capacity <= Self.keptCapacity {
             bytes.clear()
             outbound = bytes
         }
         measureChannel()
-        // The channel tells only of the buffer that has filled it.
-        if bytesInChannel > 0 { countHeldAnswers(context) }
         resumeWhereDrained()
     }
 
     private func write(_ bytes: ByteBuffer, to context: ChannelHandlerContext) {
         traffic.bytesOut += UInt64(bytes.readableBytes)
+        hold?.willWrite(bytes)
         if let faults { faults.outgoing.append(bytes) } else { context.write(wrapOutboundOut(bytes), promise: nil) }
     }
 
@@ -302,7 +311,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             bytesInChannel = 0
             return
         }
-        bytesInChannel = (try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
+        bytesInChannel = hold?.unsentBytes ?? (try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
     }
 
     // MARK: Ending
@@ -513,17 +522,13 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     /// What is held for a client outside of the channel.
     private func countHeldBuffers() {
-        if let hold, !hold.holdsRequest(decoder.bufferedBytes + longMessages.bytes) { doom(Self.greedy) }
+        if let hold, !hold.holdsRequest(decoder.bufferedBytes + longMessages.bytes) { doom(Self.overBudget) }
     }
 
-    private static let greedy = ConnectionEnd.lost("clients hold too much (limits.maxHeldBytes), and it wants more")
-
-    private func countHeldAnswers(_ context: ChannelHandlerContext) {
-        if let hold, !hold.holdsAnswers(in: context.channel, unsent: unsentBytes) { doom(Self.greedy) }
-    }
+    private static let overBudget = ConnectionEnd.lost(ClientHold.overBudget)
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        countHeldAnswers(context)
+        hold?.countAnswers()
         guard context.channel.isWritable else {
             measureChannel()
             return

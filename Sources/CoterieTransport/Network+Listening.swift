@@ -122,7 +122,7 @@ extension Network {
         strangers[ObjectIdentifier(connection)] = nil
         clients[id] = connection
         connection.identity = .client(id)
-        connection.hold = ClientHold(budget: heldByClients, limits: limits)
+        connection.count(in: ClientHold(budget: heldByClients, limits: limits))
         connection.raiseLimits(
             maxFrameBytes: limits.maxFrameBytes, maxBacklogBytes: settings.maxClientBacklogBytes,
             pauseBytes: settings.pauseClientBytes)

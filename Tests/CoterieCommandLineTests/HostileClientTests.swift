@@ -1,87 +1,20 @@
 // Clients that mean no good, or are broken, against a real node through all of its doors: what it holds for them is bounded,
 // they go in time, and whoever else is there does not notice.
 
-import CoterieHTTP
-import CoteriePrimitives
-import CoterieRing
-import CoterieTypes
-import CoterieWire
 import Foundation
 import NIOCore
-import NIOPosix
 import Testing
 
-@testable import CoterieCommandSupport
-@testable import CoterieOperatingCommands
-
-/// A node of its own, with ports for everything.
-private struct Target {
-    let scratch: Scratch
-    let base: Int
-
-    /// Native protocol, HTTP, protocol buffers, RESP.
-    var doors: [Int] { [base + 1, base + 1_001, base + 1_101, base - 999] }
-    var http: Int { doors[1] }
-    var riak: Int { doors[2] }
-    var resp: Int { doors[3] }
-
-    static func with(_ settings: [String], _ body: (Target) async throws -> Void) async throws {
-        let base = try #require(PortCheck.freeBasePort(nodes: 1))
-        try await Scratch.withCluster(nodes: 1, base: base, ["--durability", "os"] + settings) {
-            try await body(Target(scratch: $0, base: base))
-        }
-    }
-
-    /// A value to be stored, as each door wants to hear it.
-    func stores(of value: ByteBuffer, under key: String) -> [(port: Int, request: ByteBuffer)] {
-        var native = ByteBuffer()
-        let speaker = Hello.Speaker.client(name: "slow")
-        Message.hello(Hello(clusterName: "", speaker: speaker, epoch: Epoch(0), layoutDigest: 0)).encode(into: &native)
-        let put = CoterieWire.Operation.put(Content(value), context: nil, condition: nil)
-        let request = ClientRequest(key: ObjectKey(type: "default", bucket: "b", key: key), operation: put)
-        let id = RequestID(origin: UInt64(key.hashValue.magnitude), sequence: 1)
-        Message.request(Request(id: id, epoch: Epoch(0), timeLeft: .seconds(30), request: request)).encode(
-            into: &native)
-
-        let size = value.readableBytes
-        var http = ByteBuffer(
-            string:
-                "PUT /buckets/b/keys/\(key) HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: \(size)\r\n\r\n"
-        )
-        http.writeImmutableBuffer(value)
-        var resp = ByteBuffer(string: "*3\r\n$3\r\nSET\r\n$\(key.utf8.count)\r\n\(key)\r\n$\(size)\r\n")
-        resp.writeImmutableBuffer(value)
-        resp.writeString("\r\n")
-
-        var content = ByteBuffer()
-        content.writeField(1, bytes: value)
-        var body = ByteBuffer()
-        body.writeField(1, bytes: ByteBuffer(string: "b"))
-        body.writeField(2, bytes: ByteBuffer(string: key))
-        body.writeField(4, bytes: content)
-        var riak = ByteBuffer(integer: UInt32(body.readableBytes + 1))
-        riak.writeInteger(UInt8(11))
-        riak.writeImmutableBuffer(body)
-        return [(doors[0], native), (doors[1], http), (doors[2], riak), (doors[3], resp)]
-    }
-
-    /// MiB that the node's process has in memory; 0 where the system does not tell.
-    func memory() -> Int {
-        let pid = LocalDirectory(scratch.path + "/.coterie").pidFile("n1").read()?.pid ?? 0
-        let status = (try? String(contentsOfFile: "/proc/\(pid)/status", encoding: .utf8)) ?? ""
-        let line = status.split(separator: "\n").first { $0.hasPrefix("VmRSS:") }
-        return (line?.split(whereSeparator: { !$0.isNumber }).first.flatMap { Int($0) } ?? 0) >> 10
-    }
-
+extension LoneNode {
     /// Those of Redis' door, the one that asks left out.
-    func connectedRedisClients() async throws -> Int {
+    fileprivate func connectedRedisClients() async throws -> Int {
         let lines = try await askRedis(resp, ["INFO clients"], lines: 3)
         let line = try #require(lines.first { $0.hasPrefix("connected_clients:") })
         return try #require(Int(line.dropFirst("connected_clients:".count))) - 1
     }
 
     /// The longest of some requests, as a good client sees them.
-    func slowest(of count: Int) async throws -> Duration {
+    fileprivate func slowest(of count: Int) async throws -> Duration {
         var slowest = Duration.zero
         for _ in 0 ..< count {
             let start = ContinuousClock.now
@@ -90,17 +23,6 @@ private struct Target {
         }
         return slowest
     }
-}
-
-/// A connection that sends what it is told, and reads nothing unless told to.
-private func connect(_ port: Int, sending bytes: ByteBuffer = ByteBuffer()) async throws -> any Channel {
-    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-        .channelOption(.autoRead, value: false)
-        .channelOption(.socketOption(.so_rcvbuf), value: 4_096)
-        .connect(host: "127.0.0.1", port: port).get()
-    // Nobody waits for it: the node may take none of it.
-    if bytes.readableBytes > 0 { channel.writeAndFlush(bytes, promise: nil) }
-    return channel
 }
 
 @Suite(.serialized) struct HostileClientTests {
@@ -112,11 +34,11 @@ private func connect(_ port: Int, sending bytes: ByteBuffer = ByteBuffer()) asyn
     private var patience: Duration { asked == nil ? .seconds(45) : .seconds(3) }
 
     @Test func idleConnectionsCostLittle() async throws {
-        try await Target.with(["--http-idle-timeout", "10m"]) { target in
+        try await LoneNode.with(["--http-idle-timeout", "10m"]) { target in
             _ = try await target.slowest(of: 20)
             let before = target.memory()
             var open: [any Channel] = []
-            for number in 0 ..< connections { open.append(try await connect(target.doors[number % 4])) }
+            for number in 0 ..< connections { open.append(try await LoneNode.connect(target.doors[number % 4])) }
             let slowest = try await target.slowest(of: 100)
             let after = target.memory()
             print(
@@ -134,7 +56,7 @@ private func connect(_ port: Int, sending bytes: ByteBuffer = ByteBuffer()) asyn
             "--limits-max-held-bytes", "64MiB", "--limits-answer-timeout", "2s", "--resp-command-timeout", "1s",
             "--riak-frame-timeout", "1s", "--http-idle-timeout", "2s",
         ]
-        try await Target.with(settings + ["--event-loops", "\(loops)"]) { target in
+        try await LoneNode.with(settings + ["--event-loops", "\(loops)"]) { target in
             let value = String(repeating: "v", count: 128 << 10)
             _ = try await askRedis(
                 target.resp, ["*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$\(value.utf8.count)\r\n\(value)"], lines: 1)
@@ -143,22 +65,23 @@ private func connect(_ port: Int, sending bytes: ByteBuffer = ByteBuffer()) asyn
 
             // 2,000 MiB are asked for over each of twenty connections, and none is read.
             let gets = ByteBuffer(string: String(repeating: "GET big\r\n", count: 16_000))
-            for _ in 0 ..< 20 { open.append(try await connect(target.resp, sending: gets)) }
+            for _ in 0 ..< 20 { open.append(try await LoneNode.connect(target.resp, sending: gets)) }
             // Thousands of pages over HTTP.
             let page = ByteBuffer(
                 string: String(repeating: "GET /stats HTTP/1.1\r\nHost: localhost\r\n\r\n", count: 5_000))
-            for _ in 0 ..< 20 { open.append(try await connect(target.http, sending: page)) }
+            for _ in 0 ..< 20 { open.append(try await LoneNode.connect(target.http, sending: page)) }
             // 8 MiB each of requests that have no end.
             let half = String(repeating: "h", count: 8 << 20)
             for _ in 0 ..< 20 {
                 open.append(
-                    try await connect(
+                    try await LoneNode.connect(
                         target.resp, sending: ByteBuffer(string: "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$16000000\r\n" + half)))
                 var frame = ByteBuffer(integer: UInt32(16_000_000))
                 frame.writeInteger(UInt8(11))
                 frame.writeString(half)
-                open.append(try await connect(target.riak, sending: frame))
-                open.append(try await connect(target.http, sending: ByteBuffer(string: "GET /ping HTTP/1.1\r\nX: ")))
+                open.append(try await LoneNode.connect(target.riak, sending: frame))
+                open.append(
+                    try await LoneNode.connect(target.http, sending: ByteBuffer(string: "GET /ping HTTP/1.1\r\nX: ")))
             }
 
             var (most, connected) = (0, 0)
@@ -184,14 +107,14 @@ private func connect(_ port: Int, sending bytes: ByteBuffer = ByteBuffer()) asyn
     @Test(arguments: [1, 3]) func bigValuesThatComeSlowlyHoldNoMoreThanAllowed(loops: Int) async throws {
         let allowed = 32
         let settings = ["--limits-max-held-bytes", "\(allowed)MiB", "--http-max-body-bytes", "\(allowed)MiB"]
-        try await Target.with(settings + ["--event-loops", "\(loops)"]) { target in
+        try await LoneNode.with(settings + ["--event-loops", "\(loops)"]) { target in
             _ = try await target.slowest(of: 20)
             let before = target.memory()
             let value = ByteBuffer(repeating: UInt8(ascii: "v"), count: 8 << 20)
             var open: [(channel: any Channel, rest: ByteBuffer)] = []
             for number in 0 ..< 20 {
                 for (port, request) in target.stores(of: value, under: "slow\(number)") {
-                    open.append((try await connect(port), request))
+                    open.append((try await LoneNode.connect(port), request))
                 }
             }
             var (most, slowest) = (0, Duration.zero)
@@ -229,7 +152,7 @@ private func connect(_ port: Int, sending bytes: ByteBuffer = ByteBuffer()) asyn
             "--resp-command-timeout", "300ms", "--riak-frame-timeout", "300ms", "--http-idle-timeout", "300ms",
             "--transport-frame-timeout", "300ms",
         ]
-        try await Target.with(settings) { target in
+        try await LoneNode.with(settings) { target in
             var frame = ByteBuffer(integer: UInt32(1_000_000))
             frame.writeInteger(UInt8(9))
             let native = target.stores(of: ByteBuffer(repeating: 0, count: 1_000), under: "k")[0].request
@@ -241,7 +164,7 @@ private func connect(_ port: Int, sending bytes: ByteBuffer = ByteBuffer()) asyn
             try await withThrowingTaskGroup(of: Void.self) { tasks in
                 for (port, beginning) in beginnings {
                     tasks.addTask {
-                        let channel = try await connect(port, sending: beginning)
+                        let channel = try await LoneNode.connect(port, sending: beginning)
                         try await channel.setOption(.autoRead, value: true).get()
                         let isGone = await eventually(within: 30) {
                             channel.writeAndFlush(ByteBuffer(string: "x"), promise: nil)

@@ -127,8 +127,8 @@ import Testing
     @Test func bodiesThatTakeTooMuchTogetherAreRefusedUntilOthersAreDone() async throws {
         let node = FakeNode()
         var settings = HTTPListener.Settings()
-        settings.maxBodyBytes = 1000
-        let body = ByteBuffer(repeating: 120, count: 600)
+        settings.maxBodyBytes = 100_000
+        let body = ByteBuffer(repeating: 120, count: 70_000)
         try await withDoor(node, settings: settings) { port in
             let gate = Gate()
             defer { gate.openSoon() }

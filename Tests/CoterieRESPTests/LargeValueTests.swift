@@ -39,10 +39,11 @@ import Testing
         let held = ByteBudget(limit: 1 << 20)
         let client = try Conversation(held: held)
         for key in ["a", "b", "c", "d"] { _ = try client.say(Conversation.command(["SET", key, value])) }
-        #expect(held.take(800_000), "other clients hold this")
+        let others = ClientHold(budget: held, limits: Limits())
+        others.addRequests(800_000)
         #expect(try client.say("MGET a b c d\r\n").hasPrefix("-TRYAGAIN clients hold too much"))
         #expect(try client.say(Conversation.command(["EXISTS"] + Array(repeating: "a", count: 900))) == ":900\r\n")
-        held.give(800_000)
+        others.end()
         let one = "$100000\r\n\(value)\r\n"
         #expect(try client.say("MGET a nothing a\r\n") == "*3\r\n\(one)$-1\r\n\(one)")
         #expect(held.usedBytes == 0)

@@ -27,17 +27,15 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         let tracer: (any Tracer)?
         let logger: Logger
         let tasks = RouteTasks()
-        /// What all clients together make the node hold, and the part of it that bodies may take.
+        /// What all clients together make the node hold.
         let held: ByteBudget
-        let bodies: ByteBudget
 
         init(settings: HTTPListener.Settings, limits: Limits, tracer: (any Tracer)?, logger: Logger) {
             self.settings = settings
             self.limits = limits
             self.tracer = tracer
             self.logger = logger
-            held = ByteBudget(limit: limits.maxHeldBytes)
-            bodies = ByteBudget(limit: settings.maxBodyBytes, within: held)
+            held = ByteBudget(limit: limits.maxHeldBytes, requestLimit: settings.maxBodyBytes)
         }
     }
 
@@ -98,7 +96,7 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
         self.logins = logins
         eventLoop = channel.eventLoop
         hold = ClientHold(budget: service.held, limits: service.limits)
-        body = RequestBodyReader(budget: service.bodies)
+        body = RequestBodyReader(hold: hold)
         lastActive = eventLoop.now
         decoder = Self.makeDecoder(service.settings)
         // A connection that pauses keeps what its last reads have brought, outside every budget.
@@ -120,6 +118,10 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        hold.attach(to: context) { [unowned self] in
+            service.logger.warning("a client is disconnected: \(ClientHold.overBudget)")
+            abort()
+        }
         watchIdleness()
     }
 
@@ -201,7 +203,7 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        guard hold.holdsAnswers(in: context.channel) else { return abort() }
+        hold.countAnswers()
         guard context.channel.isWritable else { return }
         lastActive = eventLoop.now
         blockedStream.take()?.succeed()
@@ -294,11 +296,14 @@ final class HTTPConnection: ChannelInboundHandler, @unchecked Sendable {
 
     func write(_ bytes: ByteBuffer) {
         needsFlush = true
+        hold.willWrite(bytes)
         context?.write(wrapOutboundOut(bytes), promise: nil)
     }
 
     func flush() {
-        if exchange(&needsFlush, with: false) { context?.flush() }
+        guard exchange(&needsFlush, with: false) else { return }
+        context?.flush()
+        hold.didFlush()
     }
 
     /// Sends a piece of a stream, and returns when the client can take more. Throws once the connection has ended.

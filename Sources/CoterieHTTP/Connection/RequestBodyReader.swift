@@ -10,18 +10,20 @@ struct RequestBodyReader {
     /// The body is malformed, or the connection has ended before it. The front of a value is never taken for the value.
     struct CutOff: Error {}
 
-    private let budget: ByteBudget
+    private let hold: ClientHold
     private var declared: Int?
     private(set) var expectsContinue = false
     /// Nil until the body is asked for.
     private var limit: Call.BodyLimit?
     private var collected: ByteBuffer?
+    /// Bytes of the body while it is incomplete, and once it is whole.
     private var taken = 0
+    private var underWay = 0
 
     /// Memory taken ahead of the bytes by what a header claims.
     private static let trustedBytes = 1 << 20
 
-    init(budget: ByteBudget) { self.budget = budget }
+    init(hold: ClientHold) { self.hold = hold }
 
     var isAsked: Bool { limit != nil }
 
@@ -45,17 +47,29 @@ struct RequestBodyReader {
     }
 
     /// The body, once the decoder has seen its end.
-    mutating func whole() -> ByteBuffer { collected.take() ?? ByteBuffer() }
+    mutating func whole() -> ByteBuffer {
+        underWay = taken
+        release()
+        hold.addRequests(underWay)
+        return collected.take() ?? ByteBuffer()
+    }
 
     /// The request is answered.
     mutating func end() {
-        if taken > 0 { budget.give(taken) }
-        (limit, collected, taken) = (nil, nil, 0)
+        if taken > 0 { release() }
+        if underWay > 0 { hold.addRequests(-underWay) }
+        (limit, collected, underWay) = (nil, nil, 0)
+    }
+
+    private mutating func release() {
+        taken = 0
+        _ = hold.holdsRequest(0)
     }
 
     private mutating func take(_ bytes: Int) throws(Problem) {
-        guard budget.take(bytes, orGive: taken) else {
-            (collected, taken) = (nil, 0)
+        taken += bytes
+        guard hold.holdsRequest(taken) else {
+            collected = nil
             var problem = Problem(
                 .serviceUnavailable, ErrorCode.overloaded.description,
                 "this node has no room for more bodies (http.maxBodyBytes, limits.maxHeldBytes); try again",
@@ -63,6 +77,5 @@ struct RequestBodyReader {
             problem.closesConnection = true
             throw problem
         }
-        taken += bytes
     }
 }
