@@ -68,7 +68,7 @@ struct ChainDiagnosis {
                 "a signature in \(names.chain) cannot be verified: it is not signed by the authority of that name in "
                 + "\(names.authorities), or not with RSA, ECDSA or Ed25519 (RSA-PSS needs a salt as long as its hash)"
         }
-        if text.contains("NO_COMMON_SIGNATURE_ALGORITHMS") {
+        if text.contains("NO_COMMON_SIGNATURE_ALGORITHMS") || text.contains("failedToLoadCertificate") {
             return "\(names.key) is no \(NodeCertificate.keyKinds) key"
         }
         if text.contains("ALERT_CERTIFICATE_UNKNOWN"),

@@ -47,7 +47,10 @@ package struct NodeCertificate: Sendable {
         do {
             contexts = try NodeTLS.Contexts(chain: chain, key: key, authorities: authorities)
         } catch NIOSSLError.failedToLoadCertificate {
-            throw TLSFailure("the certificate in \(names.chain) is for no \(Self.keyKinds) key")
+            // The library refuses a kind of key, or a key usage, already here.
+            let path = CertificateFields(chain[0]).map { [$0] + $0.issuers(among: authorities + chain.dropFirst()) }
+            let refusal: any Error = NIOSSLError.failedToLoadCertificate
+            throw TLSFailure(ChainDiagnosis(path: path ?? [], trusted: authorities, errors: [refusal]).reason)
         } catch {
             throw TLSFailure("\(names.key) is not the key of the first certificate in \(names.chain)")
         }

@@ -58,7 +58,7 @@ private struct OpenSSL {
         try cluster.scratch.write(openssl.pem(["root"]), to: "creds/ca.pem")
         try await cluster.succeed("credentials admin creds --password-cost 4")
         for node in ["n1", "n2"] { try cluster.serve(node) }
-        let put = "put b k v --w all --node 127.0.0.1:\(cluster.base + 1_001)"
+        let put = "put b k v --data . --node n1"
         try #require(await eventually { (try? await cluster.run(put))?.status == 0 }, "\(cluster.logs)")
 
         let byName = try await cluster.run("cluster status --node localhost:\(cluster.base + 1_001)")
