@@ -63,7 +63,7 @@ public struct ReplicationSettings: Hashable, Sendable {
     /// How many tombstones may be queued for removal; 64 bytes each, and long keys count as several. A walk finds the others. The queue
     /// turns over once in five rounds, and the default exceeds the deletes that a node can take in that time.
     public var markersRemembered = 16_777_216
-    /// How many expiring keys may be queued, and as many keys that are handed back; about 200 bytes each. A walk finds the others.
+    /// How many keys that are handed back may be queued; a walk finds the others. A value below the default also limits the expiry queue.
     public var endingsRemembered = 65_536
     /// How many merges are remembered for `coterie explain`, about 300 bytes each; 0 for none.
     public var mergesRemembered = 1_024

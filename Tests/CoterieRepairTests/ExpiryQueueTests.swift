@@ -34,6 +34,39 @@ import Testing
         #expect(queue.overdue == 1)
     }
 
+    /// Distant keys share stacks, which come up early.
+    @Test func aDistantKeyIsDueExactlyInItsSecond() {
+        var queue = ExpiryQueue(limit: .max)
+        let seconds: [Int64] = [5_000, 86_399, 86_400, 86_401, 3_000_000]
+        for (number, second) in seconds.enumerated() { queue.note(candidate(number), at: second) }
+        for (number, second) in seconds.enumerated() {
+            #expect(take(from: &queue, at: second - 1) == [])
+            #expect(take(from: &queue, at: second) == [candidate(number)])
+        }
+    }
+
+    @Test func entriesOfDeletedKeysAndOfEarlierTTLsGo() {
+        var queue = ExpiryQueue(limit: .max)
+        let keys = (0 ..< 100).map(candidate)
+        for second in (3_600 ..< 4_000 as Range<Int64>).reversed() {
+            for key in keys { queue.note(key, at: second) }
+        }
+        queue.compactIfStale { 10 }
+        queue.note(keys[0], at: 4_000)
+        let stored = Set(keys.prefix(10))
+        while queue.hasWork { queue.compact(keeping: stored.contains) }
+        #expect(queue.entries == 10)
+        #expect(Set(take(from: &queue, at: 3_600)) == stored.subtracting([keys[0]]))
+        #expect(take(from: &queue, at: 4_000) == [keys[0]])
+    }
+
+    private func take(from queue: inout ExpiryQueue, at second: Int64) -> [KeptKey] {
+        queue.look(at: WallTime(milliseconds: 1_000 * second))
+        var taken: [KeptKey] = []
+        while queue.hasWork { if let key = queue.next() { taken.append(key) } }
+        return taken
+    }
+
     /// Steps grow with it.
     @Test func theBacklogIsAllWhoseTimeHasCome() {
         var queue = ExpiryQueue(limit: 10_000)

@@ -12,6 +12,7 @@ import CoterieNodeBase
 import CoteriePrimitives
 import CoterieReplica
 import CoterieTypes
+import NIOCore
 
 /// Knows which keys expire when, and has them removed.
 final class Expiry: RepairPart {
@@ -31,8 +32,10 @@ final class Expiry: RepairPart {
 
     init(_ context: RepairContext) {
         self.context = context
-        queue = ExpiryQueue(limit: context.view.node.settings.endingsRemembered)
-        collections = CollectionQueue(limit: context.view.node.settings.endingsRemembered)
+        let limit = context.view.node.settings.endingsRemembered
+        // Only an operator who lowers the setting accepts late expiries.
+        queue = ExpiryQueue(limit: limit < ReplicationSettings().endingsRemembered ? limit : .max)
+        collections = CollectionQueue(limit: limit)
     }
 
     /// The next step of a collection follows the one under way at once.
@@ -44,12 +47,15 @@ final class Expiry: RepairPart {
     /// O(groups) if any key is overdue.
     var needsWalk: Bool {
         if collections.needsWalk { return true }
-        return queue.overdue > 0
-            && queue.overdue * Self.keysPerOverdue >= store.groups.reduce(0) { $0 + store.count(in: $1) }
+        return queue.overdue > 0 && queue.overdue * Self.keysPerOverdue >= storedKeys()
     }
 
+    private func storedKeys() -> Int { store.groups.reduce(0) { $0 + store.count(in: $1) } }
+
     func look(at now: Now) {
+        let before = queue.present
         queue.look(at: now.wall)
+        if queue.present != before { queue.compactIfStale(storedKeys: storedKeys) }
         collections.look(at: now.monotonic)
     }
 
@@ -97,6 +103,7 @@ final class Expiry: RepairPart {
     /// Looks at so many keys whose time has come. The scrub finds a key again that cannot be removed now.
     func step(atMost count: Int, _ now: Now, _ effects: inout Effects) {
         look(at: now)
+        queue.compact { store.keys(in: $0.group, from: $0.key.bytes, limit: 1).first == $0.key.bytes }
         collect(atMost: count, now, &effects)
         for _ in 0 ..< count {
             guard mayRemove, view.isClockAgreed, let kept = queue.next() else { return }

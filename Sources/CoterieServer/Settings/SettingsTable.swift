@@ -174,7 +174,7 @@ public enum SettingsTable {
             "The shortest time between two rounds of tombstone collection."),
         .count(
             "replication.endingsRemembered", \.replication.endingsRemembered, 1 ... 16_777_216,
-            "Keys in the expiry queue, and in the queue of removed sums; further ones are found by a scan."
+            "Keys in the queue of removed sums; a scan finds further ones. A value below the default also limits the expiry queue."
         ),
         .count(
             "replication.markersRemembered", \.replication.markersRemembered, 1 ... 16_777_216,
