@@ -53,6 +53,8 @@ import Testing
 
             try await page.browser.click("#heal")
             try await page.shows("3 replicas agree: 2 siblings", in: "#comparison")
+            try await page.shows("change feed is off", in: "#changes")
+            try await page.browser.click("#switchFeedOn")
             try await page.shows("Changes of keys", in: "#changes")
             try await page.run("put carts alice2 \(markup)")
             try await page.shows("alice2 \"\(markup)\"", in: "#changes")

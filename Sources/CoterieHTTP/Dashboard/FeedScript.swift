@@ -3,12 +3,14 @@
 enum FeedScript {
     static let script = #"""
         // Calls `handlers.changes(list)` for each batch, and `handlers.live(isLive)` when the feed begins or ceases to deliver. What has
-        // changed before `live(true)` is not reported. Returns a function that stops it.
+        // changed before `live(true)` is not reported. Returns a function that stops it. Connecting switches a bucket's feed on, so
+        // `handlers.mayConnect()`, if given, is asked before each attempt.
         function followChanges(url, headers, handlers) {
           const stop = new AbortController();
           let isLive = false;
           const setLive = now => { if (now !== isLive && !stop.signal.aborted) handlers.live(isLive = now); };
           async function read() {
+            if (handlers.mayConnect && !await handlers.mayConnect()) return;
             const answer = await fetch(url, { headers, signal: stop.signal, cache: "no-store" });
             if ([400, 401, 403, 404, 409].includes(answer.status)) stop.abort();
             if (!answer.ok) return;
@@ -18,7 +20,7 @@ enum FeedScript {
               const events = (text + piece.value).split("\n\n");
               text = events.pop();
               for (const event of events) {
-                const [, name, data] = /^event: (\w+)\ndata: (.*)$/s.exec(event) || [];
+                const [, name, data] = /^event: (\w+)\ndata: ([^\n]*)/.exec(event) || [];
                 if (name === "change") changes.push(JSON.parse(data));
                 if (name === "cursor" && changes.length) handlers.changes(changes.splice(0));
                 if (name && name !== "change") setLive(name === "cursor");
