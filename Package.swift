@@ -87,6 +87,7 @@ let package = Package(
         .library(name: "CoterieClient", targets: ["CoterieClient"]),
         .library(name: "CoterieTypes", targets: ["CoterieTypes"]),
         .library(name: "CoterieRedisTypes", targets: ["CoterieRedisTypes"]),
+        .library(name: "CoterieRedisTransfer", targets: ["CoterieRedisTransfer"]),
         .library(name: "CoterieLaws", targets: ["CoterieLaws"]),
         .library(name: "CoterieServer", targets: ["CoterieServer"]),
     ],

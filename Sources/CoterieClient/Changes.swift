@@ -34,6 +34,8 @@ public struct Change: Sendable {
     package let object: CausalObject
     fileprivate let bucket: Bucket
 
+    package var client: CoterieClient { bucket.client }
+
     public var key: ByteBuffer { objectKey.key }
 
     /// Whether the key was deleted, or has expired.
@@ -52,7 +54,8 @@ public struct Change: Sendable {
         }
     }
 
-    /// The value, in a bucket of a replicated type.
+    /// The value, in a bucket of a replicated type. For a Redis key use `redisValue()` of the module CoterieRedisTransfer, which also
+    /// fetches a large collection.
     public func value<T: ReplicatedType>(as type: T.Type) throws(CoterieError) -> T.Value {
         if let kind = bucket.kind, kind.rawValue != T.name {
             throw CoterieError(.wrongType, "\(objectKey) has the type \(kind), and is used as \(T.name)")
@@ -88,16 +91,19 @@ public struct Changes: AsyncSequence, Sendable {
     public struct AsyncIterator: AsyncIteratorProtocol {
         fileprivate let feed: Changes
         fileprivate var progress: FeedProgress
+        fileprivate var asked = ContinuousClock.now
 
         /// Nil once the task is cancelled.
         public mutating func next() async throws(CoterieError) -> ChangeBatch? {
             var pause = progress.isCaughtUp == true ? FeedBatch.pause.caughtUp : .zero
             var answered = ContinuousClock.now
             while true {
-                if pause > .zero { try? await Task.sleep(for: .nanoseconds(pause.nanoseconds)) }
+                let due = asked + .nanoseconds(pause.nanoseconds)
+                if due > .now { try? await Task.sleep(until: due) }
                 if Task.isCancelled { return nil }
+                asked = .now
                 do {
-                    let batch = try await feed.poll(from: progress.next)
+                    let batch = try await feed.poll(progress.nextPoll(of: feed.scope))
                     if progress.take(batch) { return feed.element(of: batch) }
                     (pause, answered) = (FeedBatch.pause.caughtUp, .now)
                 } catch {
@@ -109,8 +115,8 @@ public struct Changes: AsyncSequence, Sendable {
         }
     }
 
-    private func poll(from start: FeedStart) async throws(CoterieError) -> FeedBatch {
-        let reply = try await bucket.client.perform(ClientRequest(polling: scope, from: start))
+    private func poll(_ request: ClientRequest) async throws(CoterieError) -> FeedBatch {
+        let reply = try await bucket.client.perform(request)
         do { return try FeedBatch(reply) } catch { throw CoterieError(CoterieError.Code(error.code), error.message) }
     }
 

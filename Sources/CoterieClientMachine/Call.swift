@@ -13,6 +13,8 @@ struct Call: Equatable, Sendable {
     /// A write that may be made again through any node, whatever became of it: a write with an operation id counts once,
     /// wherever it is performed.
     let isRepeatable: Bool
+    /// A poll of a change feed that the node may hold for seconds. Its late answer is no sign of trouble.
+    let mayBeHeld: Bool
     /// Counted against `maxPendingBytes`.
     let bytes: Int
     let started: Instant
@@ -42,6 +44,7 @@ struct Call: Equatable, Sendable {
         self.request = request
         isWrite = request.operation.isWrite
         isRepeatable = isWrite && request.countsOnce
+        mayBeHeld = !isWrite && request.mayBeHeld
         self.bytes = bytes
         self.started = started
         self.nodeDeadline = nodeDeadline
@@ -63,8 +66,11 @@ struct Call: Equatable, Sendable {
     /// Whether the id names the present attempt.
     func isNamed(by id: RequestID) -> Bool { id.sequence & Self.maxRefusals == refusals }
 
-    /// Whether the key's first owner performs it: a write, or a read that asks to be ordered.
-    var prefersFirstOwner: Bool { isWrite || request.options.decidesWrite || request.options.ordered == .all }
+    /// Whether the key's first owner performs it: a write, or a read that asks to be ordered. A watcher stays with one node too,
+    /// because that node knows that the watcher has caught up.
+    var prefersFirstOwner: Bool {
+        isWrite || mayBeHeld || request.options.decidesWrite || request.options.ordered == .all
+    }
 
     /// Whether this refusal holds for all attempts: an ordered command's answer is remembered under its id.
     func isSettled(by failure: Failure, _ receipt: Receipt) -> Bool {
@@ -125,7 +131,7 @@ extension Call {
 
     /// When it must be looked at next, at the latest.
     func attention(hedgeAfter: TimeSpan?) -> Instant {
-        if case .sent(let attempt) = phase, !isWrite, let hedgeAfter {
+        if case .sent(let attempt) = phase, !isWrite, !mayBeHeld, let hedgeAfter {
             return min(deadline, attempt.at + hedgeAfter)
         }
         return deadline

@@ -22,6 +22,8 @@ struct CallTable: Sendable {
     private var slots: [Call?] = []
     private var freeSlots: [Int] = []
     private(set) var bytes = 0
+    /// How many calls a node may hold.
+    private(set) var held = 0
     /// What the next call is to be numbered. Its place is free.
     private(set) var next: UInt64 = 1
     /// The lowest number that waits; `next` where none does.
@@ -69,6 +71,7 @@ struct CallTable: Sendable {
     mutating func insert(_ call: consuming Call) {
         precondition(call.sequence == next, "call \(call.sequence) is not the next one, \(next)")
         bytes += call.bytes
+        if call.mayBeHeld { held += 1 }
         let slot = freeSlots.popLast() ?? slots.count
         if slot == slots.count { slots.append(nil) }
         slots[slot] = consume call
@@ -83,6 +86,7 @@ struct CallTable: Sendable {
         places[place(sequence)] = Place()
         freeSlots.append(slot)
         bytes -= call.bytes
+        if call.mayBeHeld { held -= 1 }
         while oldest < next, self.slot(oldest) == nil { oldest += 1 }
         return call
     }

@@ -96,7 +96,8 @@ extension ClientMachine {
                 if silence >= settings.probeAfter, !link.probed {
                     nodes[node].links[lane]?.probed = true
                     effects.append(.send(link.id, .layoutRequest(LayoutRequest(epoch: layout?.epoch ?? Epoch(0)))))
-                    if let call = calls.sequences(where: { $0.awaits(link.id) }).first.flatMap({ calls[$0] }) {
+                    let owed = calls.sequences { $0.awaits(link.id) && !$0.mayBeHeld }
+                    if let call = owed.first.flatMap({ calls[$0] }) {
                         checkHealth(over: link.id, reading: call.request.key, at: now, into: &effects)
                     }
                 }

@@ -128,7 +128,8 @@ extension ClientMachine {
         return best
     }
 
-    private var laneLimit: Int { settings.maxInFlightPerConnection }
+    /// Idle watchers must not take the room of other calls.
+    private var laneLimit: Int { settings.maxInFlightPerConnection + calls.held }
 
     /// Sends what was queued for nodes that have room now.
     mutating func fillRoom(at now: Instant, into effects: inout [ClientEffect]) {

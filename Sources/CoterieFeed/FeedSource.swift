@@ -68,6 +68,9 @@ final class FeedSource: NodePart {
     }
 
     func receive(_ message: FeedMessage, from member: MemberNumber, _ now: Now, _ effects: inout Effects) {
+        if let question = try? NewsQuestion(decoding: message.body, as: "a question for news") {
+            return reply(news(since: question.since), to: member, message.correlationID, &effects)
+        }
         guard let question = try? FeedQuestion(decoding: message.body, as: "a question of a poll") else { return }
         goOn(Reading(question, in: message, from: member, rebuilds: store.clocks.rebuilds, now), now, &effects)
     }
@@ -76,6 +79,15 @@ final class FeedSource: NodePart {
         guard let reading = loading.remove(id) else { return }
         if feed(for: reading) != nil { take(result, reading, now, &effects) }
         goOn(reading, now, &effects)
+    }
+
+    private func news(since earlier: NewsPosition?) -> News {
+        let position = NewsPosition(
+            nonce: view.node.nonce, rebuilds: UInt64(store.clocks.rebuilds),
+            isAnswering: replica.reader.objection == nil,
+            offset: store.clocks.changesEnd)
+        guard let earlier, position.continues(earlier) else { return News(position, keys: nil) }
+        return News(position, keys: store.clocks.changedKeys(since: earlier.offset))
     }
 
     /// The bucket's feed and replica count, if this node can answer now.
@@ -106,13 +118,13 @@ final class FeedSource: NodePart {
                 reading.answer.findings.append((partition, finding))
             }
         }
-        let reply = FeedMessage(
-            correlationID: reading.correlationID, epoch: layout.epoch, body: reading.answer.canonicalBytes())
-        if reading.asker == me {
-            events.append(.toItself(.feedReply(reply)))
-        } else {
-            effects.append(.send(.feedReply(reply), to: reading.asker))
-        }
+        reply(reading.answer, to: reading.asker, reading.correlationID, &effects)
+    }
+
+    private func reply(_ answer: some Canonical, to asker: MemberNumber, _ id: UInt64, _ effects: inout Effects) {
+        let reply = Message.feedReply(
+            FeedMessage(correlationID: id, epoch: layout.epoch, body: answer.canonicalBytes()))
+        if asker == me { events.append(.toItself(reply)) } else { effects.append(.send(reply, to: asker)) }
     }
 
     /// Members' rounds differ by one.
@@ -153,6 +165,10 @@ final class FeedSource: NodePart {
         var walk = Walk(group: group, goal: goal, page: FeedPage(position), keys: [])
         // A client may have made the position up, and must not get keys from outside its scope.
         let first = position.walk.flatMap { scope.bytes.isOrderedBefore($0.next) ? $0.next : nil } ?? scope.bytes
+        // Most groups have no key with a long prefix, however many other keys have changed since the watcher's last poll.
+        if scope.key.readableBytes > 0, !store.keys(in: group, from: first, limit: 1).contains(where: scope.contains) {
+            return walk
+        }
         if let reported = position.reported,
             let keys = store.clocks.changedKeys(of: scope.prefixes.bucket, in: group, after: reported.clock)
         {

@@ -1,4 +1,4 @@
-// One request of a watcher, at the node that it came to. For each group, one owner gives a page of changes, and a majority of the owners
+// One request of a watcher, or equal ones of several, at the node that it came to. For each group, one owner gives a page of changes, and a majority of the owners
 // confirms that it has that page's events durably.
 //
 // What must hold: **no state is reported, and no position passes an event, that the loss of one owner could take back.** A watcher's
@@ -25,7 +25,6 @@ final class Poll: NodePart {
     }
 
     let view: ClusterView
-    let target: PollTarget
     let scope: ObjectKey
     let began: Instant
     let deadline: Instant
@@ -43,11 +42,10 @@ final class Poll: NodePart {
     private static let mostBytes = 4 << 20
 
     init(
-        _ view: ClusterView, _ scope: ObjectKey, from start: FeedStart, n: Int, for target: PollTarget, _ now: Now,
-        until deadline: Instant
+        _ view: ClusterView, _ scope: ObjectKey, from start: FeedStart, n: Int, _ now: Now, until deadline: Instant
     ) throws(Failure) {
         (self.view, self.scope, self.start, self.n) = (view, scope, start, UInt8(n))
-        (self.target, began, self.deadline) = (target, now.monotonic, deadline)
+        (began, self.deadline) = (now.monotonic, deadline)
         let partitions = view.layout.partitionCount
         state = FeedState(partitions: partitions)
         if case .cursor(let cursor) = start { state = try FeedState(cursor, of: scope, partitions: partitions) }

@@ -17,7 +17,7 @@ public struct HTTPListener: Sendable {
     /// What an operator may set about connections. Configuration section `http`.
     public struct Settings: Hashable, Sendable {
         /// Connections at once; further ones are answered with 503 and closed.
-        public var maxConnections = 8_192
+        public var maxConnections = 12_000
         /// Bytes of one header field, and of all headers of a request with its path.
         public var maxHeaderBytes = 256 << 10
         public var maxHeaderFields = 1_000

@@ -2,7 +2,7 @@
 //
 // A poll is a get whose key is the watched prefix, so it is authorised, routed and retried like any read.
 //
-//     start := 0 (now) | 1 (snapshot) | 2, cursor
+//     start := 0 (now) | 1 (snapshot) | 2, cursor | 3, cursor (the node may hold the poll)
 //     batch := caught up (1 byte), cursor, count, and for each change its key and its object      (bytes behind their lengths)
 
 import CoterieCausality
@@ -52,13 +52,21 @@ public enum FeedStart: Hashable, Sendable {
 
 extension ClientRequest {
     /// A poll of the keys that begin with `scope.key`. Its `ClientReply.answer` is a `FeedBatch`.
-    package init(polling scope: ObjectKey, from start: FeedStart, timeout: TimeSpan? = nil) {
+    /// - Parameter mayBeHeld: the watcher has caught up, so the node may answer only when something has changed, or after some seconds.
+    package init(polling scope: ObjectKey, from start: FeedStart, mayBeHeld: Bool = false, timeout: TimeSpan? = nil) {
         var options = RequestOptions()
-        (options.poll, options.timeout) = (start.encoded, timeout)
+        var encoded = start.encoded
+        if mayBeHeld, case .cursor = start { encoded.setInteger(Self.heldKind, at: encoded.readerIndex) }
+        (options.poll, options.timeout) = (encoded, timeout)
         self.init(key: scope, operation: .get, options: options)
     }
 
     @inlinable package var isPoll: Bool { !parts.options.counts.isEmpty && parts.options.counts[0].poll != nil }
+
+    /// Whether this is a poll of a watcher that has caught up.
+    package var mayBeHeld: Bool { isPoll && options.poll?.readableBytesView.first == Self.heldKind }
+
+    private static var heldKind: UInt8 { 3 }
 }
 
 /// A key in its state after a change.
@@ -91,7 +99,7 @@ package struct FeedBatch: Canonical, Hashable, Sendable {
     /// False if further changes are known to wait.
     package let isCaughtUp: Bool
 
-    /// How long a watcher waits after a batch that is caught up, and after a failure that may pass.
+    /// The least time from the start of a poll to the next: after a batch that is caught up, and after a failure that may pass.
     package static let pause = (caughtUp: TimeSpan.milliseconds(100), failed: TimeSpan.milliseconds(500))
 
     package init(changes: [FeedChange], cursor: FeedCursor, isCaughtUp: Bool) {
@@ -126,6 +134,10 @@ package struct FeedProgress: Sendable {
     package private(set) var isCaughtUp: Bool?
 
     package init(from start: FeedStart) { next = start }
+
+    package func nextPoll(of scope: ObjectKey) -> ClientRequest {
+        ClientRequest(polling: scope, from: next, mayBeHeld: isCaughtUp == true)
+    }
 
     /// Returns whether the batch tells the consumer anything new.
     package mutating func take(_ batch: FeedBatch) -> Bool {

@@ -1,6 +1,7 @@
 import CoteriePrimitives
 import CoterieRing
 import CoterieWire
+import NIOCore
 import Testing
 
 @testable import CoterieClientMachine
@@ -98,6 +99,16 @@ import Testing
         #expect(rig.wait(100) == [], "one hedge")
         #expect(rig.found(hedge, 1) == ["1 found by \(hedge)"])
         #expect(rig.found(asked, 1) == [])
+    }
+
+    @Test func heldPollsAreNotHedgedAndLeaveRoomForOtherCalls() {
+        var rig = Rig.connected { ($0.hedgeAfter, $0.maxInFlightPerConnection) = (.milliseconds(100), 2) }
+        let cursor = FeedCursor(bytes: ByteBuffer(string: "c"))
+        let options = ClientRequest(polling: Rig.key("k"), from: .cursor(cursor), mayBeHeld: true).options
+        let first = Rig.owners("k")[0]
+        for number in 1 ... 10 { #expect(rig.call("k", .get, nil, options) == ["get #\(number) → \(first)"]) }
+        #expect(rig.wait(400) == [])
+        #expect(rig.put() == ["put #11 → \(first)"])
     }
 
     @Test func aWriteIsNeverHedged() {

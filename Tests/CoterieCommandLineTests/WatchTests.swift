@@ -77,6 +77,25 @@ extension Scratch {
             #expect(
                 try await scratch.run("watch b --once --cursor-file c", status: 64).contains("another bucket or prefix")
             )
+
+            // More elements than a key's own object holds.
+            let members = (100 ..< 400).map { "m\($0)" }
+            let redis = LocalCluster.respPort(beside: try scratch.cluster().members[0].peer)
+            let watch = "watch redis --type redis --snapshot --once --cursor-file r"
+            func shown(_ names: [String]) -> String { "[" + names.map { "\"\($0)\"" }.joined(separator: ",") + "]" }
+            _ = try await askRedis(redis, ["RPUSH big " + members.joined(separator: " ")], lines: 1)
+            _ = try await askRedis(redis, ["SADD all " + members.joined(separator: " ")], lines: 1)
+            let lines = try await scratch.run(watch).split(separator: "\n").map(String.init)
+            #expect(Set(lines) == ["all\t" + shown(members), "big\t" + shown(members)])
+            _ = try await askRedis(redis, ["SADD all m400"], lines: 1)
+            var json = ""
+            #expect(
+                await eventually {
+                    json += (try? await scratch.run(watch + " --json")) ?? ""
+                    return json.contains(#""redisType":"set","value":"# + shown(members + ["m400"]))
+                })
+            #expect(!json.contains("fetch"))
+
             try scratch.write("no cursor!", to: "c")
             #expect(try await scratch.run("watch b --once --cursor-file c", status: 65).contains("holds no cursor"))
         }
@@ -99,6 +118,8 @@ extension Scratch {
                 events.first?.hasPrefix("event: change\ndata: {") == true && events[0].contains(#""value":"first""#))
             #expect(events.dropFirst().first?.hasPrefix(#"event: cursor\#ndata: {"caughtUp":true,"cursor":""#) == true)
             #expect(events.last?.hasPrefix("event: error") == true && events.last?.contains("switched off") == true)
+            #expect(
+                events.allSatisfy { $0.hasSuffix("}\nid: 0") }, "a client that reconnects can be told from a new one")
 
             #expect(try await scratch.ask(.DELETE, "/buckets/b/props").status == 204)
             #expect(try await scratch.ask(.POST, "/buckets/b/changes", scratch.read("c")).status == 410)

@@ -5,6 +5,7 @@ import CoterieClient
 import CoterieCommandSupport
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRedisTransfer
 import CoterieRedisTypes
 import CoterieRing
 import CoterieServer
@@ -74,35 +75,52 @@ struct WatchCommand: AsyncParsableCommand {
                     prefix: prefix ?? "", from: start, retryFor: retryFor)
                 {
                     if !once, !json, !hasBegun || isWaiting { Output.error.line("watching \(name)") }
-                    (start, hasBegun, isWaiting) = (.cursor(batch.cursor), true, false)
-                    for change in batch.changes { try output.write(line(of: change, client) + "\n") }
+                    (hasBegun, isWaiting) = (true, false)
+                    for change in batch.changes {
+                        let line = try await line(of: change, client)
+                        try output.write(line + "\n")
+                    }
                     // The cursor must not pass changes that have not left this process.
                     try output.finish()
                     try save(batch.cursor)
+                    start = .cursor(batch.cursor)
                     if once, batch.isCaughtUp { return }
                 }
             } catch let error as CoterieError where hasBegun && !once && error.passesForWatchers {
                 if !exchange(&isWaiting, with: true) { Output.error.line("waiting: \(error.description.printable)") }
+                // A collection that cannot be fetched fails at once.
+                try? await Task.sleep(for: .milliseconds(500))
             }
         }
     }
 
     private var name: String { ((type == "default" ? "" : "\(type)/") + bucket).printable }
 
-    private func line(of change: Change, _ client: CoterieClient) throws -> String {
+    private func line(of change: Change, _ client: CoterieClient) async throws -> String {
         let kind = client.layout?.bucketType(named: type)?.kind ?? .siblings
-        func report() -> ChangeJSON { ChangeJSON(change.object, of: change.objectKey, kind: kind, types: .standard) }
-        if json { return report().line }
+        if json { return try await report(change, kind).line }
         let state: String
         if change.isDeleted {
             state = "deleted"
         } else if kind.holdsContents {
             state = try change.values.map { JSONValue(bytes: $0.value).line }.joined(separator: " | ")
         } else {
-            let typed = report()
-            state = typed.value?.line ?? typed.error ?? "changed"
+            let typed = try await report(change, kind)
+            state = typed.value?.line ?? typed.error ?? "deleted"
         }
         return "\(change.key.shownLine)\t\(state.printable)"
+    }
+
+    private func report(_ change: Change, _ kind: TypeKind) async throws -> ChangeJSON {
+        var report = ChangeJSON(change.object, of: change.objectKey, kind: kind, types: .standard)
+        guard report.fetch == true else { return report }
+        do {
+            report.show(try await change.redisValue())
+        } catch {
+            guard error.code == .unreadableContent else { throw error }
+            report.show(problem: error.description)
+        }
+        return report
     }
 
     private func savedCursor() throws -> FeedCursor? {

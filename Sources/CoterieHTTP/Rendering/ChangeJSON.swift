@@ -2,11 +2,13 @@
 //
 //     {"key":"alice","context":"Ag…","siblings":[{"vtag":"…","contentType":"text/plain","value":"milk",…}]}
 //     {"key":"home","context":"Ag…","value":7}
+//     {"key":"jobs","context":"Ag…","redisType":"list","fetch":true}
 //     {"key":"bob","deleted":true}
 //     {"cursor":"AQ…","caughtUp":true}
 
 import CoterieCausality
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieRiakConventions
 import CoterieRing
@@ -22,9 +24,12 @@ package struct ChangeJSON: Encodable {
     package private(set) var deleted: Bool?
     private var context: String?
     private var siblings: [ObjectJSON.Value]?
-    /// Of a replicated type. A Redis collection in pages has none.
+    /// Of a replicated type.
     package private(set) var value: JSONValue?
     private var redisType: JSONValue?
+    private var expiresAtMs: JSONValue?
+    /// True, or absent. The elements of a Redis collection lie in pages, so `value` is missing and the key has to be read.
+    package private(set) var fetch: Bool?
     /// Why the value cannot be shown, as for a counter that has overflowed. The feed goes on.
     package private(set) var error: String?
 
@@ -40,14 +45,26 @@ package struct ChangeJSON: Encodable {
                 siblings = try StoredValues(object, of: key, kind: kind).values.map(ObjectJSON.Value.init)
             } else if kind != .redis {
                 value = try TypeJSON.value(types[kind.rawValue].value(of: object), of: kind.rawValue)
-            } else if try RedisState(object, .outline).tree == nil {
-                let members = RedisJSON.shown(try RedisUnion.value(of: object))
-                (value, redisType) = (members["value"], members["redisType"])
+            } else if case let state = try RedisState(object, .outline), state.tree != nil {
+                (fetch, redisType) = (true, state.family.map { .string($0.typeName) })
+            } else {
+                show(try RedisUnion.value(of: object))
             }
         } catch {
             self.error = "\(error)"
         }
     }
+
+    /// Takes the key's value, which may be newer than the event if it was fetched.
+    package mutating func show(_ state: RedisValue) {
+        let members = state.family == nil ? [:] : RedisJSON.shown(state)
+        (value, redisType, expiresAtMs) = (members["value"], members["redisType"], members["expiresAtMs"])
+        fetch = nil
+        if state.family == nil { (deleted, context) = (true, nil) }
+    }
+
+    /// The value could not be fetched.
+    package mutating func show(problem: String) { error = problem }
 
     /// Without its line feed.
     package var line: String {

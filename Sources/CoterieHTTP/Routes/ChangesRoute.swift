@@ -20,13 +20,11 @@ extension Routes {
         let start = try await start(of: call, query)
         let first: FeedBatch
         do throws(Failure) {
-            first = try await poll(scope, from: start)
+            first = try await poll(ClientRequest(polling: scope, from: start))
         } catch {
             throw Problem(error.code.httpStatus, error.code.description, error.message)
         }
         var answer = Answer(.ok, contentType: "text/event-stream") { [self] write in
-            // `EventSource` reconnects by itself, and then sends this id. See `start(of:_:)`.
-            try await write(ByteBuffer(string: "id: 0\n\n"))
             try await stream(scope, kind, from: first, to: write)
         }
         answer.headers[.cacheControl] = "no-store"
@@ -48,16 +46,16 @@ extension Routes {
         return .cursor(cursor)
     }
 
-    private func poll(_ scope: ObjectKey, from start: FeedStart) async throws(Failure) -> FeedBatch {
+    private func poll(_ request: ClientRequest) async throws(Failure) -> FeedBatch {
         if isStopping() { throw Failure(.shuttingDown, "this node is stopping: resume through another") }
-        return try FeedBatch(await data.perform(ClientRequest(polling: scope, from: start)))
+        return try FeedBatch(await data.perform(request))
     }
 
     private func stream(_ scope: ObjectKey, _ kind: TypeKind, from first: FeedBatch, to write: Answer.Write)
         async throws
     {
         var (progress, outcome) = (FeedProgress(from: .now), Result<FeedBatch, Failure>.success(first))
-        var (written, isWaiting) = (ContinuousClock.now, false)
+        var (written, asked, isWaiting) = (ContinuousClock.now, ContinuousClock.now, false)
         while true {
             var (events, pause) = (ByteBuffer(), TimeSpan.zero)
             switch outcome {
@@ -76,8 +74,10 @@ extension Routes {
                 try await write(events)
                 written = .now
             }
-            if pause > .zero { try await Task.sleep(for: .nanoseconds(pause.nanoseconds)) }
-            do throws(Failure) { outcome = .success(try await poll(scope, from: progress.next)) } catch {
+            let next = asked + .nanoseconds(pause.nanoseconds)
+            if next > .now { try await Task.sleep(until: next) }
+            asked = .now
+            do throws(Failure) { outcome = .success(try await poll(progress.nextPoll(of: scope))) } catch {
                 outcome = .failure(error)
             }
         }
@@ -95,10 +95,13 @@ extension Routes {
     }
 
     /// JSON has no line break but its last, so no stored text can begin an event of its own.
+    ///
+    /// A client that reconnects by itself sends the last id, and is refused. Every event has the id, because some clients take ids only from
+    /// events with data, or only from the last event.
     private static func event(_ name: String, _ data: some Encodable) -> ByteBuffer {
         var out = ByteBuffer(string: "event: \(name)\ndata: ")
         out.writeImmutableBuffer(Answer(.ok, json: data).body)
-        out.writeString("\n")
+        out.writeString("id: 0\n\n")
         return out
     }
 }

@@ -26,6 +26,10 @@ struct RecentChanges {
     /// By `ObjectKey.bucketPrefix`.
     private var logs: [ByteBuffer: [Group: Log]] = [:]
     private var bytes = 0
+    /// The keys of all watched buckets in the order of their events, each behind its length.
+    private var latest = ByteBuffer()
+    /// How many bytes were ever written to `latest`.
+    private(set) var end: UInt64 = 0
 
     /// For all buckets together.
     private static let mostBytes = 32 << 20
@@ -34,13 +38,15 @@ struct RecentChanges {
     /// Each page sorts the keys that it chooses from, and a walk over the bucket is no slower than sorting more.
     private static let mostKeysInSpan = 4_096
     private static let mostSpans = 8
+    private static let mostLatestBytes = 1 << 20
 
     var isEmpty: Bool { logs.isEmpty }
 
     /// An event of the key was handled.
     mutating func note(_ key: ByteBuffer, in group: Group) {
-        guard let bucket = ObjectKey(encoded: key)?.prefixes.bucket, var log = logs[bucket]?.removeValue(forKey: group)
-        else { return }
+        guard let bucket = ObjectKey(encoded: key)?.prefixes.bucket, logs[bucket] != nil else { return }
+        appendToLatest(key)
+        guard var log = logs[bucket]?.removeValue(forKey: group) else { return }
         let last = log.spans.count - 1
         if !log.spans[last].keys.contains(key) {
             log.spans[last].keys.insert(key.detached)
@@ -51,6 +57,23 @@ struct RecentChanges {
             bytes -= log.spans.removeFirst().bytes
         }
         if !log.spans.isEmpty { logs[bucket]?[group] = log }
+    }
+
+    private mutating func appendToLatest(_ key: ByteBuffer) {
+        if latest.readableBytes >= Self.mostLatestBytes {
+            // That may cut a key in two. No earlier `end` lies within a key, so nobody reads the remainder.
+            latest.moveReaderIndex(forwardBy: latest.readableBytes / 2)
+            latest.discardReadBytes()
+        }
+        let before = latest.writerIndex
+        latest.writeLengthPrefixed(key)
+        end += UInt64(latest.writerIndex - before)
+    }
+
+    /// The keys with events since `end` had this value, each behind its length. Nil if they are not all remembered.
+    func keys(since earlier: UInt64) -> ByteBuffer? {
+        guard earlier <= end, end - earlier <= latest.readableBytes else { return nil }
+        return ByteBuffer(bytes: latest.readableBytesView.suffix(Int(end - earlier)))
     }
 
     /// Begins a new span, unless the last one is still empty. The first call for a group begins to remember its keys.

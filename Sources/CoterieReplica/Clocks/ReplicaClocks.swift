@@ -144,6 +144,10 @@ public final class ReplicaClocks {
         recent.keys(of: bucket, in: group, after: reported)
     }
 
+    /// See `RecentChanges.keys(since:)`. Positions begin anew with each of the `rebuilds`.
+    package func changedKeys(since position: UInt64) -> ByteBuffer? { recent.keys(since: position) }
+    package var changesEnd: UInt64 { recent.end }
+
     package func stopWatching(where goes: (_ bucket: ByteBuffer) -> Bool) { recent.forget(where: goes) }
 
     /// Handles one event of a key.
