@@ -34,6 +34,14 @@ import Testing
         #expect(queue.overdue == 1)
     }
 
+    @Test func atTheDefaultSettingsLastingKeysCrowdOutNoOther() {
+        let settings = ReplicationSettings()
+        var queue = ExpiryQueue(settings)
+        for number in 1 ... settings.endingsRemembered { queue.note(candidate(number), at: 86_400) }
+        queue.note(candidate(0), at: 1)
+        #expect(take(from: &queue, at: 1) == [candidate(0)])
+    }
+
     /// Distant keys share stacks, which come up early.
     @Test func aDistantKeyIsDueExactlyInItsSecond() {
         var queue = ExpiryQueue(limit: .max)

@@ -6,7 +6,6 @@ import CoterieRedisTypes
 import CoterieReplication
 import CoterieRing
 import CoterieTypes
-import CoterieWire
 import NIOCore
 import Testing
 
@@ -39,20 +38,6 @@ import Testing
         cluster.pass(.seconds(12))
         #expect((1 ... 3).reduce(0) { $0 + cluster[$1].machine.counters.endings } == 2_000)
         #expect(cluster[2].machine.latencies == Latencies(), "no client has asked it")
-    }
-
-    @Test func noNumberOfLastingKeysDelaysThemAtTheDefaultSettings() throws {
-        var settings = ReplicationSettings()
-        settings.scrubInterval = .zero
-        let cluster = try TestCluster(nodes: 1, replicas: 1, settings: settings)
-        cluster.pass(.seconds(1))
-        for first in stride(from: 0, through: settings.endingsRemembered, by: 256) {
-            _ = cluster.ask(1, (first ..< first + 256).map { put("day\($0)", "v") { $0.ttl = .seconds(86_400) } })
-            cluster.settle()
-        }
-        _ = cluster.ask(1, (0 ..< 10).map { put("k\($0)", "v") { $0.ttl = .seconds(1) } })
-        cluster.pass(.seconds(4))
-        #expect(cluster[1].machine.counters.endings == 10)
     }
 
     @Test func fewAreNotWorthAWalk() throws {

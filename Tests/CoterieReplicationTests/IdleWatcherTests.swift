@@ -95,7 +95,7 @@ private final class Crowd {
             let names = (0 ..< 20).map { "k\(lost)-\($0)" }
             // Keys of node 1 would wake the watcher by themselves.
             let foreign = names.filter { !crowd.cluster.owners($0).contains(1) && crowd.cluster.owners($0)[0] == lost }
-            _ = crowd.cluster.ask(1, foreign.map { put($0, "v") })
+            for name in foreign { #expect(crowd.cluster.call(crowd.cluster.owners(name)[1], put(name, "v")).isStored) }
             crowd.pass(seconds: 6)
             #expect(crowd.watchers[0].keys.isSuperset(of: foreign))
             if isSilent { crowd.cluster.onSend = nil } else { crowd.cluster.restart(lost) }

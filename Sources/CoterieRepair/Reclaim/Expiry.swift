@@ -32,10 +32,8 @@ final class Expiry: RepairPart {
 
     init(_ context: RepairContext) {
         self.context = context
-        let limit = context.view.node.settings.endingsRemembered
-        // Only an operator who lowers the setting accepts late expiries.
-        queue = ExpiryQueue(limit: limit < ReplicationSettings().endingsRemembered ? limit : .max)
-        collections = CollectionQueue(limit: limit)
+        queue = ExpiryQueue(context.view.node.settings)
+        collections = CollectionQueue(limit: context.view.node.settings.endingsRemembered)
     }
 
     /// The next step of a collection follows the one under way at once.

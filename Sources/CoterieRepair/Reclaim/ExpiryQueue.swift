@@ -32,6 +32,12 @@ struct ExpiryQueue {
 
     init(limit: Int) { self.limit = limit }
 
+    /// Only an operator who lowers the setting accepts late expiries.
+    init(_ settings: ReplicationSettings) {
+        let isLowered = settings.endingsRemembered < ReplicationSettings().endingsRemembered
+        self.init(limit: isLowered ? settings.endingsRemembered : .max)
+    }
+
     var hasWork: Bool { !ready.isEmpty || earliest <= present || !old.stacks.isEmpty }
 
     /// About how many keys are due.
