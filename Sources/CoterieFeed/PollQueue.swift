@@ -49,8 +49,8 @@ struct PollQueue {
     private var pace = Pace.free
     private var burst: (end: Instant, polls: Int)?
 
-    /// So many polls in such a time begin without a pause.
-    private static let freely = (polls: 8, within: TimeSpan.milliseconds(20))
+    /// So many polls in such a time begin without a pause. Even a slow node can do more, or it would never pause.
+    private static let freely = (polls: 8, within: TimeSpan.milliseconds(250))
     private static let rest = (least: TimeSpan.milliseconds(1), most: TimeSpan.milliseconds(10))
 
     /// When to call `next` again.
