@@ -26,6 +26,31 @@ import Testing
 
             let other = try await run("lab advise --apply --n 1 --trials 500", in: scratch)
             #expect(other.status == 1 && other.errors.contains("default has n=3, which cannot change"), "\(other)")
+            try await statesTheTrueSettings(in: scratch)
+            try await printsOnlyAcceptedCommands(in: scratch)
         }
+    }
+
+    private func statesTheTrueSettings(in scratch: Scratch) async throws {
+        #expect(try await run("type set lww w=1 pw=3", in: scratch).status == 0)
+        let floored = try await run("lab advise --live --type lww --trials 500", in: scratch)
+        #expect(floored.output.contains("bucket type lww: n=3 r=2 w=1 pw=3 sloppy=true\n"), "\(floored)")
+
+        #expect(try await run("type set lww ordered=all", in: scratch).status == 0)
+        let ordered = try await run("lab advise --live --apply --type lww --trials 500", in: scratch)
+        #expect(ordered.output.hasPrefix("recommended: n=3 ordered=all, the current default\n"), "\(ordered)")
+    }
+
+    private func printsOnlyAcceptedCommands(in scratch: Scratch) async throws {
+        #expect(try await run("type create sets-n2 type=counter", in: scratch).status == 0)
+        let advice = try await run("lab advise --live --type sets --n 2 --trials 500", in: scratch)
+        let line = try #require(advice.output.split(separator: "\n").first { $0.hasPrefix("to apply:") }, "\(advice)")
+        for command in line.split(separator: "coterie ").dropFirst() {
+            let ran = try await run(command.replacing(" && ", with: "").description, in: scratch)
+            #expect(ran.status == 0, "\(command): \(ran)")
+        }
+        let beyond = try await run("lab advise --apply --n 4 --trials 500", in: scratch)
+        #expect(
+            beyond.errors.contains("this needs another cluster") && !beyond.errors.contains("type create"), "\(beyond)")
     }
 }

@@ -56,13 +56,13 @@ import Testing
         #expect(none.output.contains("some keys cannot be read after the loss of any one zone"))
         let strict = try await lab("advise --stale 0 --survive zone --trials 500", in: scratch)
         #expect(strict.status == 0)
-        #expect(strict.output.contains("n=3 r=2 w=2 node_confirms=2 sloppy=false"))
+        #expect(strict.output.contains("n=3 r=2 w=2 sloppy=false"))
     }
 
     @Test func adviceBeginsWithOneRecommendationAndShowsTheDefault() async throws {
         let ran = try await lab("advise --p99-read 1ms --trials 500", in: try Scratch())
         let lines = ran.output.split(separator: "\n")
-        #expect(ran.status == 0 && lines.first == "recommended: n=3 r=1 w=3 node_confirms=3 sloppy=false", "\(ran)")
+        #expect(ran.status == 0 && lines.first == "recommended: n=3 r=1 w=3 sloppy=false", "\(ran)")
         #expect(
             lines.dropFirst().first?.hasPrefix("  because it is the quickest setting that never reads stale") == true)
         #expect(lines.contains("to apply:   coterie type set default r=1 w=3 sloppy_quorum=false"))

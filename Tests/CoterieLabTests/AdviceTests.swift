@@ -19,7 +19,7 @@ private struct Mixed: RequestSource {
     /// For six nodes whose messages take 1 to 9 ms.
     private func advice(
         _ wish: QuorumWish, zones: Int = 3, zoneDelay: Double = 0,
-        current: (r: Int, w: Int, sloppy: Bool) = (2, 2, true)
+        current: (r: Int, w: Int, sloppy: Bool) = (2, 2, true), floors: QuorumFloors = QuorumFloors()
     ) throws -> Advice {
         let layout = try Layout.ofEqualNodes(6, zones: zones, replicas: 3, partitions: 16)
         var times = ClusterTimes(way: .uniform(from: 1, to: 9), zoneDelay: zoneDelay)
@@ -33,9 +33,10 @@ private struct Mixed: RequestSource {
             trials.run(part: 0)
             return QuorumPrediction(load: trials, looking: trials)
         }
-        let present = try #require(
-            predictions.first { $0.quorums == Quorums(n: 3, r: .count(current.r), w: .count(current.w)) })
-        return Advice(predictions, current: (present, current.sloppy), on: layout, for: wish)
+        let defaults = TypeDefaults(
+            quorums: Quorums(n: 3, r: .count(current.r), w: .count(current.w)), sloppy: current.sloppy, floors: floors)
+        let present = try #require(predictions.first { $0.quorums == defaults.awaited })
+        return Advice(predictions, current: (present, defaults), on: layout, for: wish)
     }
 
     private func name(_ choice: QuorumChoice?) -> String {
@@ -100,6 +101,15 @@ private struct Mixed: RequestSource {
         // Its fallbacks count, which those of the same quorums in the table do not.
         let advice = try advice(QuorumWish(stale: 1e-9))
         #expect(name(advice.recommendation) == "2 2 sloppy")
+    }
+
+    @Test func floorsHoldForEveryChoice() throws {
+        #expect(try advice(QuorumWish()).current.parameters == "n=3 r=2 w=2 sloppy=true")
+        let all = try advice(QuorumWish(survive: .node), current: (1, 1, true), floors: QuorumFloors(pw: 3))
+        #expect(all.current.parameters == "n=3 r=1 w=1 pw=3 sloppy=true" && all.current.least.w == 3)
+        #expect(all.feasible.isEmpty && all.others.count == 3, "no fallback helps a write that needs every owner")
+        let owners = try advice(QuorumWish(), floors: QuorumFloors(pr: 2, pw: 2))
+        #expect(owners.recommendation?.parameters == "n=3 r=2 w=2 pr=2 pw=2 sloppy=true")
     }
 
     @Test func aLocalQuorumIsNeverStaleOnlyIfAllClientsShareAZone() throws {

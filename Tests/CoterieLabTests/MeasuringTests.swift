@@ -226,8 +226,20 @@ import Testing
 
     @Test func theVerdictNamesTheQuickestThatMeetAndWhatIsQuicker() throws {
         let sentences = Verdict(results: results()).sentences
-        #expect(sentences[0].hasPrefix("R = 2, W = 2 is the quickest choice whose quorums always overlap"))
+        #expect(sentences[0].hasPrefix("R = 2, W = 2 is the quickest choice with R + W > N"))
+        #expect(sentences[0].contains("not counting 1 request that failed") && sentences[0].contains("are sloppy"))
         #expect(sentences[1].hasPrefix("R = 1, W = 1 is quicker"))
+    }
+
+    @Test func quorumsAlwaysOverlapOnlyWithoutFallbacksAndWithoutStaleReads() {
+        func claims(sloppy: Bool?, nodes: Int, stale: Int = 0) -> Bool {
+            var run = results()
+            (run.nodes, run.settings[1].setting.sloppy, run.settings[1].behind) = (nodes, sloppy, [100, stale])
+            return ReportPage(run).html.contains("always overlap")
+        }
+        #expect(!claims(sloppy: nil, nodes: 5) && !claims(sloppy: true, nodes: 5))
+        #expect(claims(sloppy: false, nodes: 5) && claims(sloppy: nil, nodes: 3))
+        #expect(!claims(sloppy: false, nodes: 5, stale: 1))
     }
 
     @Test func eachShareOfStaleReadsHasItsIntervalAndSaysWhichReadsItCounts() {

@@ -23,14 +23,14 @@ struct AdviceModel: Sendable {
     let wish: QuorumWish
     let trials: TrialOptions
 
-    func advice(for counts: ClosedRange<Int>, current type: AdvisedType) async throws -> Advice {
+    func advice(for counts: ClosedRange<Int>, current defaults: TypeDefaults) async throws -> Advice {
         var predictions: [QuorumPrediction] = []
         for quorums in counts.flatMap({ Quorums.all(n: $0, on: site.layout) }) {
             predictions.append(try await predict(quorums))
         }
-        let known = predictions.first { $0.quorums == type.quorums }
-        let current = if let known { known } else { try await predict(type.quorums) }
-        return Advice(predictions, current: (current, type.sloppy), on: site.layout, for: wish)
+        let known = defaults.isOrdered ? nil : predictions.first { $0.quorums == defaults.awaited }
+        let current = if let known { known } else { try await predict(defaults.awaited, isOrdered: defaults.isOrdered) }
+        return Advice(predictions, current: (current, defaults), on: site.layout, for: wish)
     }
 
     func ordered(for counts: ClosedRange<Int>) async throws -> [OrderedChoice] {
@@ -54,9 +54,10 @@ struct AdviceModel: Sendable {
         return play
     }
 
-    private func predict(_ quorums: Quorums) async throws -> QuorumPrediction {
+    private func predict(_ quorums: Quorums, isOrdered: Bool = false) async throws -> QuorumPrediction {
         var play = play(n: quorums.n)
         (play.r, play.w) = (quorums.r, quorums.w)
+        if isOrdered { play.ordered = .atHolder }
         let load = try await trials.run(play)
         // Quorums that meet leave nothing to look for.
         if !quorums.isLocal, quorums.r.resolved(n: quorums.n) + quorums.w.resolved(n: quorums.n) > quorums.n {

@@ -12,8 +12,12 @@ struct AdviceReport: Encodable {
         /// A number, or `local_quorum`.
         let r: JSONValue
         let w: JSONValue
+        let pr: Int
+        let pw: Int
         let nodeConfirms: Int
         let sloppy: Bool
+        /// Whether every request is an ordered command.
+        let ordered: Bool
         let p99Read: Estimate
         let p99Write: Estimate
         let stale: Estimate
@@ -30,7 +34,8 @@ struct AdviceReport: Encodable {
                 if case .count(let count) = quorum { .integer(count) } else { .string(quorum.description) }
             }
             (n, r, w) = (choice.quorums.n, value(choice.quorums.r), value(choice.quorums.w))
-            (nodeConfirms, sloppy) = (choice.nodeConfirms, choice.sloppy)
+            (pr, pw, nodeConfirms) = (choice.floors.pr, choice.floors.pw, choice.floors.nodeConfirms)
+            (sloppy, ordered) = (choice.sloppy, choice.isOrdered)
             (p99Read, p99Write) = (choice.read, choice.write)
             (stale, staleOverall, neverStale) = (choice.stale, choice.staleOverall, choice.isNeverStale)
             (readable, writable) = (choice.readable, choice.writable)
@@ -41,7 +46,7 @@ struct AdviceReport: Encodable {
     let latency: String
     let recommendation: Choice?
     let reason: String
-    /// What applies the recommendation.
+    /// What applies the recommendation; absent if the cluster cannot take it.
     let command: String?
     let applied: Bool
     let current: Choice
@@ -58,7 +63,7 @@ struct AdviceReport: Encodable {
         let advice = text.advice
         (latency, ordered, applied) = (text.site.latency, text.ordered, text.isApplied)
         (recommendation, reason) = (advice.recommendation.map(Choice.init), advice.reason)
-        command = advice.recommendation.map(text.type.command)
+        command = advice.recommendation.flatMap(text.type.command)
         current = Choice(advice.current)
         staleCounts = QuorumChoice.countedReads(within: text.wish.within)
         feasible = advice.feasible.filter { !$0.quorums.isLocal }.map(Choice.init)

@@ -34,7 +34,7 @@ struct AdviceText {
         let current = advice.current
         let present =
             ["current default of the bucket type \(type.name): \(current.parameters)"]
-            + (current.misses + (current.isStrict && current.sloppy ? current.doesNotGive.prefix(1) : [])).map {
+            + (current.misses + (current.isStrict && !current.isNeverStale ? current.doesNotGive.prefix(1) : [])).map {
                 "  - \($0)"
             }
         guard let choice = advice.recommendation else {
@@ -43,8 +43,12 @@ struct AdviceText {
         let isKept = choice.isSame(as: current)
         return ["recommended: " + output.styled(choice.parameters, .bold) + (isKept ? ", the current default" : "")]
             + ["  because \(advice.reason)"] + words(choice) + (isKept ? [] : present)
-            + ["\(isApplied ? "applied:" : "to apply:")   \(type.command(applying: choice))"]
-            + (measuring.map { ["to measure: \($0)"] } ?? [])
+            + [application(of: choice)] + (measuring.map { ["to measure: \($0)"] } ?? [])
+    }
+
+    private func application(of choice: QuorumChoice) -> String {
+        guard let command = type.command(applying: choice) else { return type.limitOfReplicas }
+        return "\(isApplied ? "applied:" : "to apply:")   \(command)"
     }
 
     private var title: [String] {
@@ -75,7 +79,7 @@ struct AdviceText {
             let marks = [
                 advice.recommendation?.isSame(as: choice) == true ? "recommended" : nil,
                 advice.current.isSame(as: choice) ? "current default" : nil,
-                choice.misses.isEmpty ? nil : "misses a limit",
+                choice.isOrdered ? "ordered" : nil, choice.misses.isEmpty ? nil : "misses a limit",
             ]
             var cells = ["\(choice.quorums.n)", "\(choice.quorums.r)", "\(choice.quorums.w)", "\(choice.sloppy)"]
             cells += [choice.read, choice.write].map { Figures.milliseconds($0.value) + " ms" }

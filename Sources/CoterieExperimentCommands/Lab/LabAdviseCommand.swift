@@ -76,19 +76,21 @@ struct LabAdviseCommand: AsyncParsableCommand {
         if let zones, !(1 ... nodes).contains(zones) {
             throw ValidationError("--zones \(zones): allowed are 1 to --nodes, \(nodes)")
         }
-        if let n, n.counts.lowerBound < 1 || n.counts.upperBound > min(nodes, 7) {
-            throw ValidationError("--n \(n): allowed are 1 to \(min(nodes, 7)), and no more than there are nodes")
+        // How many nodes a running cluster has is checked once it has answered.
+        let most = live ? 7 : min(nodes, 7)
+        if let n, n.counts.lowerBound < 1 || n.counts.upperBound > most {
+            throw ValidationError("--n \(n): allowed are 1 to \(most), and no more than there are nodes")
         }
     }
 
     func run() async throws {
         let plan = try load.plan()
-        let type = try await AdvisedType(type, on: cluster, asks: live || apply, n: min(3, nodes))
-        let counts = n?.counts ?? type.quorums.n ... type.quorums.n
-        let site = try await site(replicas: max(counts.upperBound, type.quorums.n))
+        let type = try await AdvisedType(type, on: cluster, asks: live || apply, replicas: min(3, nodes))
+        let counts = n?.counts ?? type.n ... type.n
+        let site = try await site(replicas: max(counts.upperBound, type.n))
         try zoning.check(against: site.layout.members.map(\.zone))
         let model = AdviceModel(site: site, plan: plan, wish: wish, trials: trials)
-        let advice = try await model.advice(for: counts, current: type)
+        let advice = try await model.advice(for: counts, current: type.defaults)
         var text = AdviceText(
             site: site, plan: plan, wish: wish, type: type, advice: advice,
             ordered: try await model.ordered(for: counts),
@@ -132,7 +134,9 @@ struct LabAdviseCommand: AsyncParsableCommand {
         guard !live, LabRunCommand.allowedNodes.contains(nodes) else { return nil }
         let quorums = choice.quorums
         let sweep = quorums.isLocal ? "local=true" : "r=\(quorums.r),w=\(quorums.w)"
-        guard !quorums.isLocal || quorums.r == quorums.w else { return nil }
+        guard !quorums.isLocal || quorums.r == quorums.w, !choice.isOrdered, choice.floors == QuorumFloors() else {
+            return nil
+        }
         let words = [
             "coterie lab run --sweep n=\(quorums.n),\(sweep),sloppy=\(choice.sloppy) --nodes \(nodes)",
             "--zones \(site.zones) --latency \(latency.latency.shellQuoted)", load.words(plan),

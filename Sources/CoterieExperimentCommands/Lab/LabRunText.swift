@@ -47,8 +47,9 @@ struct LabRunText {
             let shares = [result.stale, result.predictedStale, result.staleSoon, result.predictedStaleSoon]
             columns.add(["\(result.setting)"] + shares.map { $0.map(Figures.share) ?? "-" })
         }
+        let caveat = results.faults == nil ? "" : ". The model has no faults"
         return columns.lines(on: output) + [
-            output.styled("of \(all.words), and of \(soon.words); with 95 % intervals", .dim)
+            output.styled("of \(all.words), and of \(soon.words); with 95 % intervals" + caveat, .dim)
         ]
     }
 }

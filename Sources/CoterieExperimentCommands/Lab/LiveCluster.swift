@@ -22,7 +22,8 @@ struct LiveCluster: Sendable {
     ///   - zoneDelay: stands in place of what was measured between zones.
     init(_ options: ClusterOptions, replicas: Int, zoneDelay: TimeSpan?) async throws {
         let known = try options.find()
-        let (described, _) = try await AdminClient(cluster: known).get("/admin/layout", as: LayoutDescription.self)
+        let (described, _) = try await AdminClient(cluster: known).get(
+            "/admin/layout?owners=true", as: LayoutDescription.self)
         layout = try Self.layout(described, replicas: replicas)
         var reports: [FreshnessReport] = []
         for member in layout.members {
@@ -71,7 +72,7 @@ struct LiveCluster: Sendable {
         return try JSONDecoder().decode(Stats.self, from: Data(answer.body.readableBytesView)).coterie.freshness
     }
 
-    /// The cluster's members under a layout of so many replicas.
+    /// The cluster's members and owners. For more replicas than it has, the first layout that those members would get.
     private static func layout(_ described: LayoutDescription, replicas: Int) throws -> Layout {
         let members = try described.members.map { member in
             Member(
@@ -81,8 +82,14 @@ struct LiveCluster: Sendable {
         guard replicas <= members.count else {
             throw CommandFailure(.usage, "--n \(replicas): \(described.cluster) has \(members.count) nodes")
         }
-        return try Layout(
+        let first = try Layout(
             first: ClusterDefinition(
-                name: described.cluster, partitions: described.partitions, replicas: replicas, members: members))
+                name: described.cluster, partitions: described.partitions, replicas: max(replicas, described.replicas),
+                members: members))
+        guard first.replicas == described.replicas, let owners = described.owners else { return first }
+        return try Layout(
+            clusterName: first.clusterName, hashKey: first.hashKey, epoch: first.epoch,
+            partitionCount: first.partitionCount, replicas: first.replicas, members: first.members,
+            bucketTypes: first.bucketTypes, owners: owners.joined().map { MemberNumber($0) })
     }
 }

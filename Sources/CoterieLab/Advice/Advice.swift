@@ -18,20 +18,32 @@ public struct Advice: Sendable {
 
     /// - Parameters:
     ///   - predictions: of the same latencies and load.
-    ///   - current: the present default, and whether its fallbacks count.
+    ///   - current: the present default, and the prediction of what its requests wait for.
     ///   - layout: of at least as many replicas as the greatest N.
     public init(
-        _ predictions: [QuorumPrediction], current: (prediction: QuorumPrediction, sloppy: Bool), on layout: Layout,
+        _ predictions: [QuorumPrediction], current: (prediction: QuorumPrediction, defaults: TypeDefaults),
+        on layout: Layout,
         for wish: QuorumWish
     ) {
-        let choices = predictions.map { QuorumChoice($0, on: layout, for: wish) }
+        let choices = predictions.compactMap { prediction -> QuorumChoice? in
+            // Another N takes a new bucket type, which has no floors. A quorum below a floor gains nothing.
+            let floors = prediction.quorums.n == current.defaults.quorums.n ? current.defaults.floors : QuorumFloors()
+            guard floors.raising(prediction.quorums) == prediction.quorums else { return nil }
+            return QuorumChoice(prediction, floors: floors, on: layout, for: wish)
+        }
         feasible = choices.filter(\.misses.isEmpty).sorted { Self.order($0) < Self.order($1) }
         others = choices.filter { !$0.misses.isEmpty }
             .sorted { ($0.misses.count, Self.order($0)) < ($1.misses.count, Self.order($1)) }
-        let present = QuorumChoice(current.prediction, sloppy: current.sloppy, on: layout, for: wish)
+        let present = QuorumChoice(current.prediction, of: current.defaults, on: layout, for: wish)
         self.current = present
         // The present default stands first, so that an equally good choice does not replace it.
         let keepsPresent = present.misses.isEmpty && choices.contains { $0.quorums.n == present.quorums.n }
+        guard !(keepsPresent && present.isOrdered) else {
+            (recommendation, reason) = (
+                present, "ordered commands meet your limits, and no quorum gives their guarantees"
+            )
+            return
+        }
         let allowed = ((keepsPresent ? [present] : []) + feasible).filter { wish.stale != nil || $0.isNeverStale }
         let sturdy = allowed.filter(\.outlivesNode)
         recommendation = (sturdy.isEmpty ? allowed : sturdy).min { Self.order($0) < Self.order($1) }

@@ -5,9 +5,12 @@ import CoterieRing
 
 /// A way to ask for quorums.
 public struct QuorumChoice: Sendable {
-    public let quorums: Quorums
+    public private(set) var quorums: Quorums
     /// Whether fallbacks count.
     public let sloppy: Bool
+    public let floors: QuorumFloors
+    /// Whether every request is an ordered command. Only a present default can be so.
+    public private(set) var isOrdered = false
     /// 99th percentiles, in milliseconds.
     public let read: Estimate
     public let write: Estimate
@@ -29,19 +32,32 @@ public struct QuorumChoice: Sendable {
     public private(set) var misses: [String] = []
 
     /// Whether no read misses an acknowledged write, whatever fails.
-    public var isNeverStale: Bool { isStrict && !sloppy }
+    public var isNeverStale: Bool { isStrict && (!sloppy || floors.pr + floors.writtenOwners > quorums.n) }
+
+    /// Measures a present default against a wish.
+    /// - Parameter prediction: of what the default's requests wait for.
+    init(_ prediction: QuorumPrediction, of defaults: TypeDefaults, on layout: Layout, for wish: QuorumWish) {
+        self.init(
+            prediction, sloppy: defaults.sloppy && !defaults.isOrdered,
+            floors: defaults.isOrdered ? QuorumFloors() : defaults.floors, on: layout, for: wish)
+        isOrdered = defaults.isOrdered
+        if !isOrdered { quorums = defaults.quorums }
+    }
 
     /// Measures a choice against a wish.
     /// - Parameter sloppy: nil chooses. Where quorums meet, only owners count unless survival needs fallbacks: a sloppy quorum
     ///   would take the meeting away.
-    init(_ prediction: QuorumPrediction, sloppy: Bool? = nil, on layout: Layout, for wish: QuorumWish) {
+    init(
+        _ prediction: QuorumPrediction, sloppy: Bool? = nil, floors: QuorumFloors, on layout: Layout,
+        for wish: QuorumWish
+    ) {
         let quorums = prediction.quorums
         let reads = QuorumReach(quorums.r, n: quorums.n, on: layout, clientZone: wish.clientZone)
         let writes = QuorumReach(quorums.w, n: quorums.n, on: layout, clientZone: wish.clientZone)
         let meetInOneZone = quorums.r == .localQuorum && quorums.w == .localQuorum && wish.clientZone != nil
         let isStrict = reads.least + writes.least > quorums.n || meetInOneZone
         let sloppy = sloppy ?? (!isStrict || !writes.survives(wish.survive, sloppy: false))
-        (self.quorums, self.isStrict, self.sloppy) = (quorums, isStrict, sloppy)
+        (self.quorums, self.isStrict, self.sloppy, self.floors) = (quorums, isStrict, sloppy, floors)
         (read, write, within) = (prediction.read, prediction.write, wish.within)
         // Quorums that meet miss nothing by construction, so no interval is left.
         let none = Estimate(0, low: 0, high: 0)
@@ -49,12 +65,20 @@ public struct QuorumChoice: Sendable {
         least = (reads.least, writes.least)
         // A fallback that keeps nothing of a key does not help a read.
         readable = reads.availability(sloppy: false, under: wish.outages)
-        writable = writes.availability(sloppy: sloppy, under: wish.outages)
-        outlivesNode =
-            writes.least > 1 && reads.survives(.node, sloppy: false) && writes.survives(.node, sloppy: sloppy)
+        var needs = [(reach: writes, sloppy: sloppy)]
+        if floors.writtenOwners > 0 {
+            needs.append((QuorumReach(.count(floors.writtenOwners), n: quorums.n, on: layout, clientZone: nil), false))
+        }
+        func isWritable(after loss: ToleratedLoss) -> Bool {
+            needs.allSatisfy { $0.reach.survives(loss, sloppy: $0.sloppy) }
+        }
+        writable = needs.reduce(1) { min($0, $1.reach.availability(sloppy: $1.sloppy, under: wish.outages)) }
+        outlivesNode = writes.least > 1 && reads.survives(.node, sloppy: false) && isWritable(after: .node)
         misses = missedLimits(of: wish)
-        for (reach, sloppy, verb) in [(reads, false, "read"), (writes, sloppy, "written")]
-        where !reach.survives(wish.survive, sloppy: sloppy) {
+        let survivals = [
+            ("read", reads.survives(wish.survive, sloppy: false)), ("written", isWritable(after: wish.survive)),
+        ]
+        for (verb, survives) in survivals where !survives {
             misses.append("some keys cannot be \(verb) after the loss of \(wish.survive.words)")
         }
     }
@@ -97,11 +121,12 @@ extension QuorumChoice {
         var limits: [String] = []
         if !isStrict {
             limits.append("no promise: a read may return an older value, or \"not found\", after an acknowledged write")
-        } else if sloppy {
+        } else if !isNeverStale {
             limits.append(
                 "sloppy is not strong: while owners are away fallbacks count, and a read may miss what they keep")
-        } else {
-            limits.append("not linearizable: two concurrent writes are both kept, and an unknown outcome may show late")
+        } else if !isOrdered {
+            limits.append(
+                "not linearizable: concurrent writes do not see each other, and an unknown outcome may show late")
         }
         if least.w == 1, quorums.n > 1 {
             limits.append(
@@ -114,14 +139,13 @@ extension QuorumChoice {
         return limits
     }
 
-    /// On how many machines an acknowledged write lies at least: every member acknowledges once, as an owner or as a fallback.
-    public var nodeConfirms: Int { least.w }
-
     /// The request's parameters.
     public var parameters: String {
-        "n=\(quorums.n) r=\(quorums.r) w=\(quorums.w) node_confirms=\(nodeConfirms) sloppy=\(sloppy)"
+        guard !isOrdered else { return "n=\(quorums.n) ordered=all" }
+        return (["n=\(quorums.n) r=\(quorums.r) w=\(quorums.w)"] + floors.words + ["sloppy=\(sloppy)"]).joined(
+            separator: " ")
     }
 
     /// Whether both ask for the same.
-    public func isSame(as other: QuorumChoice) -> Bool { quorums == other.quorums && sloppy == other.sloppy }
+    public func isSame(as other: QuorumChoice) -> Bool { parameters == other.parameters }
 }

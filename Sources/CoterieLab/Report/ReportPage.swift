@@ -116,12 +116,14 @@ public struct ReportPage: Sendable {
                 }
         }
         return HTML.figure(
-            "Staleness of \(all.words), and of \(soon.words). Few reads of a workload come so soon after a write",
+            "Staleness of \(all.words), and of \(soon.words). Few reads of a workload come so soon after a write"
+                + (results.faults == nil ? "" : ". The model has no faults"),
             HTML.table(["", "Stale, \(all.title)", "Model", "Stale, \(soon.title)", "Model"], rows), kind: "full")
     }
 
     private func freshness(_ results: LabResults) -> String {
-        let parts = results.settings.filter { !$0.setting.quorumsMeet && !$0.curve.isEmpty }.map { result in
+        let shown = results.settings.filter { (!$0.setting.quorumsMeet || $0.hasStaleReads) && !$0.curve.isEmpty }
+        let parts = shown.map { result in
             HTML.figure("\(result.setting)", Charts.freshness(result).svg)
         }
         guard !parts.isEmpty else { return "" }

@@ -78,6 +78,8 @@ public struct SettingResult: Hashable, Sendable, Codable {
 
     public var judgedReads: Int { behind.reduce(0, +) }
     public var staleReads: Int { behind.dropFirst().reduce(0, +) }
+    /// Whether any read missed a write, among the workload's reads or those that the lab adds.
+    var hasStaleReads: Bool { staleReads > 0 || (curve + repairedCurve).contains { $0.fresh < $0.reads } }
     public var failures: Int { errors.values.reduce(0, +) }
     /// The share of all the workload's reads that missed an acknowledged write.
     public var stale: Estimate { .share(staleReads, of: judgedReads) }

@@ -16,23 +16,36 @@ struct Verdict {
     private func time(_ result: SettingResult) -> String {
         "99 % of reads take up to \(Figures.milliseconds(result.reads[0.99] ?? 0)) ms, of writes "
             + "\(Figures.milliseconds(result.writes[0.99] ?? 0)) ms"
+            + (result.failures > 0 ? ", not counting \(Figures.count(result.failures, "request")) that failed" : "")
     }
 
     private func staleness(_ result: SettingResult) -> String {
         "\(Figures.share(result.stale)) of \(SettingResult.allReads.words) were stale"
     }
 
+    /// Whether fallbacks can stand in for owners. The lab's bucket types allow that, and a cluster of N nodes has none.
+    private func hasFallbacks(_ setting: QuorumSetting) -> Bool { setting.sloppy != false && results.nodes > setting.n }
+
+    /// Whether the setting promises that every read meets every earlier write, and the run agrees: a lost disk can break the promise.
+    private func alwaysOverlaps(_ result: SettingResult) -> Bool {
+        result.setting.quorumsMeet && !hasFallbacks(result.setting) && !result.hasStaleReads
+    }
+
+    private func headline(_ result: SettingResult) -> String {
+        let merit = alwaysOverlaps(result) ? "whose quorums always overlap" : "with R + W > N"
+        return "\(name(result.setting)) is the quickest choice \(merit): \(time(result)); \(staleness(result))."
+            + (hasFallbacks(result.setting)
+                ? " Its quorums are sloppy: while an owner is unreachable, a read can miss an acknowledged write." : "")
+    }
+
     var sentences: [String] {
         let measured = results.settings.filter { $0.reads.count > 0 && $0.writes.count > 0 }
         let quorums = measured.filter { !$0.setting.isOrdered }
-        let safe = quorums.filter(\.setting.quorumsMeet).min { $0.time < $1.time }
+        let meeting = quorums.filter(\.setting.quorumsMeet).sorted { $0.time < $1.time }
+        let safe = meeting.first(where: alwaysOverlaps) ?? meeting.first
         let quick = quorums.min { $0.time < $1.time }
         var sentences: [String] = []
-        if let safe {
-            sentences.append(
-                "\(name(safe.setting)) is the quickest choice whose quorums always overlap: \(time(safe)); \(staleness(safe))."
-            )
-        }
+        if let safe { sentences.append(headline(safe)) }
         if let quick, quick.setting != safe?.setting {
             sentences.append(
                 "\(name(quick.setting)) is \(safe == nil ? "the quickest" : "quicker") (\(time(quick))). "
@@ -45,7 +58,7 @@ struct Verdict {
             let worst = measured.min(by: { $0.availability < $1.availability }), best.availability > worst.availability
         {
             sentences.append(
-                "While nodes failed, \(name(best.setting)) answered \(Figures.percent(best.availability)) % of all requests, "
+                "In this run with faults, \(name(best.setting)) answered \(Figures.percent(best.availability)) % of all requests, "
                     + "\(name(worst.setting)) \(Figures.percent(worst.availability)) %.")
         }
         for result in measured where (result.lost ?? 0) > 0 {
