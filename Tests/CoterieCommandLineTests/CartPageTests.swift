@@ -78,11 +78,31 @@ import Testing
         }
     }
 
-    @Test func theSwitchWorksWithANodeDownAndFollowsTheCommandLine() async throws {
+    @Test func aSideWhoseNodeIsDownOffersAnotherAndTheSwitchStillWorks() async throws {
         try await withPage { page in
-            try #require(try await Binary.run(["local", "kill", "n3"], in: page.scratch).status == 0)
+            func run(_ words: String) async throws -> Ran {
+                try await Binary.run(words.split(separator: " ").map(String.init), in: page.scratch)
+            }
+            // The page reads the fields of the command line, and those of stored carts.
+            try #require(try await run("cart add alice milk").status == 0)
+            try #require(try await run("map update carts alice tea_counter=2 milk_counter=-1 --w all").status == 0)
+            try await page.shows(["milk", "tea"], .right)
+            try #require(try await run("local kill n5").status == 0)
+            let script =
+                "return ['#wireText', '#right .status p'].map(id => document.querySelector(id)?.textContent || '')"
+            let saysSo = await becomes(["n5 is down", "n5 is down: it does not answer."]) {
+                try await page.browser.evaluate(script) as? [String]
+            }
+            try #require(saysSo)
+            try await page.shows([], .right)
+            try await page.browser.click("#right .status button")
+            try await page.shows(["milk", "tea"], .right)
+            try await page.takeOut("tea", .right)
+            try await page.put("milk", .right)
+            #expect(await becomes("amount  item\n     2  milk\n") { try await run("cart show alice").output })
+
             try await page.part(true)
-            try #require(try await Binary.run(["local", "fault", "heal"], in: page.scratch).status == 0)
+            try #require(try await run("local fault heal").status == 0)
             #expect(
                 await becomes(false) {
                     try await page.browser.evaluate("return document.getElementById('parted').checked") as? Bool

@@ -1,4 +1,4 @@
-// Checkouts of the example cart on real processes.
+// The example cart on real processes.
 
 import CoterieClient
 import CoterieRing
@@ -28,7 +28,9 @@ import Testing
 
     /// Returns when every owner has the item.
     private func add(_ item: String, to cart: Cart, id: OperationID? = nil) async throws {
-        try await cart.map.update(item, ReplicatedCounter.self, .add(1), id: id, options: RequestOptions(w: .all))
+        let id = id ?? OperationID(text: UUID().uuidString)
+        try await cart.map.update(
+            Lot.adding(1, of: item, as: try #require(id)), id: id, options: RequestOptions(w: .all))
     }
 
     private func buy(_ cart: Cart, id: String = UUID().uuidString) async throws -> [String] {
@@ -72,6 +74,46 @@ import Testing
             try await add("jam", to: carts[0])
             #expect(try await buy(carts[1]) == ["jam"])
             #expect(try await buy(carts[2]) == [])
+        }
+    }
+
+    /// The removals overlap because they are made on the two sides of a partition.
+    @Test func overlappingRemovalsHideNoAddition() async throws {
+        try await withClients { scratch, _ in
+            @discardableResult func run(_ words: String, sourceLocation: SourceLocation = #_sourceLocation) async throws
+                -> Ran
+            {
+                let ran = try await Binary.run(words.split(separator: " ").map(String.init), in: scratch)
+                #expect(ran.status == 0, "\(words): \(ran)", sourceLocation: sourceLocation)
+                return ran
+            }
+            func shows(_ rows: String) async -> Bool {
+                await becomes(rows) {
+                    let ran = try await Binary.run(["cart", "show", "ann", "--node", "n1"], in: scratch)
+                    return (ran.errors + ran.output).split(whereSeparator: \.isWhitespace).joined(separator: " ")
+                }
+            }
+            try await run("cart add ann milk --amount 3 --node n1")
+            // A stored cart has one counter for each item, which may be below zero.
+            try await run("map update carts ann tea_counter=3 jam_counter=-1 --w all --node n1")
+            try await run("local fault partition n1 n2,n3 --break")
+            for (node, isPartial) in [("n1", true), ("n2", false)] {
+                for item in ["milk", "tea"] {
+                    let removed = try await run("cart remove ann \(item) --amount 2 --node \(node)")
+                    #expect(removed.output == "ann has taken out 2 \(item)\n")
+                    #expect(removed.errors.contains("no majority of the cart's owners") == isPartial)
+                }
+            }
+            try await run("cart add ann tea --node n1")
+            #expect(try await run("cart show ann --json --node n1").output.contains("partial"))
+            try await run("local fault heal")
+            for item in ["milk", "jam", "milk"] { try await run("cart add ann \(item) --node n1") }
+            #expect(await shows("amount item 1 jam 2 milk 1 tea"))
+
+            #expect(try await run("cart remove ann milk --amount 5 --node n1").output == "ann has taken out 2 milk\n")
+            for _ in 0 ..< 2 { try await run("cart add ann jam --amount 2 --node n1") }
+            #expect(try await run("cart remove ann jam --amount 4 --node n1").output == "ann has taken out 4 jam\n")
+            #expect(await shows("amount item 1 jam 1 tea"))
         }
     }
 

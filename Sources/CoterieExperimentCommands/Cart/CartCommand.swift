@@ -12,7 +12,7 @@ struct CartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cart", abstract: "Use an example shopping cart that stays writable in a network partition.",
         discussion: """
-            A cart is a map with a counter for each item, in the bucket carts of the bucket type maps. Any node \
+            A cart is a map with a counter for each addition, in the bucket carts of the bucket type maps. Any node \
             accepts an item, and carts that diverged merge automatically. A checkout needs a majority of the cart's \
             owners. Without a subcommand, it reads commands from the terminal until checkout or Ctrl-D.
 
@@ -75,8 +75,8 @@ struct CartCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "remove", abstract: "Remove an item from a cart; exits with 3 if it is not there.",
             discussion: """
-                Without --amount, the whole visible amount is removed. A concurrent addition through another node \
-                stays.
+                Removes at most the visible amount, and prints how many that were. An addition that it has not seen \
+                stays. One reachable owner of the cart is enough.
 
                 Examples:
                   coterie cart remove alice milk
@@ -91,12 +91,13 @@ struct CartCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await CartCommand.with(arguments) { cart in
-                guard try await cart.remove(item, amount) else {
+                let removal = try await cart.remove(item, amount)
+                CartText.warn(ifPartial: removal.isPartial)
+                guard removal.amount > 0 else {
                     throw CommandFailure(
                         .notFound, "there is no \(item.printable) in the cart of \(cart.name.printable)")
                 }
-                let what = amount.map { CartText.text($0, item) } ?? item.printable
-                Output.standard.line("\(cart.name.printable) has taken out \(what)")
+                Output.standard.line("\(cart.name.printable) has taken out \(CartText.text(removal.amount, item))")
             }
         }
     }
@@ -115,9 +116,12 @@ struct CartCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await CartCommand.with(arguments) { cart in
-                let items = try await cart.contents().items
+                let contents = try await cart.contents()
+                let items = contents.items
+                CartText.warn(ifPartial: contents.isPartial)
                 if json {
-                    Output.standard.line(try JSONText.of(CartReport(cart: cart.name, items: items)))
+                    let report = CartReport(cart: cart.name, items: items, partial: contents.isPartial ? true : nil)
+                    Output.standard.line(try JSONText.of(report))
                 } else {
                     for line in CartText.lines(items, of: cart.name, on: .standard) { Output.standard.line(line) }
                 }

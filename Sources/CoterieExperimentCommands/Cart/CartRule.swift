@@ -11,7 +11,7 @@ enum CartRule: String, CaseIterable, Sendable {
     case lastWriterWins = "last writer wins"
     /// A cart is a text; concurrent ones are kept as siblings, and whoever reads them takes their union.
     case unionOfSiblings = "union of siblings"
-    /// A cart is a map with a counter for each item.
+    /// A cart is a map with a counter for each addition.
     case map = "map of counters"
 
     var bucketType: String {
@@ -42,10 +42,7 @@ struct RuledCart: Sendable {
 
     func remove(_ item: String) async throws {
         switch rule {
-        case .map:
-            let map = bucket.map(name)
-            let seen = try await map.read(options: Self.options).context
-            try await map.remove(item, ReplicatedCounter.self, seen: seen, options: Self.options)
+        case .map: _ = try await Cart(name, client).remove(item)
         case .lastWriterWins, .unionOfSiblings: try await change { $0.remove(item) }
         }
     }
@@ -54,9 +51,7 @@ struct RuledCart: Sendable {
     func items(_ quorum: Quorum = .one) async throws -> [String] {
         let options = RequestOptions(r: quorum, timeout: .seconds(5))
         switch rule {
-        case .map:
-            let value = try await bucket.map(name).read(options: options).value
-            return value.entries.map { String(buffer: $0.field.name) }.sorted()
+        case .map: return try await Cart(name, client).contents(options: options).items.map(\.name)
         case .lastWriterWins, .unionOfSiblings:
             return try await bucket.get(name, resolving: CartUnion(), options: options).value.items
         }

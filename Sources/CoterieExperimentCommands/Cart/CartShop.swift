@@ -71,7 +71,7 @@ struct CartShop {
                 if try await !perform(Order(line), &checkout) { return }
             } catch let error as CoterieError {
                 // The next one may work: the network may be back.
-                Output.error.line("\(error.code): \(error.message.printable)")
+                Output.error.line(error.description.printable)
             }
         }
         if isInteractive { output.line() }
@@ -84,7 +84,9 @@ struct CartShop {
             try await cart.add(item, amount)
             try await show()
         case .remove(let item, let amount):
-            if try await !cart.remove(item, amount) { output.line("there is no \(item.printable) in the cart") }
+            let taken = try await cart.remove(item, amount).amount
+            output.line(
+                taken > 0 ? "took out \(CartText.text(taken, item))" : "there is no \(item.printable) in the cart")
             try await show()
         case .show: try await show()
         case .checkout:
@@ -100,6 +102,8 @@ struct CartShop {
     }
 
     private func show() async throws {
-        for line in CartText.lines(try await cart.contents().items, of: cart.name, on: output) { output.line(line) }
+        let contents = try await cart.contents()
+        CartText.warn(ifPartial: contents.isPartial)
+        for line in CartText.lines(contents.items, of: cart.name, on: output) { output.line(line) }
     }
 }

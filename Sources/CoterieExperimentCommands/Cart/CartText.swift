@@ -4,6 +4,12 @@ import CoterieCommandSupport
 
 /// Lines about carts.
 enum CartText {
+    /// Says on the standard error that an answer rests on a minority of the cart's owners, if it does.
+    static func warn(ifPartial isPartial: Bool) {
+        guard isPartial else { return }
+        Output.error.line("no majority of the cart's owners answered: changes through other nodes may be missing")
+    }
+
     /// The items with their amounts in columns; a sentence where there are none.
     static func lines(_ items: [Cart.Item], of cart: String, on output: Output) -> [String] {
         guard !items.isEmpty else { return ["the cart of \(cart.printable) is empty"] }
@@ -29,4 +35,6 @@ struct CartReport: Encodable {
     let items: [Cart.Item]
     /// Of a check-out: these were taken.
     var checkedOut: Bool?
+    /// True if no majority of the cart's owners answered; otherwise absent.
+    var partial: Bool?
 }

@@ -1,4 +1,4 @@
-// Buys the contents of a cart exactly once. The cart's page does the same over HTTP (CartPage+Script.swift).
+// Buys the contents of a cart exactly once. The cart's page does the same over HTTP (CartPage+Carts.swift).
 //
 // The cart's map also holds the number of the next checkout, its *turn*, and the latest orders. One update empties what a read saw,
 // records that as an order and advances the turn. Its operation id is made from the turn, so it is an ordered command, and of all
@@ -28,9 +28,6 @@ struct Checkout: Sendable {
     private static let turnField = "checkouts"
     private static let ordered = RequestOptions(timeout: .seconds(5), ordered: .all)
     private static let mostFailures = 3
-    /// A reset keeps the ids of the additions, so that a late retry of one is not bought again. That takes an entry for each item,
-    /// and an update has at most 1,000. Further items are removed instead.
-    private static let mostResets = 900
 
     let cart: Cart
     /// Unique to this checkout.
@@ -69,10 +66,7 @@ struct Checkout: Sendable {
 
     /// Returns the cart as it is afterwards, whichever checkout had the turn.
     private func buy(_ contents: Cart.Contents, in turn: Int64) async throws(CoterieError) -> MapValue? {
-        let counters = contents.map.entries.map(\.field).filter { $0.type == ReplicatedCounter.name }
-        let resets = counters.prefix(Self.mostResets).map {
-            MapOperation.Update($0, CounterOperation.reset.canonicalBytes())
-        }
+        let emptying = Lot.taking(nil, from: contents.lots)
         guard let text = try? JSONText.of(Order(id: id, items: contents.items)) else {
             preconditionFailure("strings and integers can be encoded")
         }
@@ -82,7 +76,7 @@ struct Checkout: Sendable {
         var options = Self.ordered
         options.returnBody = true
         let operation = MapOperation(
-            removes: Array(counters.dropFirst(Self.mostResets)), updates: resets + [record, Self.advance(turn)])
+            removes: emptying.removes, updates: emptying.updates + [record, Self.advance(turn)])
         let turnID = OperationID(text: "checkout-\(turn)")
         return try await cart.map.update(operation, seen: contents.context, id: turnID, options: options).value
     }

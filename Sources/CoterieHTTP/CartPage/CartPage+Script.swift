@@ -1,11 +1,8 @@
-// What the page does.
-
-import CoterieRiakConventions
+// What the page shows, and what its controls do.
 
 extension CartPage {
     /// Plain JavaScript. What comes from the store is shown as text, never as markup.
     static let script = #"""
-        "use strict";
         const $ = id => document.getElementById(id);
         // A stored name must not reorder the text around it.
         const printable = text => String(text).replace(/[\p{Cc}\p{Bidi_Control}]/gu,
@@ -15,12 +12,7 @@ extension CartPage {
           if (text !== undefined) made.textContent = printable(text);
           return made;
         };
-        const rules = { map: "maps", siblings: "siblings", lww: "lww" };
-        const base = member => location.protocol + "//" + member.http;
-        const lines = text => text.split("\n").filter(line => line);
-        const typed = () => $("rule").value === "map";
-        const path = kind => "/types/" + rules[$("rule").value] + "/buckets/carts/" + kind + "/"
-          + encodeURIComponent($("name").value || "alice");
+        const itemText = ({ name, amount }) => amount > 1 ? amount + " × " + name : name;
         let members = [], sides = [];
 
         // What a request came to, for people: the whole receipt is the text's title.
@@ -39,7 +31,10 @@ extension CartPage {
         const eventName = event => event.replica + "#" + event.counter;
         const itemsOf = says => {
           if (/^\{"(order-\d+_register|checkouts_max)"/.test(says)) return "a checkout";
-          try { return Object.keys(JSON.parse(says)).map(name => name.replace(/_counter$/, "")).join(", "); } catch {}
+          if (says === "{}") return "a removal";
+          // A node cuts a long text short, so it need not be JSON.
+          const lot = /^\{"(.*?)(_map":|_counter":|…$)/.exec(says);
+          if (lot) return (/_counter":-/.test(says) ? "a removal of " : "") + lot[1];
           const text = /^"(.*)" \(/.exec(says);
           return text ? text[1].replaceAll("\\n", ", ") || "nothing" : says;
         };
@@ -56,75 +51,26 @@ extension CartPage {
           return owners.get(query);
         }
 
-        async function call(member, method, path, body, headers) {
-          const answer = await fetch(base(member) + path, {
-            method, body, headers: headers || {}, signal: AbortSignal.timeout(8000), cache: "no-store" });
-          const text = await answer.text();
-          if (!answer.ok && answer.status !== 404 && answer.status !== 300) {
-            let reason = text.trim();
-            try { reason = JSON.parse(text).detail || reason; } catch {}
-            throw Object.assign(new Error(answer.status + ": " + reason), { status: answer.status,
-              code: answer.headers.get("X-Coterie-Error"),
-              isOrdered: /ordered=true/.test(answer.headers.get("X-Coterie-Receipt")) });
-          }
-          return { status: answer.status, text, receipt: answer.headers.get("X-Coterie-Receipt") };
-        }
-
-        const itemsIn = fields => Object.entries(fields)
-          .filter(([name, count]) => name.endsWith("_counter") && count > 0)
-          .map(([name, amount]) => ({ name: name.slice(0, -8), amount }));
-
-        // Returns what the checkout `id` has bought, now or in an earlier attempt. Checkout.swift of `coterie cart` explains the
-        // steps, and uses the same fields and operation ids.
-        async function checkOut(member, id) {
-          const cart = path("datatypes") + "?ordered=all&timeout=5000";
-          const update = (body, headers) => call(member, "POST", cart, JSON.stringify(body),
-            { "Content-Type": "application/json", ...headers });
-          const isMine = text => { try { return JSON.parse(text).id === id; } catch { return false; } };
-          let answeredTurn, refusals = 0;
-          while (true) {
-            const found = JSON.parse((await call(member, "GET", cart)).text), fields = found.value || {};
-            const order = Object.values(fields).find(isMine);
-            if (order) return JSON.parse(order).items;
-            const items = itemsIn(fields), turn = fields.checkouts_max || 0;
-            if (!items.length) return [];
-            const changes = { checkouts_max: turn + 1 };
-            if (turn === answeredTurn) {
-              await update({ update: changes });
-              continue;
-            }
-            const counters = Object.keys(fields).filter(name => name.endsWith("_counter"));
-            for (const name of counters.slice(0, 900)) changes[name] = "reset";
-            changes["order-" + turn % 32 + "_register"] = JSON.stringify({ id, items });
-            try {
-              await update({ update: changes, remove: counters.slice(900), context: found.context },
-                { "X-Coterie-Operation-Id": "checkout-" + turn });
-            } catch (error) {
-              const isRemembered = error.code === "operation_refused" && error.isOrdered;
-              if (!isRemembered || ++refusals === 3) throw error;
-            }
-            answeredTurn = turn;
-          }
-        }
-
         // A side of the page: one node and what the cart looks like through it.
         class Side {
-          constructor(root, member, group) {
+          constructor(root, member) {
             this.root = root;
-            this.member = member;
-            this.group = group;
-            this.cart = { siblings: [], context: null };
+            // Null while there is no answer to show.
+            this.cart = null;
             this.working = Promise.resolve();
             this.checkoutIDs = {};
-            root.append(element("h2", "through " + member.name), element("div", member.http, { className: "note" }));
-            const form = element("form");
+            // Reads by their numbers: the latest that has begun, and the latest that is shown.
+            this.reads = { begun: 0, shown: 0 };
+            this.title = element("h2");
+            this.address = element("div", "", { className: "note" });
+            this.status = element("div", undefined, { className: "status", role: "status" });
+            this.form = element("form");
             this.input = element("input", undefined, { type: "text", placeholder: "milk", maxLength: 100 });
-            this.input.setAttribute("aria-label", "item to put in, through " + member.name);
-            form.append(this.input, element("button", "Put in"));
-            form.onsubmit = event => {
+            this.form.append(this.input, element("button", "Put in"));
+            this.form.onsubmit = event => {
               event.preventDefault();
               const item = this.input.value.trim();
-              if (item) this.change("put in " + item, () => this.add(item));
+              if (item) this.change("put in " + item, () => putIn(this.member, item));
               this.input.value = "";
             };
             this.list = element("div");
@@ -133,22 +79,32 @@ extension CartPage {
             this.log = element("div", undefined, { className: "log" });
             this.checkoutButton = element("button", "Check out", { type: "button", className: "checkout" });
             this.checkoutButton.onclick = () => this.change("check out", () => this.checkOut());
-            root.append(form, this.list, this.checkoutButton, this.note, this.log);
+            root.append(this.title, this.address, this.status, this.form, this.list, this.checkoutButton, this.note, this.log);
+            this.use(member);
           }
 
-          // The id is kept until the checkout has an answer, so the next click is a retry.
+          use(member) {
+            this.member = member;
+            this.title.textContent = printable("through " + member.name);
+            this.address.textContent = printable(member.http);
+            this.input.setAttribute("aria-label", "item to put in, through " + member.name);
+          }
+
+          // The nodes that a partition leaves with this one.
+          get group() { return halves().find(half => half.includes(this.member)); }
+
+          // The id is kept until the checkout has an answer, so the next click is a retry, also through another node.
           async checkOut() {
             const cart = path("datatypes");
-            this.checkoutIDs[cart] ||= crypto.getRandomValues(new Uint32Array(4)).join("-");
+            this.checkoutIDs[cart] ||= randomID();
             try {
               const items = await checkOut(this.member, this.checkoutIDs[cart]);
               delete this.checkoutIDs[cart];
-              const names = items.map(({ name, amount }) => amount > 1 ? amount + " × " + name : name);
-              return { summary: "bought " + (names.join(", ") || "nothing") };
+              return { summary: "bought " + (items.map(itemText).join(", ") || "nothing") };
             } catch (error) {
               if (error.status < 500) throw error;
-              throw new Error("needs a majority of the cart's owners; try again, nothing is bought twice ("
-                + error.message + ")");
+              const reason = error.status ? "needs a majority of the cart's owners (" + error.message + ")" : error.message;
+              throw new Error(reason + "; try again, nothing is bought twice");
             }
           }
 
@@ -160,7 +116,7 @@ extension CartPage {
                 const done = await body();
                 this.say(what + ": " + (done.summary || receiptText(done.receipt)), false, done.receipt);
               } catch (error) {
-                this.say(what + ": " + error.message, true);
+                this.say(what + ": " + error.message + (error.isUnknown ? "; it may have been applied" : ""), true);
               }
               await this.refresh();
             });
@@ -173,36 +129,11 @@ extension CartPage {
             this.note.classList.toggle("error", !!isError);
           }
 
-          async add(item) {
-            if (typed()) {
-              return call(this.member, "POST", path("datatypes") + "?w=1",
-                JSON.stringify({ update: { [item + "_counter"]: 1 } }), { "Content-Type": "application/json" });
-            }
-            return this.rewrite(items => items.add(item));
-          }
-
-          async remove(item) {
-            if (typed()) {
-              return call(this.member, "POST", path("datatypes"),
-                JSON.stringify({ remove: [item + "_counter"], context: this.cart.context }),
-                { "Content-Type": "application/json" });
-            }
-            return this.rewrite(items => items.delete(item));
-          }
-
-          // Reads, changes the union of what is there, and writes it in place of what was read.
-          async rewrite(body) {
-            const read = await this.read();
-            const items = new Set(read.siblings.flatMap(sibling => sibling.map(each => each.item)));
-            body(items);
-            const headers = { "Content-Type": "text/plain" };
-            if (read.context) headers["X-Riak-Vclock"] = read.context;
-            return call(this.member, "PUT", path("keys") + "?w=2", [...items].sort().join("\n"), headers);
-          }
-
           // The feed says when the cart has changed. It needs a majority of the owners, so a side without one goes on asking.
           follow() {
             this.unfollow?.();
+            // Reads that are under way are of another cart or through another node.
+            this.show(++this.reads.begun, "reading");
             this.root.dataset.feed = "waiting";
             const name = $("name").value || "alice";
             const url = base(this.member) + "/types/" + rules[$("rule").value] + "/buckets/carts/changes?prefix=";
@@ -217,51 +148,81 @@ extension CartPage {
 
           get isLive() { return this.root.dataset.feed === "live" && !$("parted").checked; }
 
-          async read() {
-            // What the feed reports, a majority has.
-            const quorum = this.isLive ? "?r=quorum" : "?r=1";
-            if (typed()) {
-              const found = JSON.parse((await call(this.member, "GET", path("datatypes") + quorum)).text);
-              return { context: found.context || null,
-                siblings: [itemsIn(found.value || {}).map(({ name, amount }) => ({ item: name, count: amount }))] };
-            }
-            const answer = await call(this.member, "GET", path("keys") + quorum, undefined,
-              { Accept: "application/vnd.coterie.object+json" });
-            if (answer.status === 404) return { context: null, siblings: [] };
-            const found = JSON.parse(answer.text);
-            return { context: found.context,
-              siblings: found.siblings.map(each => lines(each.value || "").map(item => ({ item, count: 1 }))) };
+          // A live feed reports changes, but not that its node hangs.
+          async poll() {
+            const isCurrent = this.isLive && this.root.dataset.state === "ok" && await isUp(this.member);
+            await (isCurrent ? this.showMerges() : this.refresh());
           }
 
           async refresh() {
+            const number = ++this.reads.begun, member = this.member;
             try {
-              this.cart = await this.read();
-              this.root.dataset.state = "ok";
+              const cart = await readCart(member);
+              const warning = "No majority of the cart's owners answers: changes through other nodes may be missing.";
+              this.show(number, cart.isPartial ? "partial" : "ok", cart, cart.isPartial ? warning : "");
             } catch (error) {
-              this.root.dataset.state = "failed";
-              this.say(error.message, true);
+              if (error.status || await isUp(member)) {
+                this.show(number, "failed", null, "The cart cannot be read: " + error.message);
+              } else {
+                const other = await this.substitute();
+                this.show(number, "down", null, member.name + " is down: it does not answer."
+                  + (other ? "" : " No other node answers either."), other);
+              }
             }
-            this.show();
-            await this.showMerges();
+            if (this.cart) await this.showMerges();
           }
 
-          // Only what has changed is put anew: a button under somebody's finger stays.
-          show() {
-            this.checkoutButton.hidden = !typed();
-            const state = JSON.stringify(this.cart.siblings);
-            if (state === this.shown) return;
-            this.shown = state;
-            const siblings = this.cart.siblings.filter((each, index) => each.length || index === 0);
+          // A node that answers: if possible one of the same half, and not that of the other side.
+          async substitute() {
+            const free = members.filter(member => !sides.some(side => side.member === member));
+            const candidates = [...new Set([...free.filter(member => this.group.includes(member)), ...free, ...members])]
+              .filter(member => member !== this.member);
+            for (const member of candidates) if (await isUp(member)) return member;
+          }
+
+          // Shows the outcome of a read, unless that of a later one is shown. `other` is a node to offer instead of this one.
+          show(number, state, cart, warning, other) {
+            if (number < this.reads.shown) return;
+            this.reads.shown = number;
+            this.root.dataset.state = state;
+            this.cart = cart;
+            this.form.hidden = state === "down";
+            this.checkoutButton.hidden = !typed() || state === "down";
+            if (!cart) this.log.replaceChildren();
+            showWire();
+            // Only what has changed is put anew: a button under somebody's finger stays.
+            const shown = JSON.stringify([cart?.siblings, warning, other?.name]);
+            if (shown === this.shown) return;
+            this.shown = shown;
+            this.status.replaceChildren(...(warning ? [element("p", warning, { className: "error" })] : []));
+            if (other) {
+              const button = element("button", "Shop through " + other.name, { type: "button" });
+              button.onclick = () => {
+                this.use(other);
+                this.say("");
+                this.follow();
+                this.refresh();
+              };
+              this.status.append(button);
+            }
+            if (cart) this.showItems(cart); else this.list.replaceChildren();
+          }
+
+          showItems(cart) {
+            const siblings = cart.siblings.filter((each, index) => each.length || index === 0);
             const shown = siblings.map((items, index) => {
               const box = element("div", undefined, { className: siblings.length > 1 ? "sibling" : "" });
               if (siblings.length > 1) box.append(element("h3", "sibling " + (index + 1)));
               const list = element("ul");
-              for (const { item, count } of items) {
+              for (const item of items) {
                 const row = element("li");
-                row.dataset.item = item;
-                row.append(element("span", count > 1 ? count + " × " + item : item));
+                row.dataset.item = item.name;
+                row.append(element("span", itemText(item)));
                 const button = element("button", "take out", { type: "button" });
-                button.onclick = () => this.change("take out " + item, () => this.remove(item));
+                button.onclick = () => {
+                  const seen = this.cart;
+                  this.change("take out " + item.name, () => takeOut(this.member, item.name, seen));
+                };
                 row.append(button);
                 list.append(row);
               }
@@ -270,7 +231,7 @@ extension CartPage {
             });
             if (siblings.length > 1) {
               const button = element("button", "Unite the siblings", { type: "button" });
-              button.onclick = () => this.change("unite the siblings", () => this.rewrite(() => {}));
+              button.onclick = () => this.change("unite the siblings", () => rewrite(this.member, () => {}));
               shown.push(button);
             }
             this.list.replaceChildren(...(shown.length ? shown : [element("p", "The cart is empty.")]));
@@ -288,8 +249,10 @@ extension CartPage {
                 for (const live of told.live) contents.set(eventName(live.event), itemsOf(live.says || ""));
                 return (told.merges || []).map(merge => ({ ...merge, at: member.name }));
               });
-              merges = (await Promise.all(asked)).flat().sort((a, b) => a.agoMilliseconds - b.agoMilliseconds);
+              merges = (await Promise.allSettled(asked)).flatMap(answer => answer.value || [])
+                .sort((a, b) => a.agoMilliseconds - b.agoMilliseconds);
             } catch { return; }
+            if (!this.cart) return;
             const list = element("ul");
             for (const merge of merges.slice(0, 5)) {
               const part = (events, before, after) => events.length ? before + named(events) + after : "";
@@ -335,9 +298,13 @@ extension CartPage {
 
         function showWire() {
           const isParted = $("parted").checked;
-          $("sides").classList.toggle("parted", isParted);
-          $("wire").textContent = isParted ? "⇎" : "⇄";
-          $("wireText").textContent = isParted ? "partitioned" : "connected";
+          const down = [...new Set(sides.filter(side => side.root.dataset.state === "down").map(side => side.member.name))];
+          const isOneHalf = sides[0].group.includes(sides[1].member);
+          let text = isParted && !isOneHalf ? "partitioned" : "connected";
+          if (down.length) text = down.join(" and ") + (down.length > 1 ? " are down" : " is down");
+          $("sides").classList.toggle("parted", text !== "connected");
+          $("wire").textContent = text === "connected" ? "⇄" : "⇎";
+          $("wireText").textContent = printable(text);
         }
 
         async function refresh() { await Promise.all(sides.map(side => side.refresh())); }
@@ -347,9 +314,7 @@ extension CartPage {
           members = layout.members;
           const known = new Set(layout.bucketTypes.map(type => type.name));
           for (const option of [...$("rule").options]) if (!known.has(rules[option.value])) option.remove();
-          const [one, other] = halves();
-          sides = [new Side($("left"), members[0], one.length ? one : other),
-            new Side($("right"), members[members.length - 1], other)];
+          sides = [new Side($("left"), members[0]), new Side($("right"), members[members.length - 1])];
           const faults = await fetch("/admin/faults").catch(() => null);
           if (members.length > 1 && faults && faults.ok) {
             $("parted").disabled = false;
@@ -379,11 +344,13 @@ extension CartPage {
           showWire();
           await follow();
           document.body.dataset.ready = "yes";
-          while (true) {
-            await new Promise(done => setTimeout(done, 700));
-            const due = side => side.isLive && side.root.dataset.state === "ok" ? side.showMerges() : side.refresh();
-            await Promise.all([...sides.map(due), followFaults()]);
-          }
+          // Each on its own, so that a node that hangs delays only its side.
+          await Promise.all([...sides.map(side => () => side.poll()), followFaults].map(async poll => {
+            while (true) {
+              await new Promise(done => setTimeout(done, 700));
+              await poll();
+            }
+          }));
         }
         begin().catch(error => document.body.append(element("p", "The page cannot go on: " + error.message,
           { className: "error" })));

@@ -32,6 +32,8 @@ enum CartPage {
         <body>
         \(body)
         <script>
+        "use strict";
+        \(cartsScript)
         \(script)
         \(FeedScript.script)
         </script>
@@ -53,6 +55,7 @@ enum CartPage {
         .wire { align-self: center; text-align: center; min-width: 5rem; color: var(--here); }
         .parted .wire { color: var(--bad); }
         .wire b { display: block; font-size: 1.6rem; line-height: 1; }
+        [hidden] { display: none; }
         form { display: flex; gap: .5rem; margin: .6rem 0; }
         input[type=text] { flex: 1; min-width: 0; font: inherit; padding: .35rem .5rem; }
         button { font: inherit; padding: .35rem .7rem; cursor: pointer; }
