@@ -31,19 +31,33 @@ import Testing
         }
     }
 
+    /// Nodes only sample their latencies, so the cluster is used until they have enough.
+    private func adviseLive(_ options: String, in scratch: Scratch) async throws -> Ran {
+        var advice: Ran?
+        _ = await eventually {
+            advice = try? await run("lab advise --live --trials 500 \(options)", in: scratch)
+            guard advice?.errors.contains("use the cluster for a while") == true else { return true }
+            for words in ["put b k v --type lww_n3 --w all", "get b k --type lww_n3 --r all"] {
+                _ = try? await run(words, in: scratch)
+            }
+            return false
+        }
+        return try #require(advice)
+    }
+
     private func statesTheTrueSettings(in scratch: Scratch) async throws {
         #expect(try await run("type set lww w=1 pw=3", in: scratch).status == 0)
-        let floored = try await run("lab advise --live --type lww --trials 500", in: scratch)
+        let floored = try await adviseLive("--type lww", in: scratch)
         #expect(floored.output.contains("bucket type lww: n=3 r=2 w=1 pw=3 sloppy=true\n"), "\(floored)")
 
         #expect(try await run("type set lww ordered=all", in: scratch).status == 0)
-        let ordered = try await run("lab advise --live --apply --type lww --trials 500", in: scratch)
+        let ordered = try await adviseLive("--apply --type lww", in: scratch)
         #expect(ordered.output.hasPrefix("recommended: n=3 ordered=all, the current default\n"), "\(ordered)")
     }
 
     private func printsOnlyAcceptedCommands(in scratch: Scratch) async throws {
         #expect(try await run("type create sets-n2 type=counter", in: scratch).status == 0)
-        let advice = try await run("lab advise --live --type sets --n 2 --trials 500", in: scratch)
+        let advice = try await adviseLive("--type sets --n 2", in: scratch)
         let line = try #require(advice.output.split(separator: "\n").first { $0.hasPrefix("to apply:") }, "\(advice)")
         for command in line.split(separator: "coterie ").dropFirst() {
             let ran = try await run(command.replacing(" && ", with: "").description, in: scratch)
