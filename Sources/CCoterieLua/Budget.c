@@ -91,9 +91,10 @@ void *script_allocate(void *context, void *block, size_t old_size, size_t new_si
     return moved;
 }
 
-void script_begin_time(ScriptState *state) {
-    state->earliest_end = nanoseconds_of(CLOCK_MONOTONIC) + state->time_limit;
-    state->cpu_end = nanoseconds_of(CLOCK_THREAD_CPUTIME_ID) + state->time_limit;
+void script_begin_time(ScriptState *state, int64_t nanoseconds_used) {
+    int64_t left = state->time_limit - nanoseconds_used;
+    state->earliest_end = nanoseconds_of(CLOCK_MONOTONIC) + left;
+    state->cpu_end = nanoseconds_of(CLOCK_THREAD_CPUTIME_ID) + left;
 }
 
 void script_begin_budget(lua_State *L) {

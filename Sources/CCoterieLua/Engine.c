@@ -10,6 +10,7 @@ typedef struct {
     const char *source;
     size_t count;
     bool is_run;
+    int64_t nanoseconds_used;
     ScriptOutcome outcome;
 } Job;
 
@@ -140,7 +141,7 @@ static void close_state(ScriptState *state) {
 
 static ScriptOutcome perform(ScriptState *state, Job *job) {
     state->stop = ScriptOutcomeDone;
-    script_begin_time(state);
+    script_begin_time(state, job->nanoseconds_used);
     if (_setjmp(state->exit) == 0) {
         if (try_job(state, job)) return job->outcome;
     }
@@ -154,12 +155,15 @@ ScriptOutcome script_compile(ScriptState *state, const void *source, size_t coun
     return perform(state, &(Job){.source = source ? source : "", .count = count});
 }
 
-ScriptOutcome script_run(ScriptState *state, const void *source, size_t count, uint64_t seed, ScriptHost host, void *context) {
+ScriptOutcome script_run(
+    ScriptState *state, const void *source, size_t count, uint64_t seed, int64_t nanoseconds_used, ScriptHost host,
+    void *context) {
     state->host = host;
     state->context = context;
     state->random = seed;
     state->is_resp3 = false;
-    return perform(state, &(Job){.source = source ? source : "", .count = count, .is_run = true});
+    return perform(
+        state, &(Job){.source = source ? source : "", .count = count, .is_run = true, .nanoseconds_used = nanoseconds_used});
 }
 
 ScriptState *script_create(int64_t steps, size_t bytes, int64_t nanoseconds, int deepest) {

@@ -55,7 +55,7 @@ static inline ScriptState *state_of(lua_State *L) {
 
 // Budget.c
 void *script_allocate(void *state, void *block, size_t old_size, size_t new_size);
-void script_begin_time(ScriptState *state);
+void script_begin_time(ScriptState *state, int64_t nanoseconds_used);
 void script_begin_budget(lua_State *L);
 /// Reads the clock. If the time is over, the next charge stops the script.
 bool script_is_late(ScriptState *state);

@@ -38,6 +38,11 @@ ScriptKind script_push_value(lua_State *L) {
         lua_pushnumber(L, item.real);
         script_enclose(L, "double");
         break;
+    case ScriptKindBoolean: lua_pushboolean(L, item.integer != 0); break;
+    case ScriptKindBigNumber:
+        lua_pushlstring(L, item.bytes, item.count);
+        script_enclose(L, "big_number");
+        break;
     case ScriptKindBulk: lua_pushlstring(L, item.bytes, item.count); break;
     case ScriptKindStatus:
     case ScriptKindError:
@@ -94,7 +99,7 @@ static bool write_tagged(lua_State *L) {
     else if (script_push_field(L, "ok", LUA_TSTRING)) script_write_string(L, ScriptKindStatus, -1);
     else if (script_push_field(L, "double", LUA_TNUMBER))
         script_write(L, (ScriptItem){.kind = ScriptKindDouble, .real = lua_tonumber(L, -1)});
-    else if (script_push_field(L, "big_number", LUA_TSTRING)) script_write_string(L, ScriptKindBulk, -1);
+    else if (script_push_field(L, "big_number", LUA_TSTRING)) script_write_string(L, ScriptKindBigNumber, -1);
     else if (script_push_field(L, "verbatim_string", LUA_TTABLE) && script_push_field(L, "string", LUA_TSTRING))
         script_write_string(L, ScriptKindText, -1);
     else return false;
@@ -132,7 +137,8 @@ static bool write_value(lua_State *L, int depth) {
     case LUA_TSTRING: script_write_string(L, ScriptKindBulk, top); break;
     case LUA_TNUMBER: write_integer(L, lua_tonumber(L, top)); break;
     case LUA_TBOOLEAN:
-        if (lua_toboolean(L, top) || state_of(L)->is_resp3) write_integer(L, lua_toboolean(L, top));
+        if (state_of(L)->is_resp3) script_write(L, (ScriptItem){.kind = ScriptKindBoolean, .integer = lua_toboolean(L, top)});
+        else if (lua_toboolean(L, top)) write_integer(L, 1);
         else write_mark(L, ScriptKindNull);
         break;
     case LUA_TTABLE:

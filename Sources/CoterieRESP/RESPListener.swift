@@ -17,6 +17,8 @@ public struct RESPListener: Sendable {
     public struct Settings: Hashable, Sendable {
         /// Where to listen, on the host of the other listeners; 0: not at all.
         public var port = 0
+        /// The port that `CLUSTER` names, at which the node answers listings for its own slots; 0: `usualClusterPort`, or a free one.
+        public var clusterPort = 0
         /// Connections at once; further ones get an error and are closed.
         public var maxConnections = 10_000
         /// Commands of one connection that are under way at once.
@@ -48,6 +50,9 @@ public struct RESPListener: Sendable {
         package var scripts = LuaEngine.Limits()
 
         public init() {}
+
+        /// Not Redis' own distance of 10,000, which leads from many ports into those that the system gives to outgoing connections.
+        package static func usualClusterPort(beside port: Int) -> Int { port + 100 }
     }
 
     private let settings: Settings
@@ -57,7 +62,11 @@ public struct RESPListener: Sendable {
     private let listener: ClientListener
     private let statistics: ListenerStatistics
 
-    public init(settings: Settings, limits: Limits, control: AccessControl, logger: Logger) {
+    /// - Parameter countExpired: asks the node how many expired keys it has removed.
+    public init(
+        settings: Settings, limits: Limits, control: AccessControl, logger: Logger,
+        countExpired: (@Sendable () -> EventLoopFuture<Int>)? = nil
+    ) {
         self.control = control
         self.settings = settings
         self.limits = limits
@@ -67,33 +76,66 @@ public struct RESPListener: Sendable {
         listener = ClientListener(
             maxConnections: settings.maxConnections,
             refusal: ByteBuffer(string: "-ERR max number of clients reached\r\n"))
-        statistics = ListenerStatistics { [listener] in listener.count }
+        statistics = ListenerStatistics(connections: { [listener] in listener.count }, countExpired: countExpired)
     }
 
     /// Listens.
+    /// - Parameter reserved: ports that the node or other members will need.
     /// - Parameter node: what the connections of a loop ask; called once for each.
     public func listen(
-        host: String, on loops: any EventLoopGroup, node: (any EventLoop) -> any NodeGateway
+        host: String, on loops: any EventLoopGroup, avoiding reserved: Set<Int> = [],
+        node: (any EventLoop) -> any NodeGateway
     ) async throws(ListenError) {
         let held = ByteBudget(limit: limits.maxHeldBytes)
-        try await listener.listen(host: host, port: settings.port, on: loops, limits: limits) { loop in
+        var shared: [ObjectIdentifier: (roster: Roster, state: LoopState)] = [:]
+        for loop in loops.makeIterator() {
             let roster = Roster(node: node(loop), on: loop)
-            let state = LoopState(settings: settings)
+            let state = LoopState(settings: settings, pace: LoopPace(limit: settings.scripts.time, on: loop))
             state.answerServerTopics(of: roster.node, statistics)
             roster.node.receiveBroadcasts(state.receive)
-            return { channel in
-                let id = statistics.accepted.add(1, ordering: .relaxed).newValue
-                let gateway = ClientGateway(roster.node, for: try control.accept(channel, speaking: "resp"), on: loop)
-                let client = RESPClient(
-                    node: gateway, statistics: statistics, loop: state, id: id,
-                    timeout: settings.requestTimeout)
-                let session = RESPHandler(client, roster: roster, settings: settings, held: held, logger: logger)
-                    .session
-                statistics.clients.add(client, session, on: channel)
-                return session
+            shared[ObjectIdentifier(loop)] = (roster, state)
+        }
+        let open: Opening = { [shared] (port, isForCluster) throws(ListenError) in
+            try await listener.listen(host: host, port: port, on: loops, limits: limits) { loop in
+                guard let (roster, state) = shared[ObjectIdentifier(loop)] else { preconditionFailure("a loop is new") }
+                return { try session(on: $0, roster, state, held, isClusterClient: isForCluster) }
             }
         }
+        _ = try await open(settings.port, false)
+        if settings.offersCluster {
+            statistics.clusterPort.store(try await openClusterPort(avoiding: reserved, open), ordering: .relaxed)
+        }
         statistics.isListening.store(true, ordering: .relaxed)
+    }
+
+    /// Returns the port, which is a free one where 0 was asked for.
+    private typealias Opening = @Sendable (_ port: Int, _ isForCluster: Bool) async throws(ListenError) -> Int
+
+    /// Clients learn this port from `CLUSTER`, so any one serves if the operator has chosen none.
+    private func openClusterPort(avoiding reserved: Set<Int>, _ open: Opening) async throws(ListenError) -> Int {
+        guard settings.clusterPort == 0 else { return try await open(settings.clusterPort, true) }
+        let usual = Settings.usualClusterPort(beside: settings.port)
+        if usual <= UInt16.max, !reserved.contains(usual), let port = try? await open(usual, true) { return port }
+        let port = try await open(0, true)
+        logger.warning(
+            "the usual port for Redis' cluster clients is taken, and this one changes at each start: set resp.clusterPort",
+            metadata: ["usual": "\(usual)", "port": "\(port)"])
+        return port
+    }
+
+    private func session(
+        on channel: any Channel, _ roster: Roster, _ state: LoopState, _ held: ByteBudget, isClusterClient: Bool
+    ) throws -> any ChannelHandler {
+        let id = statistics.accepted.add(1, ordering: .relaxed).newValue
+        let gateway = ClientGateway(
+            roster.node, for: try control.accept(channel, speaking: "resp"), on: roster.eventLoop)
+        try channel.pipeline.syncOperations.addHandler(SentBytesCounter(statistics.usage))
+        let client = RESPClient(
+            node: gateway, statistics: statistics, loop: state, id: id, timeout: settings.requestTimeout)
+        client.isClusterClient = isClusterClient
+        let session = RESPHandler(client, roster: roster, settings: settings, held: held, logger: logger).session
+        statistics.clients.add(client, session, on: channel)
+        return session
     }
 
     /// Takes no more commands, answers those under way, closes all connections; after `stopTimeout` at the latest.
@@ -112,7 +154,18 @@ final class ListenerStatistics: Sendable {
     let isListening = Atomic(false)
     let clients = ClientRegistry()
     let slowLog = SlowLog()
-    let keyCounts = KeyCounts()
+    let keyCounts = KeyCounts(coversOwnSlots: false)
+    let ownKeyCounts = KeyCounts(coversOwnSlots: true)
+    let usage = Usage()
+    /// Clients that wait for an element or for copies.
+    let blocked = Atomic(0)
+    /// 0 while none is open.
+    let clusterPort = Atomic(0)
+    let countExpired: (@Sendable () -> EventLoopFuture<Int>)?
+    /// What that has last told.
+    let expired = Atomic(0)
 
-    init(connections: @escaping @Sendable () -> Int) { self.connections = connections }
+    init(connections: @escaping @Sendable () -> Int, countExpired: (@Sendable () -> EventLoopFuture<Int>)? = nil) {
+        (self.connections, self.countExpired) = (connections, countExpired)
+    }
 }

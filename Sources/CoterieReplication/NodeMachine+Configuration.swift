@@ -33,6 +33,8 @@ extension NodeMachine {
         public var addresses: Member.Addresses?
         /// Nil: the node runs no scripts.
         package var scripts: (any ScriptEngine)?
+        /// Nil: Redis' commands take as long as they do.
+        package var pace: (any ProcedurePace)?
 
         public init(
             member: MemberNumber, nonce: UInt64, layout: Layout, settings: ReplicationSettings = ReplicationSettings(),

@@ -41,7 +41,7 @@ public final class NodeMachine {
         if let objection = types.objection(to: layout) { preconditionFailure(objection) }
         let node = NodeContext(
             me: member, nonce: configuration.nonce, settings: configuration.settings, limits: configuration.limits,
-            types: types, procedures: RedisRunner(scripts: configuration.scripts))
+            types: types, procedures: RedisRunner(scripts: configuration.scripts, pace: configuration.pace))
         view = ClusterView(node, layout: layout)
         replica = Replica(
             view, engine: engine, clocks: configuration.clocks, isDoubtful: configuration.storeIsDoubtful,

@@ -77,7 +77,7 @@ package final class LuaEngine: ScriptEngine {
         tape.put(call.keys)
         tape.put(call.arguments)
         var fatal: RESPError?
-        let outcome = run(body, seed: call.seed) { request in
+        let outcome = run(body, of: call) { request in
             fatal = serve(request, command: command)
             return fatal == nil
         }
@@ -86,7 +86,7 @@ package final class LuaEngine: ScriptEngine {
         return .error(error)
     }
 
-    private func run(_ body: ByteBuffer, seed: UInt64, host: (ScriptRequest) -> Bool) -> ScriptOutcome {
+    private func run(_ body: ByteBuffer, of call: ScriptCall, host: (ScriptRequest) -> Bool) -> ScriptOutcome {
         struct Host { let serve: (ScriptRequest) -> Bool }
         let forward: ScriptHost = { context, request in
             context.assumingMemoryBound(to: Host.self).pointee.serve(request)
@@ -95,7 +95,8 @@ package final class LuaEngine: ScriptEngine {
             var host = Host(serve: serve)
             return withUnsafeMutablePointer(to: &host) { context in
                 body.withUnsafeReadableBytes {
-                    script_run(tape.state, $0.baseAddress, $0.count, seed, forward, context)
+                    script_run(
+                        tape.state, $0.baseAddress, $0.count, call.seed, call.timeUsed.nanoseconds, forward, context)
                 }
             }
         }

@@ -28,6 +28,8 @@ struct Tape {
         case .null, .nullArray: return put(.null)
         case .double(let number): return inRESP3 ? put(.double, real: number) : put(.bulk, number.redisText)
         case .text(let text): return put(inRESP3 ? .text : .bulk, text)
+        case .boolean(let isSo): return put(inRESP3 ? .boolean : .integer, integer: isSo ? 1 : 0)
+        case .bigNumber(let digits): return put(inRESP3 ? .bigNumber : .bulk, digits)
         case .pairs(let parts) where inRESP3:
             let pairs = stride(from: 1, to: parts.count, by: 2).lazy.map {
                 RESPValue.array([parts[$0 - 1], parts[$0]])
@@ -81,6 +83,8 @@ struct Tape {
         case .status: return item.contents.elementsEqual("OK".utf8) ? .ok : .simple(item.line)
         case .error: return .error(RESPError(item.line))
         case .text: return .text(String(decoding: item.contents, as: UTF8.self))
+        case .boolean: return .boolean(item.integer != 0)
+        case .bigNumber: return .bigNumber(item.line)
         case .array: return .array(takeParts())
         case .set: return .set(takeParts())
         case .map: return .map(takeParts())

@@ -116,6 +116,7 @@ public final class CoterieNode: Sendable {
             clocks: store.knowledge, phase: phase,
             linger: settings.transport.patience, addresses: member.addresses)
         configuration.scripts = LuaEngine(limits: settings.resp.scripts)
+        configuration.pace = LoopPace(limit: settings.resp.scripts.time, on: eventLoop)
         let machine = NodeMachine(configuration, engine: store.engine)
         if let owner = machine.foreignStoreOwner {
             try? await group.shutdownGracefully()

@@ -39,7 +39,8 @@ final class NodeCore: NetworkReceiver, @unchecked Sendable {
     /// Nil where nobody traces.
     private let spans: RequestSpans?
     private let logger: Logger
-    private let machine: NodeMachine
+    /// Others only ask it questions.
+    let machine: NodeMachine
     private var effects = Effects()
     /// Messages that wait, at most until the tick's end, so that the machine learns of several before it handles the first. Every other
     /// input comes behind them.

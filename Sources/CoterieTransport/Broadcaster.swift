@@ -59,6 +59,9 @@ public final class Broadcaster: @unchecked Sendable {
         mailboxes.append(Mailbox(receiver, on: eventLoop))
     }
 
+    /// A receiver may hold the node, and with it the lock of the data directory.
+    func removeReceivers() { mailboxes = [] }
+
     /// Delivers to this node's receivers, and sends to every connected member whose backlog has room.
     /// - Parameter done: gets the answers that arrive within `TransportSettings.broadcastTimeout`, never before this returns.
     public func send(_ broadcast: Broadcast, answers done: (@Sendable ([ByteBuffer]) -> Void)?) {

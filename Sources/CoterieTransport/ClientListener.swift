@@ -62,7 +62,9 @@ public final class ClientListener: Sendable {
             }
         do {
             let listener = try await bootstrap.bind(host: host, port: port).get()
-            state.withLock { $0.listener = listener }
+            // A listener may have several ports. They share the bound on connections, and close together.
+            let earlier = state.withLock { exchange(&$0.listener, with: listener) }
+            listener.closeFuture.whenComplete { _ in earlier?.close(promise: nil) }
             return listener.localAddress?.port ?? port
         } catch {
             throw ListenError(host: host, port: port, error)

@@ -175,6 +175,7 @@ public final class Network: @unchecked Sendable {
         isShutDown = true
         receiver = nil
         gate = nil
+        broadcasts.removeReceivers()
         tick.whenTouched = nil
         let goodbye = Refusal(.shuttingDown, "\(local.name) is shutting down")
         let connections =

@@ -2,6 +2,7 @@
 
 import CoterieHTTP
 import CoteriePrimitives
+import CoterieRESP
 import CoterieRing
 import NIOCore
 import Testing
@@ -17,10 +18,19 @@ import Testing
             #expect(
                 try await askRedis(ports[0], ["SET a 1", "SADD s x y", "GET a"], lines: 4) == ["+OK", ":2", "$1", "1"])
             #expect(try await askRedis(ports[1], ["GET a", "SCARD s", "DBSIZE"], lines: 4) == ["$1", "1", ":2", ":2"])
+            var sum = 0
+            for port in ports.map(RESPListener.Settings.usualClusterPort) {
+                sum += Int(try await askRedis(port, ["DBSIZE"], lines: 1)[0].dropFirst()) ?? 0
+            }
+            #expect(sum == 2)
+            #expect(
+                try await askRedis(ports[0], ["SET a 2", "WAIT 2 0", "SADD s z", "WAITAOF 1 2 0"], lines: 6)
+                    == ["+OK", ":2", ":1", "*2", ":1", ":2"])
             _ = try await askRedis(ports[2], Array(repeating: "INCR n", count: 50), lines: 50)
             #expect(try await Binary.run(["local", "kill", "n3"], in: scratch).status == 0)
             let counted = try await askRedis(ports[0], Array(repeating: "INCR n", count: 50), lines: 50)
             #expect(counted.last == ":100")
+            #expect(try await askRedis(ports[0], ["SET a 3", "WAIT 2 100"], lines: 2) == ["+OK", ":1"])
             #expect(
                 try await askRedis(ports[1], ["INCRBY n 5", "DEL a s", "EXISTS a s n"], lines: 3) == [
                     ":105", ":2", ":1",

@@ -1,6 +1,8 @@
 // Commands that wait for an element.
 
 import CoterieFakeNode
+import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieWire
 import NIOCore
 import NIOEmbedded
@@ -36,6 +38,40 @@ import Testing
         #expect(first.client.loop.waitingRoom.isEmpty)
     }
 
+    /// Each row has the waiters' keys in the order of their arrival, and what each gets.
+    @Test(arguments: [
+        (["high low", "high low", "high low"], ["h1", "h2", "l1"]),
+        (["high", "high", "high low"], ["h1", "h2", "l1"]),
+        (["low", "high low", "low high", "low high"], ["l1", "h1", "l2", "h2"]),
+    ])
+    func oneTransactionServesWaitersByArrivalEachFromItsFirstKey(keys: [String], elements: [String]) throws {
+        for seed in Fuzz.seeds(10) {
+            var random = SeededGenerator(seed: seed)
+            let node = ScriptedGateway()
+            let writer = try Conversation(node)
+            let waiters = try keys.map { _ in try Conversation(node, beside: writer) }
+            for (waiter, keys) in zip(waiters, keys) { _ = try waiter.say("SELECT 1\r\nBLPOP \(keys) 0\r\n") }
+            node.change { $0.delayed = [] }
+            _ = try writer.say("SELECT 1\r\nMULTI\r\nRPUSH low l1 l2\r\nRPUSH high h1 h2\r\nEXEC\r\n")
+            while node.step(&random) { _ = try writer.heard() }
+            #expect(try waiters.map { try String($0.heard().dropLast().suffix(2)) } == elements, "seed \(seed)")
+        }
+    }
+
+    @Test func aNewcomerDoesNotPassAWaiterThatWasWoken() throws {
+        let first = try waiting("BLPOP q 0")
+        let second = try Conversation(node, beside: first)
+        node.change { $0.losesBroadcasts = true }
+        _ = try run("RPUSH q a b")
+        node.change { $0.delayed = [] }
+        first.client.waiter?.wake(for: 0)
+        _ = try second.say("BLPOP q 0\r\n")
+        #expect(node.state.withLock { $0.delayed?.count } == 1)
+        var random = SeededGenerator(seed: 0)
+        while node.step(&random) {}
+        #expect(try first.heard() == frame("q", "a") && second.heard() == frame("q", "b"))
+    }
+
     @Test func laterCommandsWaitUntilTheTimeout() throws {
         let client = try waiting("BLMOVE {t}a {t}b LEFT LEFT 0.2\r\nMULTI")
         #expect(try pass(199, for: client) == "" && !client.client.transaction.isOpen)
@@ -65,7 +101,7 @@ import Testing
         let client = try waiting("BLPOP q 0\r\nPING")
         let event: any Sendable = nodeStops ? ChannelShouldQuiesceEvent() as any Sendable : ChannelEvent.inputClosed
         client.channel.pipeline.fireUserInboundEventTriggered(event)
-        #expect(try client.heard() == "*-1\r\n" && !client.channel.isActive)
+        #expect(try client.heard() == "-\(RESPError.unblocked)\r\n" && !client.channel.isActive)
         _ = try run("RPUSH q a")
         #expect(try run("LLEN q") == ":1\r\n")
     }

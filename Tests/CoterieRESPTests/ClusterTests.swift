@@ -17,7 +17,8 @@ import Testing
     private let node = ScriptedGateway()
 
     private func connect(isFresh: Bool = false) throws -> Conversation {
-        let client = try Conversation(node) { $0.port = 6001 }
+        let client = try Conversation(node)
+        client.client.statistics.clusterPort.store(6001, ordering: .relaxed)
         client.client.statistics.isListening.store(true, ordering: .relaxed)
         client.channel.embeddedEventLoop.advanceTime(
             to: client.client.statistics.startedAt + .seconds(isFresh ? 0 : 10))
@@ -26,7 +27,9 @@ import Testing
 
     private func start(_ members: UInt32...) {
         for member in members {
-            node.receiveBroadcasts { _ in ClusterMap.Offer(member: MemberNumber(member), port: 6000 + Int(member)).bytes
+            node.receiveBroadcasts { broadcast in
+                guard broadcast.topic == ServerTopic.whoListens.rawValue else { return nil }
+                return ClusterMap.Offer(member: MemberNumber(member), port: 6000 + Int(member)).bytes
             }
         }
     }
@@ -60,6 +63,45 @@ import Testing
             ])
         #expect(try client.value(of: "CLUSTER", "INFO").plainText.hasPrefix("cluster_state:ok\r\n"))
         #expect(try client.value(of: "CLUSTER", "KEYSLOT", "x{foo}y") == .integer(12_182))
+    }
+
+    @Test func atTheNamedAddressANodeAnswersForItsOwnSlots() throws {
+        start(2, 3)
+        let (plain, own) = (try connect(), try connect())
+        own.client.isClusterClient = true
+        let names = (0 ..< 60).map { "k\($0)" }
+        _ = try plain.say(names.map { "SET \($0) v\r\n" }.joined())
+        let ranges = try plain.value(of: "CLUSTER", "SLOTS").items.map(\.items).filter {
+            $0[2].items[1] == .count(6001)
+        }
+        let expected = names.filter { name in
+            let slot = RedisDatabase.hashSlot(of: ByteBuffer(string: name))
+            return ranges.contains { Int($0[0].plainText) ?? 0 <= slot && slot <= Int($0[1].plainText) ?? 0 }
+        }.sorted()
+        try #require(expected.count > 5 && expected.count < 40)
+
+        #expect(try own.value(of: "DBSIZE") == .count(expected.count))
+        #expect(try own.value(of: "KEYS", "*").items.map(\.plainText).sorted() == expected)
+        #expect(try expected.contains(own.value(of: "RANDOMKEY").plainText))
+        var (cursor, scanned) = ("0", [String]())
+        repeat {
+            let page = try own.value(of: "SCAN", cursor, "COUNT", "1").items
+            (cursor, scanned) = (page[0].plainText, scanned + page[1].items.map(\.plainText))
+        } while cursor != "0"
+        #expect(scanned.sorted() == expected)
+        try own.value(of: "INFO")
+        #expect(try own.value(of: "INFO").plainText.contains("db0:keys=\(expected.count),"))
+        #expect(try own.value(of: "FLUSHALL") == .ok)
+        #expect(try plain.value(of: "DBSIZE") == .count(names.count - expected.count))
+    }
+
+    @Test func atTheNamedAddressANodeTellsItsOwnSubscribers() throws {
+        let (plain, own, elsewhere) = (try connect(), try connect(), try connect())
+        (own.client.isClusterClient, elsewhere.client.loop.member) = (true, MemberNumber(2))
+        let here = try Conversation(node, beside: plain)
+        _ = try elsewhere.say("SUBSCRIBE a b\r\n") + here.say("SUBSCRIBE a\r\n")
+        #expect(try own.say("PUBSUB NUMSUB a\r\nPUBSUB CHANNELS\r\n") == frame("a", 1) + frame("a"))
+        #expect(try plain.say("PUBSUB NUMSUB a\r\n") == frame("a", 2))
     }
 
     @Test func aNodeThatStopsIsNotOffered() throws {

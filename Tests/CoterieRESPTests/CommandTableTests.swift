@@ -25,6 +25,11 @@ import Testing
         }
     }
 
+    @Test func eachCommandThatAScriptCannotCallHasAReason() {
+        let unavailable = Command.all.filter { $0.data == nil || $0.group == .scripting }.map(\.name)
+        #expect(unavailable.sorted() == Refused.inScripts.flatMap(\.names).sorted())
+    }
+
     @Test func noCommandIsBothServedAndRefused() {
         let names = Command.all.map(\.name) + Refused.all.flatMap(\.names)
         #expect(Set(names).count == names.count)
@@ -45,7 +50,7 @@ import Testing
 
     /// Whatever words follow: one answer, and the connection goes on.
     @Test(
-        arguments: Command.all.filter { $0.data?.timeout == nil && !$0.name.hasSuffix("SUBSCRIBE") }.map(\.name)
+        arguments: Command.all.filter { !$0.waitsForOthers && !$0.name.hasSuffix("SUBSCRIBE") }.map(\.name)
             .filter { $0 != "QUIT" && $0 != "MULTI" })
     func anyWordsAreAnswered(_ name: String) throws {
         let client = try Conversation()

@@ -5,6 +5,7 @@ import CoterieCausality
 import CoterieFakeNode
 import CoterieGateway
 import CoteriePrimitives
+import CoterieRedisCommands
 import CoterieRedisTypes
 import CoterieRing
 import CoterieTransport
@@ -41,6 +42,10 @@ final class ScriptedGateway: NodeGateway {
         var expected: [Bool] = []
         /// How long each request says that it has taken.
         var duration: TimeSpan?
+        /// While it is not nil, requests and their answers wait here for `step`.
+        var delayed: [@Sendable () -> Void]?
+        /// So many procedures find their owner busy.
+        var busyAnswers = 0
         var losesBroadcasts = false
         /// On their way, the oldest first.
         var broadcasts: [@Sendable () -> Void] = []
@@ -57,6 +62,35 @@ final class ScriptedGateway: NodeGateway {
     func perform(_ request: ClientRequest, from client: ClientFlow?, _ done: @escaping @Sendable (ClientReply) -> Void)
         -> Bool
     {
+        guard state.withLock({ $0.delayed == nil }) else {
+            change {
+                $0.delayed?.append { [self] in
+                    let answer = makeReply(to: request)
+                    change { $0.delayed?.append { done(answer) } }
+                }
+            }
+            return false
+        }
+        let reply = makeReply(to: request)
+        waiting.withLock { $0.append { done(reply) } }
+        return request.operation.isWrite && !reply.receipt.isOrdered && state.withLock { $0.isOwner }
+    }
+
+    /// Applies one of the delayed requests, or gives one of their answers; false where there are none.
+    func step(_ random: inout SeededGenerator) -> Bool {
+        let count = state.withLock { $0.delayed?.count ?? 0 }
+        guard count > 0 else { return false }
+        let place = random.below(count)
+        state.withLock { $0.delayed?.remove(at: place) }?()
+        return true
+    }
+
+    private func makeReply(to request: ClientRequest) -> ClientReply {
+        if request.options.procedure?.rights != nil, state.withLock({ $0.busyAnswers > 0 }) {
+            change { $0.busyAnswers -= 1 }
+            let receipt = Receipt(coordinator: info.member, epoch: layout.epoch)
+            return ClientReply(result: .object(CausalObject()), receipt: receipt, answer: RedisRunner.busy)
+        }
         let clock = state.withLock { $0.time + $0.minterAhead }
         fake.state.withLock { [isClockAgreed] in ($0.clock, $0.isClockAgreed) = (clock, isClockAgreed) }
         var reply = Self.least(of: performInTime(request), for: request)
@@ -68,8 +102,7 @@ final class ScriptedGateway: NodeGateway {
         case .object(let object), .stored(_, let object?): change { $0.returnedBytes += object.encodedSize }
         case .stored, .failed: break
         }
-        waiting.withLock { [reply] in $0.append { done(reply) } }
-        return request.operation.isWrite && !reply.receipt.isOrdered && state.withLock { $0.isOwner }
+        return reply
     }
 
     /// As a node does, it begins nothing that has no time left, and gives up when the time is over.

@@ -14,12 +14,21 @@ import Testing
 @Suite struct MonitoringTests {
     private let node = ScriptedGateway()
 
-    @Test func waitTellsTheFewestCopiesSinceTheLastWait() throws {
+    @Test func infoCountsWhatClientsHaveDone() throws {
         let client = try Conversation(node)
-        _ = try client.say("COTERIE.OPT W 1\r\nSET a 1\r\nCOTERIE.OPT W 3\r\nSET b 1\r\n")
-        #expect(try client.say("WAIT 2 0\r\nWAITAOF 1 1 0\r\n") == ":0\r\n*2\r\n:1\r\n:0\r\n")
-        #expect(try client.say("SET c 1\r\nGET a\r\nWAIT 2 0\r\n").hasSuffix(":2\r\n"))
-        #expect(try client.value(of: "WAIT", "1", "-1").plainText == "ERR timeout is negative")
+        let lines =
+            "SET a 1\r\nGET a\r\nGET b\r\nGET\r\nMGET a {a}x a\r\nHGET h f\r\nMULTI\r\nSTRLEN a\r\nEXEC\r\nLPUSH a x\r\n"
+        _ = try client.say(lines)
+        let info = try client.value(of: "INFO", "all").plainText
+        let expected = [
+            "keyspace_hits:4\r", "keyspace_misses:3\r", "total_error_replies:2\r", "errorstat_WRONGTYPE:count=1\r",
+            "cmdstat_get:calls=2,usec=0,usec_per_call=0.00,rejected_calls=1,failed_calls=0\r",
+            "cmdstat_lpush:calls=1,usec=0,usec_per_call=0.00,rejected_calls=0,failed_calls=1\r",
+            "total_net_input_bytes:\(lines.utf8.count + 23)\r", "blocked_clients:0\r", "used_cpu_user:",
+        ]
+        let fields = info.utf8.split(separator: UInt8(ascii: "\n"))
+        #expect(expected.filter { field in !fields.contains { $0.starts(with: field.utf8) } } == [], "\(info)")
+        #expect(try !client.value(of: "INFO").plainText.contains("cmdstat"))
     }
 
     private func slowCommands(_ client: Conversation) throws -> [[String]] {
@@ -74,12 +83,15 @@ import Testing
         #expect(
             try writer.value(of: "CLIENT", "SETINFO", "LIB-NAME", "a\nid=9").plainText.hasPrefix("ERR lib-name cannot"))
         let line =
-            "id=7 addr=192.0.2.1:1 laddr= name=w age=0 idle=0 flags=N db=3 multi=-1 user=writer resp=2 lib-name= lib-ver=1.2\n"
+            "id=7 addr=192.0.2.1:1 laddr= fd=-1 name=w age=0 idle=0 flags=N db=3 sub=0 psub=0 ssub=0 multi=-1 qbuf=0 "
+            + "qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd=client|list "
+            + "user=writer redir=-1 resp=2 lib-name= lib-ver=1.2\n"
         #expect(try writer.value(of: "CLIENT", "LIST") == .string(line))
         #expect(try monitor.value(of: "CLIENT", "LIST").plainText.contains(line))
         writer.channel.close(promise: nil)
         _ = try writer.heard()
-        #expect(try monitor.value(of: "CLIENT", "LIST") == monitor.value(of: "CLIENT", "INFO"))
+        let own = try monitor.value(of: "CLIENT", "INFO").plainText.replacing("client|info", with: "client|list")
+        #expect(try monitor.value(of: "CLIENT", "LIST") == .string(own))
     }
 
     @Test func keysAreCountedInTheBackgroundForThoseWhoMaySeeThem() async throws {
@@ -87,6 +99,7 @@ import Testing
         let monitorSession = try await Persona.monitor.loggedIn()
         let client = try Conversation(node)
         _ = try client.say("SET a 1\r\nSET b 1\r\nSELECT 2\r\nSET c 1\r\nINFO server\r\n")
+        _ = (1 ... 2).map { FakeReplica(MemberNumber($0), at: node) }
         let limited = try Conversation(node, beside: client, as: guestSession)
         try limited.value(of: "INFO")
         #expect(node.fake.state.withLock { $0.listed.isEmpty })
@@ -95,7 +108,7 @@ import Testing
         node.fake.state.withLock { $0.listed = [] }
         #expect(
             try monitor.value(of: "INFO", "keyspace")
-                == .string("# Keyspace\r\ndb0:keys=2,expires=nan,avg_ttl=nan\r\ndb2:keys=1,expires=nan,avg_ttl=nan\r\n")
+                == .string("# Keyspace\r\ndb0:keys=2,expires=0,avg_ttl=0\r\ndb2:keys=1,expires=1,avg_ttl=60000\r\n")
         )
         #expect(try limited.value(of: "INFO", "keyspace") == .string("# Keyspace\r\n"))
         #expect(node.fake.state.withLock { $0.listed.isEmpty })

@@ -114,6 +114,45 @@ import Testing
         #expect(node.fake.requests.last?.operation.isWrite == false)
     }
 
+    @Test func aScriptIsToldItsReceiversAndAppliesOnce() throws {
+        let (named, patterned, client) = (try Conversation(node), try Conversation(node), try Conversation(node))
+        _ = try named.say("SUBSCRIBE c1 c2\r\n") + patterned.say("PSUBSCRIBE c*\r\n")
+        let script = """
+            local n = redis.call('INCR', KEYS[1])
+            return {n, redis.call('PUBLISH', 'c1', n), redis.call('PUBLISH', 'x', n), redis.call('SPUBLISH', 'c1', n)}
+            """
+        #expect(try client.value(of: "EVAL", script, "1", "k").items == [1, 2, 0, 0].map { .integer($0) })
+        #expect(try named.heard() == frame("message", "c1", "1"))
+        // Only the run that knows the first count comes to the second channel.
+        let chained = "return redis.call('PUBLISH', 'c' .. redis.call('PUBLISH', 'c1', 'm'), 'm')"
+        #expect(try client.value(of: "EVAL", chained, "0") == .integer(2))
+    }
+
+    @Test func aScriptThatMayNotPublishAppliesNothing() async throws {
+        let session = try await Persona.guest.loggedIn(with: Grant(.write, prefix: "k"))
+        let client = try Conversation(node, as: session)
+        let script = "redis.call('INCR', KEYS[1]) return redis.call('PUBLISH', ARGV[1], 'm')"
+        #expect(try client.value(of: "EVAL", script, "1", "k", "secret").plainText.hasPrefix("NOPERM"))
+        #expect(try client.value(of: "GET", "k") == .null)
+        #expect(try client.value(of: "EVAL", script, "1", "k", "k:news") == .integer(0))
+        #expect(try client.value(of: "GET", "k") == .string("1"))
+    }
+
+    @Test(arguments: [
+        ("'info'", "not allowed from script: 'info' (a script runs at the owner"),
+        ("'SELECT', 1", "not allowed from script: 'SELECT' ("), ("'SELECT', 0", "OK"),
+        ("'XADD'", "'XADD' (there are no streams"),
+        ("'nothing'", "Unknown Redis command called from script: 'nothing'"),
+    ]) func aRefusalNamesTheCommandAndTheReason(words: String, answer: String) throws {
+        #expect(try Conversation(node).say("EVAL \"return redis.call(\(words))\" 0\r\n").contains(answer))
+    }
+
+    @Test(arguments: [(2, "*3\r\n:1\r\n:0\r\n$1\r\n7\r\n"), (3, "*3\r\n#t\r\n#f\r\n(7\r\n")])
+    func booleansAndBigNumbersHaveTheFormOfTheClientsVersion(version: Int, answer: String) throws {
+        let script = "redis.setresp(3) return {true, false, {big_number = '7'}}"
+        #expect(try Conversation(node).say("HELLO \(version)\r\nEVAL \"\(script)\" 0\r\n").hasSuffix(answer))
+    }
+
     @Test func limitedUsersUseScriptsAndDoNotFlushThem() async throws {
         let guestSession = try await Persona.guest.loggedIn(with: Grant(.write, bucket: "redis.3", prefix: "k"))
         let readerSession = try await Persona.reader.loggedIn()

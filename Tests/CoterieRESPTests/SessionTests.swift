@@ -115,6 +115,14 @@ import Testing
         #expect(try client.say("SCARD s\r\n") == ":1\r\n")
     }
 
+    /// The keys `a` and `b` lie in different slots.
+    @Test(arguments: ["SRANDMEMBER s -5000000", "HRANDFIELD h -2000000 WITHVALUES", "LCS a b LEN"])
+    func aReadMayDoNoMoreAtItsListenerThanAtAHolder(line: String) throws {
+        let (client, text) = (try Conversation(), String(repeating: "ab", count: 2_500))
+        _ = try client.say("SADD s m\r\nHSET h f v\r\nSET a \(text)\r\nSET b \(text)\r\n")
+        #expect(try client.say(line + "\r\n").hasPrefix("-ERR the command needs too much"))
+    }
+
     @Test func manyValuesThatAreTooLongTogetherAreRefused() throws {
         var limits = Limits()
         limits.maxHeldBytes = 1 << 20

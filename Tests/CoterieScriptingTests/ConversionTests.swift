@@ -16,10 +16,10 @@ import Testing
         ("return {err = 'a\\r\\nb'}", .error(RESPError("a  b"))), ("return redis.error_reply('x')", .error(.bad("x"))),
         ("return redis.error_reply('-MY x\\r\\n')", .error(RESPError("MY x"))),
         ("return redis.error_reply()", .error(.bad("wrong number or type of arguments"))),
-        ("return {double = 1.5}", .double(1.5)), ("return {big_number = '12'}", .string("12")),
+        ("return {double = 1.5}", .double(1.5)), ("return {big_number = '12'}", .bigNumber("12")),
         ("return {map = {a = 1}}", .map([.string("a"), .integer(1)])), ("return {set = {a = 1}}", .set([.string("a")])),
         ("return {verbatim_string = {format = 'txt', string = 'x'}}", .text("x")),
-        ("redis.setresp(3) return false", .integer(0)),
+        ("redis.setresp(3) return false", .boolean(false)),
         ("return redis.sha1hex('')", .string("da39a3ee5e6b4b0d3255bfef95601890afd80709")),
         (
             "redis.log(redis.LOG_NOTICE, 'x') redis.set_repl(redis.REPL_ALL) return redis.replicate_commands()",

@@ -13,6 +13,7 @@ from local import cluster
 # Those that kill nodes come last.
 CHECKS = [
     redis_py.pipeline,
+    redis_py.information,
     redis_py.watch,
     redis_py.lock,
     redis_py.publish,

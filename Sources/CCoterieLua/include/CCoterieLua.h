@@ -19,6 +19,8 @@ typedef enum __attribute__((enum_extensibility(closed))) {
     ScriptKindStatus,
     ScriptKindError,
     ScriptKindText,
+    ScriptKindBoolean,
+    ScriptKindBigNumber,
     /// The parts of an array, set or map follow it, up to an end.
     ScriptKindArray,
     ScriptKindSet,
@@ -66,9 +68,10 @@ ScriptState *script_create(int64_t steps, size_t bytes, int64_t nanoseconds, int
 void script_destroy(ScriptState *state);
 
 ScriptOutcome script_compile(ScriptState *state, const void *_Nullable source, size_t count);
-/// The tape has the keys and the arguments, as two arrays.
+/// The tape has the keys and the arguments, as two arrays. `nanoseconds_used` are taken off the limit on time.
 ScriptOutcome script_run(
-    ScriptState *state, const void *_Nullable source, size_t count, uint64_t seed, ScriptHost host, void *context);
+    ScriptState *state, const void *_Nullable source, size_t count, uint64_t seed, int64_t nanoseconds_used,
+    ScriptHost host, void *context);
 
 /// Empties the tape.
 void script_clear(ScriptState *state);

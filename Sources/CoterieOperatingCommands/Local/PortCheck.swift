@@ -26,11 +26,11 @@ package enum PortCheck {
         } ?? "no such host"
     }
 
-    /// `count` ports on loopback that are free now, each with those 1000 below it, 1000 and 1100 above it: a base for nodes 1 … count.
+    /// `count` ports on loopback that are free now, each with those 1000 and 900 below it, 1000 and 1100 above it: a base for nodes 1 … count.
     package static func freeBasePort(nodes count: Int) -> Int? {
         for _ in 0 ..< 200 {
             let base = Int.random(in: 20_000 ... 31_000)
-            let ports = [-1_000, 0, 1_000, 1_100].flatMap { offset in (1 ... count).map { base + offset + $0 } }
+            let ports = [-1_000, -900, 0, 1_000, 1_100].flatMap { offset in (1 ... count).map { base + offset + $0 } }
             if ports.allSatisfy({ problem(listeningOn: Endpoint(host: "127.0.0.1", port: $0)) == nil }) { return base }
         }
         return nil

@@ -37,6 +37,8 @@ struct ClusterMap {
         let port: Int
         /// Ascending, and no two adjacent.
         var slots: [Range<Int>] = []
+        /// The same, as partitions.
+        var partitions: [Range<Int>] = []
     }
 
     /// In the order of the layout's members.
@@ -60,13 +62,19 @@ struct ClusterMap {
             guard let place = [list.primaries, list.fallbacks].joined().lazy.compactMap({ places[$0] }).first else {
                 continue
             }
-            var range = layout.slotRange(of: partition)
-            if nodes[place].slots.last?.upperBound == range.lowerBound {
-                range = nodes[place].slots.removeLast().lowerBound ..< range.upperBound
-            }
-            nodes[place].slots.append(range)
+            Self.append(layout.slotRange(of: partition), to: &nodes[place].slots)
+            Self.append(Int(partition.rawValue) ..< Int(partition.rawValue) + 1, to: &nodes[place].partitions)
         }
     }
+
+    private static func append(_ range: Range<Int>, to ranges: inout [Range<Int>]) {
+        let joins = ranges.last?.upperBound == range.lowerBound
+        let start = joins ? ranges.removeLast().lowerBound : range.lowerBound
+        ranges.append(start ..< range.upperBound)
+    }
+
+    /// Nil if the member does not listen.
+    func partitions(of member: MemberNumber) -> [Range<Int>]? { nodes.first { $0.member.number == member }?.partitions }
 
     /// The same at all nodes, and for the member's life.
     static func id(of member: MemberNumber, in layout: Layout) -> String {

@@ -9,6 +9,8 @@ import NIOCore
 
 extension RESPClient {
     func client(_ arguments: Arguments) throws(RESPError) -> Step {
+        // A word that is no subcommand could break the line of `CLIENT LIST`.
+        if Self.subcommands.contains(arguments.word(1)) { lastCommand = "CLIENT|" + arguments.text(1) }
         switch (arguments.word(1), arguments.count) {
         case ("ID", 2): return .answer(.count(id))
         case ("GETNAME", 2): return .answer(name.readableBytes == 0 ? .null : .bulk(name))
@@ -20,17 +22,20 @@ extension RESPClient {
         case ("LIST", _): return try listClients(arguments)
         case ("HELP", 2):
             let subcommands = [
-                "GETNAME", "ID", "INFO", "LIST [TYPE NORMAL|MASTER|REPLICA] [ID <id> ...]", "NO-EVICT ON|OFF",
+                "GETNAME", "ID", "INFO", "LIST [TYPE NORMAL|MASTER|REPLICA|PUBSUB] [ID <id> ...]", "NO-EVICT ON|OFF",
                 "NO-TOUCH ON|OFF",
                 "SETINFO LIB-NAME|LIB-VER <value>", "SETNAME <name>",
             ]
             return .answer(.help(for: "CLIENT", subcommands))
         default:
-            throw .subcommand(
-                of: arguments, known: ["ID", "GETNAME", "SETNAME", "SETINFO", "NO-EVICT", "NO-TOUCH", "INFO", "HELP"])
+            throw .subcommand(of: arguments, known: Self.subcommands)
         }
         return .answer(.ok)
     }
+
+    private static let subcommands: [Word] = [
+        "ID", "GETNAME", "SETNAME", "SETINFO", "NO-EVICT", "NO-TOUCH", "INFO", "LIST", "HELP",
+    ]
 
     func setName(_ name: ByteBuffer) throws(RESPError) { self.name = try Self.label(name, "Client names") }
 
@@ -53,12 +58,12 @@ extension RESPClient {
 
     /// Without the role monitor, a user sees its own connections.
     private func listClients(_ arguments: Arguments) throws(RESPError) -> Step {
-        let ids = try Self.listedIDs(arguments)
+        let isWanted = try Self.filter(of: arguments)
         let (seesAll, user) = (node.session.rights.allows(.monitor), node.session.user)
         let eventLoop = try statistics.clients.connection(of: self).eventLoop
         return .call { [self] resume in
             let lines = statistics.clients.lines(on: eventLoop) {
-                (seesAll || $0.node.session.user == user) && ids?.contains(Int64($0.id)) != false
+                (seesAll || $0.node.session.user == user) && isWanted($0)
             }
             lines.whenComplete { result in
                 resume {
@@ -68,20 +73,20 @@ extension RESPClient {
         }
     }
 
-    /// Nil: all.
-    private static func listedIDs(_ arguments: Arguments) throws(RESPError) -> Set<Int64>? {
-        guard arguments.count > 2 else { return nil }
+    private static func filter(of arguments: Arguments) throws(RESPError) -> @Sendable (RESPClient) -> Bool {
+        guard arguments.count > 2 else { return { _ in true } }
         switch (arguments.word(2), arguments.count) {
         case ("TYPE", 4):
-            if ["MASTER", "REPLICA", "SLAVE"].contains(arguments.word(3)) { return [] }
-            guard arguments.word(3) == "NORMAL" else {
-                throw .bad("Unknown client type '\(arguments.text(3).prefix(64))'")
+            switch arguments.word(3) {
+            case "NORMAL": return { $0.subscriber == nil }
+            case "PUBSUB": return { $0.subscriber != nil }
+            case "MASTER", "REPLICA", "SLAVE": return { _ in false }
+            default: throw .bad("Unknown client type '\(arguments.text(3).prefix(64))'")
             }
-            return nil
         case ("ID", 4...):
             let ids = arguments.dropFirst(3).compactMap(\.wholeNumber)
             guard ids.count == arguments.count - 3 else { throw .bad("Invalid client ID") }
-            return Set(ids)
+            return { [ids = Set(ids)] in ids.contains(Int64($0.id)) }
         default: throw .syntax
         }
     }

@@ -56,6 +56,9 @@ final class Command: Sendable {
 
     var needsLogin: Bool { !manners.contains(.needsNoLogin) }
 
+    /// It may wait for an element or for copies, for as long as its client says.
+    var waitsForOthers: Bool { data.map { $0.timeout != nil } ?? name.hasPrefix("WAIT") }
+
     /// `PUBLISH` or `SPUBLISH`.
     var publishes: Bool { group == .pubsub && data != nil }
 

@@ -12,17 +12,21 @@ extension Command {
     static let listing: [Command] = [
         .init(
             "SCAN", "cursor [MATCH pattern] [COUNT count] [TYPE type]", .generic, .runsAlone,
-            "The keys of the whole database, some at a time", RESPClient.scan),
-        .init("KEYS", "pattern", .generic, .runsAlone, "The keys of the whole database at once", RESPClient.keys),
-        .init("RANDOMKEY", "", .generic, .runsAlone, "Some key", RESPClient.randomkey),
-        .init("DBSIZE", "", .generic, .runsAlone, "How many keys the database has", RESPClient.dbsize),
+            "The keys of the whole database, some at a time", RESPClient.withinOwnSlots(RESPClient.scan)),
+        .init(
+            "KEYS", "pattern", .generic, .runsAlone, "The keys of the whole database at once",
+            RESPClient.withinOwnSlots(RESPClient.keys)),
+        .init("RANDOMKEY", "", .generic, .runsAlone, "Some key", RESPClient.withinOwnSlots(RESPClient.randomkey)),
+        .init(
+            "DBSIZE", "", .generic, .runsAlone, "How many keys the database has",
+            RESPClient.withinOwnSlots(RESPClient.dbsize)),
         .init(
             "FLUSHDB", "[ASYNC|SYNC]", .server, writes: true, .runsAlone,
             "Removes the keys of the whole database, one by one",
-            RESPClient.flushdb),
+            RESPClient.withinOwnSlots(RESPClient.flushdb)),
         .init(
             "FLUSHALL", "[ASYNC|SYNC]", .server, writes: true, .runsAlone, "The same for all databases",
-            RESPClient.flushall),
+            RESPClient.withinOwnSlots(RESPClient.flushall)),
     ]
 }
 
@@ -53,7 +57,8 @@ private struct ScanOptions: Sendable {
 extension RESPClient {
     private func walk(from partition: Int = 0, at position: ByteBuffer? = nil) throws(RESPError) -> KeyWalk {
         KeyWalk(
-            try KeyPages(of: database.bucket, in: node.layout, from: partition, at: position), timeout: options.timeout,
+            try KeyPages(of: database.bucket, in: node.layout, within: share, from: partition, at: position),
+            timeout: options.timeout,
             limits: node.limits)
     }
 
@@ -132,7 +137,7 @@ extension RESPClient {
     func flushall(_ arguments: Arguments) throws(RESPError) -> Step { try flush(Database.all, arguments) }
 
     private func flush(_ databases: [Database], _ arguments: Arguments) throws(RESPError) -> Step {
-        let flush = try Flush(databases.map(\.bucket), for: self)
+        let flush = try Flush(databases.map(\.bucket), within: share, for: self)
         guard Flush.hasOnlyMode(arguments, from: 1) else { throw .syntax }
         return .call { resume in flush.run { error in resume { .answer(error.map { .error($0) } ?? .ok) } } }
     }

@@ -67,6 +67,9 @@ extension RESPClient {
 
     // MARK: PUBSUB
 
+    /// A cluster client asks each primary, and adds the answers up.
+    private var soleMember: MemberNumber? { isClusterClient ? node.info.member : nil }
+
     fileprivate func pubsub(_ arguments: Arguments) throws(RESPError) -> Step {
         let (word, rest) = (arguments.word(1), Array(arguments.dropFirst(2)))
         let kind: SubscriptionKind = word == "SHARDCHANNELS" || word == "SHARDNUMSUB" ? .shard : .channel
@@ -89,7 +92,7 @@ extension RESPClient {
     ) throws(RESPError) -> Step {
         let pattern = pattern ?? ByteBuffer(string: "*")
         try Pattern.checkLength(pattern.readableBytes)
-        return askAllLoops(MessageTopic.whichNames.question(about: kind, [pattern])) { answers in
+        return askAllLoops(MessageTopic.whichNames.question(about: kind, [pattern], only: soleMember)) { answers in
             var names: Set<ByteBuffer> = []
             for answer in answers {
                 guard case .array(let parts) = answer else { return answer }
@@ -100,7 +103,7 @@ extension RESPClient {
     }
 
     private func subscribers(of kind: SubscriptionKind, _ names: [ByteBuffer]) -> Step {
-        askAllLoops(MessageTopic.howMany.question(about: kind, names)) { answers in
+        askAllLoops(MessageTopic.howMany.question(about: kind, names, only: soleMember)) { answers in
             var sums = [Int64](repeating: 0, count: names.count)
             for case .array(let counts) in answers {
                 for case (let place, .integer(let count)) in zip(sums.indices, counts) { sums[place] += count }

@@ -10,7 +10,7 @@ import NIOCore
 
 extension Command {
     static let server: [Command] = [
-        .init("INFO", "[section ...]", .server, .mayQueue, "Of this node", RESPClient.info),
+        .init("INFO", "[section ...]", .server, [.runsAlone, .mayQueue], "Of this node", RESPClient.info),
         .init(
             "COMMAND", "[COUNT|LIST|INFO|DOCS|GETKEYS [argument ...]]", .server, .mayQueue, "This table",
             RESPClient.command),
@@ -22,7 +22,7 @@ extension Command {
         ),
         .init(
             "WAIT", "numreplicas timeout", .generic, [.runsAlone, .mayQueue],
-            "How many further copies had confirmed this connection's writes: it does not wait", RESPClient.wait),
+            "Waits until so many further copies have this connection's writes", RESPClient.wait),
         .init(
             "WAITAOF", "numlocal numreplicas timeout", .generic, [.runsAlone, .mayQueue], "The same for fsynced copies",
             RESPClient.waitaof),
@@ -55,7 +55,7 @@ extension RESPClient {
             "appendfsync": isDurable ? "always" : "no", "appendonly": isDurable ? "yes" : "no",
             "cluster-enabled": isClusterEnabled ? "yes" : "no", "databases": "\(Database.all.count)",
             "maxclients": "\(settings.maxConnections)", "maxmemory": "0", "maxmemory-policy": "noeviction",
-            "notify-keyspace-events": "", "port": "\(settings.port)",
+            "notify-keyspace-events": "", "port": "\(port)",
             "proto-max-bulk-len": "\(node.limits.maxValueBytes)",
             "save": "", "slowlog-log-slower-than": "\(settings.slowCommand.microseconds)",
             "slowlog-max-len": "\(SlowLog.capacity)", "timeout": "\((settings.idleTimeout.milliseconds + 999) / 1_000)",
@@ -95,24 +95,36 @@ extension RESPClient {
 
     // MARK: WAIT
 
+    /// The first copy stands for the primary's, wherever it lies.
     func wait(_ arguments: Arguments) throws(RESPError) -> Step {
-        .answer(.count(max(try copies(arguments).stored - 1, 0)))
+        let wanted = Copies(stored: try Self.copies(withReplicas: arguments.whole(1)), durable: 0)
+        return CopyWait.begin(for: self, until: wanted, timeout: try Self.timeout(of: arguments)) {
+            .count(max($0.stored - 1, 0))
+        }
     }
 
-    /// The first copy counts as the local one, wherever it lies.
     func waitaof(_ arguments: Arguments) throws(RESPError) -> Step {
-        let durable = try copies(arguments).durable
-        return .answer(.array([.flag(durable > 0), .count(max(durable - 1, 0))]))
+        let local = try arguments.whole(1)
+        guard local == 0 || local == 1 else { throw .bad("value is out of range, value must between 0 and 1") }
+        let wanted = Copies(stored: 0, durable: max(Int(local), try Self.copies(withReplicas: arguments.whole(2))))
+        let timeout = try Self.timeout(of: arguments)
+        guard local == 0 || node.info.isDurable else {
+            throw .bad("WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
+        }
+        return CopyWait.begin(for: self, until: wanted, timeout: timeout) {
+            .array([.flag($0.durable > 0), .count(max($0.durable - 1, 0))])
+        }
     }
 
-    /// Every replica has all writes of a connection that has made none.
-    private func copies(_ arguments: Arguments) throws(RESPError) -> (stored: Int, durable: Int) {
-        for place in 1 ..< arguments.count - 1 { _ = try arguments.whole(place) }
+    private static func copies(withReplicas replicas: Int64) -> Int {
+        replicas > 0 ? Int(min(replicas, 1 << 16)) + 1 : 0
+    }
+
+    private static func timeout(of arguments: Arguments) throws(RESPError) -> Int64 {
         guard let timeout = try? arguments.whole(arguments.count - 1) else {
             throw .bad("timeout is not an integer or out of range")
         }
         guard timeout >= 0 else { throw .bad("timeout is negative") }
-        let n = node.layout.bucketType(named: Database.type)?.n ?? 0
-        return writes.report() ?? (n, node.info.isDurable ? n : 0)
+        return timeout
     }
 }

@@ -133,6 +133,8 @@ extension RESPClient {
     /// Performs the commands of the connection, and puts their replies among those of the data commands.
     private func replies(to transaction: Transaction, data: [RESPValue]) -> [RESPValue] {
         var data = data[...]
+        mayWait = false
+        defer { mayWait = true }
         return transaction.queued.map { command, arguments in
             guard command.data == nil, let perform = command.perform else { return data.popFirst() ?? .null }
             do throws(RESPError) {

@@ -42,6 +42,10 @@ extension ByteBuffer {
         case .map(let parts): write(parts, as: .map, version)
         case .double(let number):
             if version == .two { write(.string(number.redisText), version) } else { writeLine(",", number.redisText) }
+        case .boolean(let isSo):
+            if version == .two { write(.flag(isSo), version) } else { writeLine("#", isSo ? "t" : "f") }
+        case .bigNumber(let digits):
+            if version == .two { write(.string(digits), version) } else { writeLine("(", digits) }
         case .text(let text):
             if version == .two { return write(.string(text), version) }
             writeHead("=", Int64(text.utf8.count + 4))

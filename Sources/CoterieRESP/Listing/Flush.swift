@@ -27,12 +27,12 @@ final class Flush: @unchecked Sendable {
     }
 
     /// Refuses a user that may not write every key of these buckets.
-    init(_ buckets: [ByteBuffer], for client: RESPClient) throws(RESPError) {
+    init(_ buckets: [ByteBuffer], within share: [Range<Int>]? = nil, for client: RESPClient) throws(RESPError) {
         guard buckets.allSatisfy(RedisRights(client.node.session.rights).writesAll) else {
             throw RESPError("NOPERM a flush needs the role write for all keys that it could remove")
         }
         self.buckets = try buckets.map { (bucket) throws(RESPError) in
-            (bucket, try KeyPages(of: bucket, in: client.node.layout))
+            (bucket, try KeyPages(of: bucket, in: client.node.layout, within: share))
         }[...]
         self.client = client
     }
@@ -66,10 +66,9 @@ final class Flush: @unchecked Sendable {
     private func remove(_ key: ObjectKey, _ done: @escaping Done) {
         let removal = RedisProcedure(.commands([Arguments([ByteBuffer(string: "DEL"), key.key])]))
         underWay += 1
-        client.node.perform(client.requests.running(removal, at: key, isWrite: true, .always), from: nil) {
+        client.perform(client.requests.running(removal, at: key, isWrite: true, .always), from: nil) {
             [self] reply in
             underWay -= 1
-            client.writes.note(reply)
             do throws(RESPError) {
                 let answer = try Requests.orderedAnswer(reply, isWrite: true).replies.first
                 if case .error(let error) = answer { throw error }

@@ -52,7 +52,7 @@ final class KeyWalk: @unchecked Sendable {
     }
 
     /// Answers with the owners' count of all keys, and lists none.
-    func sum(_ progress: CountProgress) -> Step {
+    func sum(_ progress: CountPages) -> Step {
         guard let page = progress.next else { return .answer(.count(progress.count)) }
         return ask(for: page) { (status) throws(RESPError) in
             var progress = progress

@@ -12,6 +12,7 @@ extension RESPClient {
     func announce(_ answer: ProcedureAnswer, _ then: @escaping @Sendable ([RESPValue]) throws(RESPError) -> Step)
         throws(RESPError) -> Step
     {
+        statistics.usage.add(answer.lookups)
         if !answer.readied.isEmpty {
             node.broadcast(
                 MessageTopic.readied.broadcast(database.bucket, answer.readied.canonicalBytes()), answers: nil)
@@ -25,7 +26,7 @@ extension RESPClient {
         }
     }
 
-    /// Also a script waits for the counts that it cannot use: that slows down a client that publishes faster than nodes deliver.
+    /// Also a script waits for the counts, which it has had already: that slows down a client that publishes faster than nodes deliver.
     private func send(_ publication: Publication, _ tally: Tally) {
         do throws(RESPError) {
             try checkPublishing(publication.message, to: publication.channel)

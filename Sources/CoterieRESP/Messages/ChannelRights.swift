@@ -4,6 +4,7 @@ import CoterieAccess
 import CoterieGateway
 import CoteriePrimitives
 import CoterieRedisCommands
+import CoterieTypes
 import CoterieWire
 import NIOCore
 
@@ -15,21 +16,28 @@ extension RESPClient {
         try check(Action.read, name, verb: "subscribe")
     }
 
-    func checkPublishing(_ message: ByteBuffer, to channel: ByteBuffer) throws(RESPError) {
-        try check(Action.write, channel, verb: "publish")
-        // A broadcast beyond a frame could be overtaken.
-        let longest = min(node.limits.maxValueBytes, node.limits.maxFrameBytes / 2)
-        guard message.readableBytes <= longest else { throw .bad("a message has at most \(longest) bytes") }
+    /// What the names of the channels begin with to which the user may publish.
+    var writableChannels: [ByteBuffer] {
+        let rights = node.session.rights
+        let all = Database.all.map { $0.key(ByteBuffer()) }.flatMap {
+            rights.prefixes(type: $0.type, bucket: $0.bucket).writable
+        }
+        return Array(Set(all))
     }
 
-    private func check(_ action: (ObjectKey) -> Action, _ channel: ByteBuffer, verb: String) throws(RESPError) {
+    func checkPublishing(_ message: ByteBuffer, to channel: ByteBuffer) throws(RESPError) {
+        try check(Action.write, channel, message: message, verb: "publish")
+    }
+
+    private func check(
+        _ action: (ObjectKey) -> Action, _ channel: ByteBuffer, message: ByteBuffer = ByteBuffer(), verb: String
+    ) throws(RESPError) {
         if let denial = node.session.denial(of: .connect) { throw RESPError(denial) }
-        guard channel.readableBytes <= node.limits.maxKeyBytes else {
-            throw .bad("a channel's name has at most \(node.limits.maxKeyBytes) bytes")
-        }
-        guard may(action, channel) else {
-            throw RESPError("NOPERM this user may not \(verb) to the channel '\(String(buffer: channel).prefix(64))'")
-        }
+        let limits = node.limits
+        try Publication.check(
+            channel: channel, message: message, within: (limits.maxKeyBytes, limits.maxValueBytes, limits.maxFrameBytes)
+        )
+        guard may(action, channel) else { throw .forbids(verb, toChannel: channel) }
     }
 
     private func may(_ action: (ObjectKey) -> Action, _ channel: ByteBuffer) -> Bool {

@@ -6,7 +6,7 @@ import CoterieTypes
 import CoterieWire
 import NIOCore
 
-/// Topics of broadcasts, from 1 to 15. An answer is a `RESPValue`; a loop with nothing to tell gives none.
+/// Topics of broadcasts, from 1 to 15. An answer is a `RESPValue` unless the topic says otherwise; a loop with nothing to tell gives none.
 enum MessageTopic: UInt8 {
     /// The name is a database's bucket, and the payload the names of lists and sorted sets that were created.
     case readied = 1
@@ -17,13 +17,18 @@ enum MessageTopic: UInt8 {
     case whichNames = 4
     /// The name is a `SubscriptionKind`, and the payload a list of names. Answered with the number of subscribers of each.
     case howMany = 5
+    /// The payload is the argument of `Subscriptions.audience`. Answered with its result.
+    case audience = 6
 
     func broadcast(_ name: ByteBuffer, _ payload: ByteBuffer) -> Broadcast {
         Broadcast(topic: rawValue, name: name, payload: payload)
     }
 
-    func question(about kind: SubscriptionKind, _ words: [ByteBuffer]) -> Broadcast {
-        broadcast(ByteBuffer(integer: kind.rawValue), words.canonicalBytes())
+    /// - Parameter member: follows the kind in the name. Only the loops of this member answer.
+    func question(about kind: SubscriptionKind, _ words: [ByteBuffer], only member: MemberNumber?) -> Broadcast {
+        var name = ByteBuffer(integer: kind.rawValue)
+        if let member { name.writeInteger(member.rawValue) }
+        return broadcast(name, words.canonicalBytes())
     }
 
     static func values(of answers: [ByteBuffer]) -> [RESPValue] {
@@ -36,11 +41,15 @@ extension LoopState {
     @Sendable func receive(_ broadcast: Broadcast) -> ByteBuffer? {
         guard let topic = MessageTopic(rawValue: broadcast.topic) else { return nil }
         var words: [ByteBuffer] { (try? [ByteBuffer](decoding: broadcast.payload, as: "names")) ?? [] }
-        var kind: SubscriptionKind? { broadcast.name.readableBytesView.first.flatMap(SubscriptionKind.init) }
+        var kind: SubscriptionKind? {
+            var name = broadcast.name
+            let (kind, asked) = (name.readInteger(as: UInt8.self), name.readInteger(as: UInt32.self))
+            return asked == nil || asked == member?.rawValue ? kind.flatMap(SubscriptionKind.init) : nil
+        }
         switch topic {
         case .readied:
             guard !waitingRoom.isEmpty else { return nil }
-            for name in words { waitingRoom.hint(ObjectKey(in: broadcast.name, key: name)) }
+            waitingRoom.hint(words.map { ObjectKey(in: broadcast.name, key: $0) })
             return nil
         case .message, .shardMessage:
             let count = subscriptions.deliver(broadcast.payload, to: broadcast.name, isSharded: topic == .shardMessage)
@@ -51,6 +60,10 @@ extension LoopState {
         case .howMany:
             guard let kind else { return nil }
             return RESPValue.array(words.map { .count(subscriptions.count(of: kind, $0)) }).canonicalBytes()
+        case .audience:
+            guard !subscriptions.isEmpty else { return nil }
+            let wanted = try? [ScriptAudience.Entry]?(decoding: broadcast.payload, as: "channels")
+            return subscriptions.audience(of: wanted).canonicalBytes()
         }
     }
 }

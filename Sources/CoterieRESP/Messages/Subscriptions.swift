@@ -4,20 +4,6 @@ import CoteriePrimitives
 import CoterieRedisCommands
 import NIOCore
 
-/// The three name spaces of subscriptions.
-enum SubscriptionKind: UInt8, CaseIterable, Sendable {
-    case channel, pattern, shard
-
-    /// What Redis puts before `subscribe`, `unsubscribe` and `message`.
-    var prefix: String {
-        switch self {
-        case .channel: ""
-        case .pattern: "p"
-        case .shard: "s"
-        }
-    }
-}
-
 /// Confined to its event loop.
 final class Subscriptions {
     private struct Audience {

@@ -19,24 +19,42 @@ final class ClientRegistry: Sendable {
         /// What `CLIENT SETINFO` has told.
         var library = (name: "", version: "")
         private let session: PipelinedSession
+        private let channel: any Channel
         private let began: NIODeadline
 
         fileprivate init(_ client: RESPClient, _ session: PipelinedSession, on channel: any Channel) {
-            (self.client, self.session, eventLoop) = (client, session, channel.eventLoop)
+            (self.client, self.session, self.channel, eventLoop) = (client, session, channel, channel.eventLoop)
             (local, began) = (channel.localAddress?.endpoint, channel.eventLoop.now)
         }
 
-        /// Its line of `CLIENT LIST`.
+        private var flags: String {
+            let isBlocked = client.waiter != nil || client.copyWait != nil
+            let flags =
+                (client.subscriber != nil ? "P" : "") + (client.transaction.isOpen ? "x" : "") + (isBlocked ? "b" : "")
+            return flags.isEmpty ? "N" : flags
+        }
+
+        /// Its line of `CLIENT LIST`, with the fields of Redis 7.0 in their order. Those of buffers that do not exist here are 0.
         var line: String {
             func seconds(since time: NIODeadline) -> String { "\((eventLoop.now - time).nanoseconds / 1_000_000_000)" }
+            func count(_ kind: SubscriptionKind) -> String { "\(client.subscriber?.count(of: kind) ?? 0)" }
             let transaction = client.transaction
+            let descriptor = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) { $0 }
+            let unread = (session.handler as? RESPHandler)?.unreadBytes ?? 0
+            let unsent = (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
             let fields: KeyValuePairs<String, String> = [
                 "id": "\(client.id)", "addr": client.node.session.address, "laddr": local.map { "\($0)" } ?? "",
-                "name": String(buffer: client.name), "age": seconds(since: began),
-                "idle": seconds(since: max(began, session.lastHeard)), "flags": transaction.isOpen ? "x" : "N",
-                "db": "\(client.database.number)", "multi": "\(transaction.isOpen ? transaction.queued.count : -1)",
-                "user": client.node.session.user ?? RESPClient.defaultUser, "resp": "\(client.version.rawValue)",
-                "lib-name": library.name, "lib-ver": library.version,
+                "fd": "\(descriptor ?? -1)", "name": String(buffer: client.name), "age": seconds(since: began),
+                "idle": seconds(since: max(began, session.lastHeard)), "flags": flags,
+                "db": "\(client.database.number)",
+                "sub": count(.channel), "psub": count(.pattern), "ssub": count(.shard),
+                "multi": "\(transaction.isOpen ? transaction.queued.count : -1)", "qbuf": "\(unread)", "qbuf-free": "0",
+                "argv-mem": "0", "multi-mem": "\(transaction.bytes)", "rbs": "0", "rbp": "0", "obl": "0", "oll": "0",
+                "omem": "\(unsent)", "tot-mem": "\(unread + transaction.bytes + unsent)",
+                "events": unsent > 0 ? "rw" : "r",
+                "cmd": client.lastCommand.isEmpty ? "NULL" : client.lastCommand.lowercased(),
+                "user": client.node.session.user ?? RESPClient.defaultUser, "redir": "-1",
+                "resp": "\(client.version.rawValue)", "lib-name": library.name, "lib-ver": library.version,
             ]
             return fields.map { "\($0)=\($1)" }.joined(separator: " ") + "\n"
         }

@@ -1,4 +1,4 @@
-// Finds the slow commands of one connection. A command's time runs from its beginning to its answer, so unlike in Redis it includes
+// Counts the commands of one connection, and finds the slow ones. A command's time runs from its beginning to its answer, so unlike in Redis it includes
 // the wait for other nodes.
 
 import CoterieAccess
@@ -8,6 +8,7 @@ import CoterieRedisCommands
 import CoterieWire
 import DequeModule
 import NIOCore
+import Synchronization
 
 /// The commands in progress, as the slow log would show them.
 struct CommandTimer: ~Copyable {
@@ -32,7 +33,11 @@ struct CommandTimer: ~Copyable {
     }
 
     @inline(__always)
-    mutating func end(_ ticket: Ticket, of client: RESPClient, now: @autoclosure () -> NIODeadline) {
+    mutating func end(
+        _ ticket: Ticket, with answer: RESPValue, of client: RESPClient, now: @autoclosure () -> NIODeadline
+    ) {
+        let usage = client.statistics.usage
+        if case .error(let error) = answer { usage.add(error) }
         guard ticket >= first, ticket - first < running.count, let timed = running[Int(ticket - first)].take() else {
             return
         }
@@ -45,6 +50,19 @@ struct CommandTimer: ~Copyable {
             case .command(_, _, let began): TimeSpan(nanoseconds: (now() - began).nanoseconds)
             case .get, .set: client.lastReceipt?.duration ?? .zero
             }
+        switch timed {
+        case .get:
+            if case .bulk = answer { usage.hits.wrappingAdd(1, ordering: .relaxed) }
+            if case .null = answer { usage.misses.wrappingAdd(1, ordering: .relaxed) }
+            usage.add(answer, after: duration, to: usage.ofGet)
+        case .set: usage.add(answer, after: duration, to: usage.ofSet)
+        case .command(let command, _, _):
+            // These are meant to wait.
+            if let calls = usage.calls(of: command) {
+                usage.add(answer, after: command.waitsForOthers ? .zero : duration, to: calls)
+            }
+            if command.waitsForOthers { return }
+        }
         if duration >= client.loop.settings.slowCommand { Self.log(timed, duration, of: client) }
     }
 
@@ -54,8 +72,6 @@ struct CommandTimer: ~Copyable {
         case .get(let key): words = [ByteBuffer(string: "GET"), key.key]
         case .set(let key): words = [ByteBuffer(string: "SET"), key.key]
         case .command(let command, let arguments, _):
-            // A blocking command is meant to wait.
-            guard command.data?.timeout == nil else { return }
             words = mayHavePasswords.contains(command.name) ? [arguments[0]] : arguments.words
         }
         let session = client.node.session

@@ -117,6 +117,7 @@ struct DataCall: Sendable {
             else {
                 return try otherwise()
             }
+            client.statistics.usage.add(answer.lookups)
             return try then(answer.replies[0])
         }
         guard reads.count == 1 else { return .askAll(reads, then: evaluate) }

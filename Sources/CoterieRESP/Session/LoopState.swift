@@ -1,6 +1,7 @@
 // What the connections of one event loop have in common.
 
 import CoterieGateway
+import CoteriePrimitives
 import CoterieRedisCommands
 
 /// Confined to its event loop.
@@ -14,15 +15,18 @@ final class LoopState: @unchecked Sendable {
     let subscriptions = Subscriptions()
     let waitingRoom = WaitingRoom()
     let subscriberLimits: Subscriber.Limits
+    var latestWrites = LatestWrites()
+    /// The node's own number, once it answers broadcasts.
+    var member: MemberNumber?
     /// Keys that were lately found to lie in pages. A read of one goes straight to its holder.
     private var paged: Set<KeyMark> = []
 
     private static let mostPaged = 16_384
 
-    init(settings: RESPListener.Settings) {
+    init(settings: RESPListener.Settings, pace: LoopPace? = nil) {
         (self.settings, scripts) = (settings, ScriptCache(limits: settings.scripts))
         rankings = Rankings(limit: settings.rankingBytes)
-        runner = RedisRunner(rankings: rankings)
+        runner = RedisRunner(rankings: rankings, pace: pace)
         subscriberLimits = (settings.maxSubscriptions, settings.maxSubscriberBytes)
     }
 

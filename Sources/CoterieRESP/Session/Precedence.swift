@@ -15,6 +15,8 @@ struct Precedence {
     let ordering: Ordering
     /// It waits for all earlier commands, so that a subscriber finds what they have written. Later ones do not wait for it.
     private(set) var isPublish = false
+    /// Nil if it has no keys, or runs alone.
+    private(set) var footprint: Footprint?
 
     init(_ command: Command, _ arguments: Arguments, for client: RESPClient) {
         if client.transaction.isOpen, !command.manners.contains(.neverQueues) {
@@ -30,7 +32,8 @@ struct Precedence {
             return
         }
         isPublish = command.publishes
-        let marks = command.keys.places(in: arguments).map { KeyMark(client.database.key(arguments[$0])) }
+        let (database, places) = (client.database, command.keys.places(in: arguments))
+        let marks = places.map { KeyMark(database.key(arguments[$0])) }
         reach =
             switch marks.count {
             case 0: .nothing
@@ -43,5 +46,17 @@ struct Precedence {
         } else {
             ordering = marks.count > 1 ? .unlessOff : marks.contains { client.loop.isPaged($0) } ? .always : .never
         }
+        guard let first = places.first else { return }
+        let kind: Footprint.Kind = !command.isWrite ? .read : ordering == .never ? .plainSet : .otherWrite
+        var footprint = Footprint(
+            kind, key: marks.count == 1 ? marks[0] : nil, slot: database.slot(of: arguments[first]))
+        for place in places.dropFirst() { footprint.otherSlots.insert(database.slot(of: arguments[place])) }
+        if command.isWrite {
+            let isOfCollection = command.group == .list || command.group == .set || command.group == .sortedSet
+            // `RENAME` and `COPY` write a key of any type.
+            footprint.isSignal = isOfCollection || command.group == .generic && command.keys == .firstTwo
+            footprint.writesData = !isOfCollection
+        }
+        self.footprint = footprint
     }
 }

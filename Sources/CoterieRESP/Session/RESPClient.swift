@@ -37,7 +37,19 @@ final class RESPClient: @unchecked Sendable {
     var subscriber: Subscriber?
     /// Set while a blocking command is in progress.
     var waiter: Waiter?
+    /// Set while `WAIT` or `WAITAOF` waits.
+    var copyWait: CopyWait?
+    /// False while `EXEC` performs the commands that are about no key: each must answer at once.
+    var mayWait = true
+    /// For `CLIENT LIST`.
+    var lastCommand = ""
+    /// The client has connected to the address that `CLUSTER` names.
+    var isClusterClient = false
+    /// The partitions that the listing in progress covers; nil: all.
+    var share: [Range<Int>]?
     weak var connection: PipelinedSession?
+    /// That of the connection, also after its end.
+    var eventLoop: (any EventLoop)?
 
     init(
         node: ClientGateway, statistics: ListenerStatistics, loop: LoopState, id: Int,

@@ -44,6 +44,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     private var behindPublish: Ticket?
     /// What a GET makes of its reply: made once, not for each.
     private let answerString: @Sendable (ClientReply) throws(RESPError) -> Step
+    private var order = SlotOrder()
     private var stall = Stall()
     private var timer = CommandTimer()
 
@@ -60,20 +61,25 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         longestAnswer = min(held.limit, Int(UInt32.max) / 2)
         answers = AnswerQueue(hold: session.hold, maxPipelined: settings.maxPipelined)
         session.handler = self
-        client.connection = session
+        (client.connection, client.eventLoop) = (session, roster.eventLoop)
     }
 
     var backlog: Backlog {
         answers.backlog(unreadBytes: reader.waiting, hasParsed: !ahead.isEmpty || access.isLoggingIn)
     }
 
-    var isWaiting: Bool { client.waiter?.hasTried == true }
+    var isWaiting: Bool { client.waiter?.hasTried == true || client.copyWait != nil }
+    var unreadBytes: Int { reader.waiting }
     var isListening: Bool { client.subscriber != nil }
 
-    func inputEnded() { client.waiter?.rouse() }
+    func inputEnded() {
+        client.waiter?.rouse()
+        client.copyWait?.interrupt()
+    }
 
     func connectionEnded() {
         client.waiter?.end()
+        client.copyWait?.interrupt()
         client.subscriber?.end()
     }
 
@@ -83,6 +89,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     // MARK: Reading
 
     func receive(_ bytes: ByteBuffer) -> Int {
+        client.statistics.usage.receivedBytes.add(bytes.readableBytes, ordering: .relaxed)
         reader.receive(bytes)
         return reader.waiting
     }
@@ -110,18 +117,13 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                 guard admits(precedence) else { return ahead.prepend(.command(command, arguments)) }
                 begin(command, arguments, precedence)
             case .get(let key):
-                let reach = Reach.key(KeyMark(key), isWrite: false)
-                guard answers.admits(reach) else { return ahead.prepend(.get(key)) }
-                client.statistics.commands.add(1, ordering: .relaxed)
-                perform(
-                    .ask(client.requests.reading(key), then: answerString), timer.begin(.get(key), ticket(for: reach)))
+                guard let ticket = ticket(for: key, .read) else { return ahead.prepend(.get(key)) }
+                perform(.ask(client.requests.reading(key), then: answerString), timer.begin(.get(key), ticket))
                 if slice.isOver(lookingEvery: 4) { return session.rest() }
                 continue
             case .set(let key, let value):
-                let reach = Reach.key(KeyMark(key), isWrite: true)
-                guard answers.admits(reach) else { return ahead.prepend(.set(key, value)) }
-                client.statistics.commands.add(1, ordering: .relaxed)
-                perform(client.requests.set(key, value), timer.begin(.set(key), ticket(for: reach)))
+                guard let ticket = ticket(for: key, .plainSet) else { return ahead.prepend(.set(key, value)) }
+                perform(client.requests.set(key, value), timer.begin(.set(key), ticket))
                 if slice.isOver(lookingEvery: 8) { return session.rest() }
                 continue
             }
@@ -129,7 +131,21 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         }
     }
 
+    /// Begins a `GET` or a `SET`; nil if it has to wait.
+    @inline(__always)
+    private func ticket(for key: ObjectKey, _ kind: Footprint.Kind) -> Ticket? {
+        let mark = KeyMark(key)
+        let reach = Reach.key(mark, isWrite: kind != .read)
+        let footprint = Footprint(kind, key: mark, slot: client.database.slot(of: key.key))
+        guard answers.admits(reach), order.admits(footprint) else { return nil }
+        client.statistics.commands.add(1, ordering: .relaxed)
+        client.lastCommand = kind == .read ? "GET" : "SET"
+        order.begin(footprint, answers.nextTicket)
+        return ticket(for: reach)
+    }
+
     private func admits(_ precedence: Precedence) -> Bool {
+        if let footprint = precedence.footprint, !order.admits(footprint) { return false }
         // All that came before the previous `PUBLISH` is answered, and broadcasts keep their order.
         if precedence.isPublish { return answers.nextTicket == behindPublish || answers.admits(.everything) }
         let isOff = client.options.ordered.map { $0 == .off } ?? isOrderingOff
@@ -139,6 +155,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
 
     private func begin(_ command: Command, _ arguments: Arguments, _ precedence: Precedence) {
         client.statistics.commands.add(1, ordering: .relaxed)
+        client.lastCommand = command.name
+        if let footprint = precedence.footprint { order.begin(footprint, answers.nextTicket) }
         let timed = CommandTimer.Timed.command(command, arguments, began: now)
         let step: Step
         do throws(RESPError) {
@@ -183,6 +201,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
                 if let command, command.keys == .first, words.count > 1, !client.transaction.isOpen {
                     session.roster.expect(client.database.key(words[1]), isWrite: command.isWrite)
                 }
+                if let command, !command.words.contains(words.count) { client.statistics.usage.reject(command) }
                 ahead.append(Turn(words, as: command))
                 if command?.manners.contains(.endsReadAhead) == true { break }
             } catch {
@@ -266,7 +285,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
         _ request: consuming ClientRequest, _ ticket: Ticket,
         _ then: consuming @escaping @Sendable (ClientReply) throws(RESPError) -> Step
     ) -> Bool {
-        client.node.perform(limited(request, ticket), from: session.hold.flow) { [then = consume then] reply in
+        client.perform(limited(request, ticket), from: session.hold.flow) { [then = consume then] reply in
             self.note(reply)
             self.spend(reply.receipt.duration, of: ticket)
             self.goOn(ticket) { () throws(RESPError) in try then(reply) }
@@ -283,7 +302,7 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
             return goOn(ticket) { () throws(RESPError) in try then(try gathering.result()) }
         }
         while let (request, place) = gathering.next() {
-            client.node.perform(limited(request, ticket), from: session.hold.flow) { reply in
+            client.perform(limited(request, ticket), from: session.hold.flow) { reply in
                 self.note(reply)
                 gathering.take(reply, at: place)
                 if self.session.isOpen { self.ask(gathering, ticket, then) }
@@ -308,7 +327,6 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     @inline(__always)
     private func note(_ reply: ClientReply) {
         client.lastReceipt = reply.receipt
-        client.writes.note(reply)
         if isOrderingOff, reply.receipt.isOrdered { isOrderingOff = false }
         entries += reply.result.entries
         stall.note(reply, now: now)
@@ -327,7 +345,8 @@ final class RESPHandler: PipelineHandler, @unchecked Sendable {
     // MARK: Answering
 
     private func answer(_ ticket: Ticket, _ value: RESPValue) {
-        timer.end(ticket, of: client, now: now)
+        timer.end(ticket, with: value, of: client, now: now)
+        order.end(ticket)
         let length = value.length
         if length > longestAnswer { return answer(ticket, Self.tooLong) }
         if !answers.answer(ticket, value, bytes: length) { session.closeOverBudget() }

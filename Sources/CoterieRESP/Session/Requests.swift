@@ -48,8 +48,7 @@ struct Requests: Sendable {
         let occasion = Occasion(
             minter: ReplicaID(member: node.info.member, incarnation: Incarnation(nonce: 0)), now: node.now)
         var terms = SpaceTerms(home: home, partition: PartitionIndex(0), occasion: occasion, within: node.limits)
-        // No frame carries what is computed here.
-        (terms.isClockAgreed, terms.maxBytes) = (isClockAgreed, node.limits.maxHeldBytes)
+        (terms.isClockAgreed, terms.maxBytes) = (isClockAgreed, min(terms.maxBytes, node.limits.maxHeldBytes))
         return terms
     }
 
@@ -61,10 +60,14 @@ struct Requests: Sendable {
     ) throws(RESPError) -> ProcedureAnswer? {
         var terms = terms(home: keys.first ?? client.database.key(ByteBuffer()))
         terms.omitsValues = omitsValues
+        // A command may do as much here as at a holder. But `MGET` only passes on what was gathered, and no frame carries its answer.
+        if commands.count == 1, commands[0].word(0) == "MGET" { terms.maxBytes = client.node.limits.maxHeldBytes }
+        var procedure = RedisProcedure(.commands(commands), seed: seed)
+        procedure.countsLookups = true
         let answer: ProcedureAnswer
         do throws(ProcedureHalt) {
             answer = try client.loop.runner.run(
-                RedisProcedure(.commands(commands), seed: seed), rights: .all, isWrite: false,
+                procedure, rights: .all, isWrite: false,
                 in: MemorySpace(objects, of: keys, terms, .oneChange))
         } catch {
             switch error {
@@ -93,6 +96,8 @@ struct Requests: Sendable {
     func running(_ procedure: RedisProcedure, at home: ObjectKey, isWrite: Bool, _ ordering: Ordering) -> ClientRequest
     {
         var (options, route) = (client.options, RedisOperation.Route.conditional)
+        var procedure = procedure
+        procedure.countsLookups = true
         options.procedure = Procedure(procedure.canonicalBytes())
         switch ordering {
         case .always: options.ordered = .all
@@ -126,7 +131,14 @@ struct Requests: Sendable {
         _ then: @escaping @Sendable (ProcedureAnswer) throws(RESPError) -> Step
     ) -> Step {
         .ask(running(procedure, at: home, isWrite: isWrite, .always)) { (reply) throws(RESPError) in
-            try then(try Self.orderedAnswer(reply, isWrite: isWrite))
+            let answer = try Self.orderedAnswer(reply, isWrite: isWrite)
+            guard answer.ending == .needsAudience else { return try then(answer) }
+            // A script that names other channels at each run is told of all.
+            return client.findAudience(of: procedure.audience == nil ? answer.publications : nil) { audience in
+                var procedure = procedure
+                procedure.audience = audience
+                return order(procedure, at: home, isWrite: isWrite, then)
+            }
         }
     }
 

@@ -1,4 +1,4 @@
-// What the listeners of all nodes tell and ask each other about scripts, addresses and cursors.
+// What the listeners of all nodes tell and ask each other about scripts, addresses and cursors, and what they ask the replicas.
 
 import CoterieGateway
 import CoteriePrimitives
@@ -13,6 +13,9 @@ enum ServerTopic: UInt8 {
     case whoListens = 17
     /// The name is that of a position in `ScanCursors`. Answered with the position.
     case whoKnowsCursor = 18
+    /// The name is a `CopyQuestion`. A `ReplicaInventory` answers this topic and the next.
+    case whoHasWrites = 19
+    case whatExpires = 20
 
     func broadcast(about name: ByteBuffer = ByteBuffer()) -> Broadcast { Broadcast(topic: rawValue, name: name) }
 }
@@ -20,15 +23,19 @@ enum ServerTopic: UInt8 {
 extension LoopState {
     /// To be called once.
     func answerServerTopics(of node: any NodeGateway, _ statistics: ListenerStatistics) {
-        let offer = ClusterMap.Offer(member: node.info.member, port: settings.port).bytes
+        let member = node.info.member
+        self.member = member
         node.receiveBroadcasts { [self] broadcast in
             switch ServerTopic(rawValue: broadcast.topic) {
             case .scriptsFlushed:
                 scripts.removeAll()
                 return nil
-            case .whoListens: return statistics.isListening.load(ordering: .relaxed) ? offer : nil
+            case .whoListens:
+                let port = statistics.clusterPort.load(ordering: .relaxed)
+                guard port > 0, statistics.isListening.load(ordering: .relaxed) else { return nil }
+                return ClusterMap.Offer(member: member, port: port).bytes
             case .whoKnowsCursor: return cursors.position(named: broadcast.name)
-            case nil: return nil
+            case .whoHasWrites, .whatExpires, nil: return nil
             }
         }
     }

@@ -60,10 +60,14 @@ struct SlotCrossing: Sendable {
         let names = read.map { arguments[$0] }.ascending()
         let dumps = names.map { requests.running(RedisProcedure(.dump), at: database.key($0), isWrite: false, .always) }
         return .askAll(dumps) { (replies) throws(RESPError) in
+            let terms = requests.terms(home: call.keys[0])
+            guard replies.reduce(0, { $0 + ($1.answer?.readableBytes ?? 0) }) <= terms.maxBytes else {
+                throw .bad("the command's keys have more than \(terms.maxBytes) bytes together (limits.maxFrameBytes)")
+            }
             let found = try replies.map(Self.dump)
             let (reply, result) = try call.client.loop.runner.run(
                 arguments, over: zip(names, found).map { ($0, $1.value) }, destination: destination,
-                requests.terms(home: call.keys[0]), seed: requests.seed)
+                terms, seed: requests.seed)
             guard let destination, let result else { return try then(reply) }
             let watched = zip(names, found).filter { $0.0 == destination }.map { RedisPair($0, $1.version) }
             let storing = RedisProcedure(.store(result), watching: watched)

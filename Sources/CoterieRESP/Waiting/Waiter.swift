@@ -6,6 +6,8 @@
 //     leaves, it passes on those that it has not found to be vain.
 //   - **No element is dropped.** A try that has begun is awaited, also beyond the timeout. None but the first begins for a client that
 //     has closed its side.
+//   - **Waiters are served by arrival, each from its first key that has an element.** A try is the whole command, and begins only when no
+//     waiter ahead in one of its lines has been woken.
 
 import CoterieCausality
 import CoterieGateway
@@ -15,6 +17,7 @@ import CoterieRedisTypes
 import CoterieTransport
 import CoterieWire
 import NIOCore
+import Synchronization
 
 /// One blocking command, from its first try to its answer. Confined to the event loop.
 final class Waiter: @unchecked Sendable {
@@ -26,21 +29,23 @@ final class Waiter: @unchecked Sendable {
     private var places: [WaitingRoom.Place] = []
     /// Sources that may have an element.
     private var woken: Set<Int> = []
-    /// The source of the try in progress.
-    private var tried: Int?
+    /// Those for which the try in progress was begun.
+    private var tried: Set<Int> = []
+    /// Later waiters that let this one try first.
+    private var followers: [Waiter] = []
     private var lookedAt: Set<Int> = []
     /// Set while it sleeps.
     private var resume: (@Sendable (@escaping Step.Continuation) -> Void)?
     private var timer: Scheduled<Void>?
     private var hasTimedOut = false
-    /// The whole command has answered nil. From then on Redis minds only the key that becomes ready.
+    /// The whole command has answered nil. From then on a source of another type is no error.
     private var hasFoundNothing = false
     /// Whether the first try is over.
     private(set) var hasTried = false
 
     private static let bytesOfPlace = 256
     /// In milliseconds: decades, and far from an overflow.
-    private static let longestTimeout: Int64 = 1 << 40
+    static let longestTimeout: Int64 = 1 << 40
 
     static func begin(_ call: DataCall) throws(RESPError) -> Step {
         let timeout: Int64?
@@ -53,7 +58,7 @@ final class Waiter: @unchecked Sendable {
         }
         let waiter = Waiter(call, timeout: timeout, on: session)
         try waiter.enter()
-        return waiter.attempt(call)
+        return waiter.advance()
     }
 
     private init(_ call: DataCall, timeout: Int64?, on session: PipelinedSession) {
@@ -71,6 +76,7 @@ final class Waiter: @unchecked Sendable {
     private func enter() throws(RESPError) {
         try session.hold.take(memory)
         call.client.waiter = self
+        call.client.statistics.blocked.add(1, ordering: .relaxed)
         places = sources.enumerated().map {
             room.enter(self, for: $1, isList: isList, source: $0, on: session.roster.eventLoop)
         }
@@ -82,20 +88,26 @@ final class Waiter: @unchecked Sendable {
         let left = exchange(&places, with: [])
         (call.client.waiter, resume) = (nil, nil)
         timer.take()?.cancel()
+        call.client.statistics.blocked.subtract(1, ordering: .relaxed)
         session.hold.addResults(-memory)
         if hasTried { session.excuseSilence() }
         left.forEach(room.leave)
         // A push to a key that is there sends no hint, so whoever has got an element wakes the next.
-        if let tried { woken.insert(tried) }
-        for source in woken { room.wakeNext(after: left[source]) }
+        room.wakeNext(after: woken.union(tried).map { left[$0] })
+        rouseFollowers()
     }
+
+    private func rouseFollowers() { for follower in exchange(&followers, with: []) { follower.rouse() } }
 
     // MARK: Being woken
 
     func wake(for source: Int) {
-        woken.insert(source)
+        expect(source)
         rouse()
     }
+
+    /// Notes a wake-up, on which it acts when it is roused.
+    func expect(_ source: Int) { woken.insert(source) }
 
     /// If it sleeps, it decides anew what to do.
     func rouse() { resume.take()?({ self.advance() }) }
@@ -123,19 +135,33 @@ final class Waiter: @unchecked Sendable {
 
     // MARK: Trying
 
-    /// What follows a try that has got nothing, or a sleep.
+    /// Decides what to do: at the beginning, after a try that has got nothing, and after a sleep.
     private func advance() -> Step {
-        (hasTried, tried) = (true, nil)
-        guard session.isReading else {
+        let mustEnd = !session.isReading || hasTimedOut
+        if hasTried, !session.isReading {
             end()
             // The commands behind it expect that it has waited, so they are dropped.
-            return .end(.nullArray)
+            return .end(.error(.unblocked))
         }
-        guard !hasTimedOut else { return answer(.nullArray) }
+        if hasTried, hasTimedOut { return answer(.nullArray) }
+        if hasTried, woken.isEmpty {
+            rouseFollowers()
+            return sleep()
+        }
+        if !mustEnd, let ahead = places.compactMap(room.first).first(where: { $0 !== self && $0.isBeingServed }) {
+            ahead.followers.append(self)
+            return sleep()
+        }
+        tried = exchange(&woken, with: [])
+        return hasTried ? .anew { self.attempt(self.call) } : attempt(call)
+    }
+
+    /// Commands that have not blocked yet do not hold each other up.
+    private var isBeingServed: Bool { hasTried && !(woken.isEmpty && tried.isEmpty) }
+
+    private func sleep() -> Step {
         startTimer()
-        guard let source = woken.min() else { return .call { self.resume = $0 } }
-        tried = woken.remove(source)
-        return .anew { self.attempt(self.hasFoundNothing ? self.narrowed(to: source) : self.call) }
+        return .call { self.resume = $0 }
     }
 
     private func startTimer() {
@@ -146,20 +172,31 @@ final class Waiter: @unchecked Sendable {
         }
     }
 
-    private func attempt(_ call: DataCall) -> Step {
+    /// - Parameter rest: for a try of one source, the sources that are tried after it.
+    private func attempt(_ call: DataCall, before rest: ArraySlice<Int>? = nil) -> Step {
         call.attempt { [self] value in
-            guard let value else { return advance() }
+            guard let value else { return endTry() }
             switch value {
             case .null, .nullArray:
                 hasFoundNothing = true
-                return advance()
+                return attempt(eachOf: rest ?? [])
             case .error(RESPError(RedisUnion.Refusal.wrongType)) where hasFoundNothing:
                 // A source of another type is waited out. A destination of another type is an error.
-                guard moves else { return advance() }
-                return .ask(reading(0)) { self.findsElements($0) ? self.answer(value) : self.advance() }
+                guard moves else { return attempt(eachOf: rest ?? (sources.count > 1 ? tried.sorted()[...] : [])) }
+                return .ask(reading(0)) { self.findsElements($0) ? self.answer(value) : self.endTry() }
             default: return answer(value)
             }
         }
+    }
+
+    private func attempt(eachOf sources: ArraySlice<Int>) -> Step {
+        guard let source = sources.first, session.isReading else { return endTry() }
+        return .anew { self.attempt(self.narrowed(to: source), before: sources.dropFirst()) }
+    }
+
+    private func endTry() -> Step {
+        (hasTried, tried) = (true, [])
+        return advance()
     }
 
     private func answer(_ value: RESPValue) -> Step {
@@ -175,4 +212,9 @@ final class Waiter: @unchecked Sendable {
         if let counter = call.command.keys.counter { words[counter] = ByteBuffer(string: "1") }
         return DataCall(call.command, Arguments(words), for: call.client)
     }
+}
+
+extension RESPError {
+    /// Ends a command that waits. Its usual answer would say that the timeout has passed.
+    static let unblocked = Self("UNBLOCKED the node is stopping, or the client has closed its side of the connection")
 }

@@ -62,16 +62,22 @@ final class WaitingRoom {
         }
     }
 
-    func hint(_ key: ObjectKey) {
-        wake(LineName(key: key, isList: true))
-        wake(LineName(key: key, isList: false))
+    /// The first of the line that this place is in.
+    func first(at place: Place) -> Waiter? { lines[place.line]?.first.waiter }
+
+    /// One command or transaction has created these keys.
+    func hint(_ keys: [ObjectKey]) {
+        wake(keys.flatMap { [LineName(key: $0, isList: true), LineName(key: $0, isList: false)] })
     }
 
-    /// Wakes the first of the line that this place was in.
-    func wakeNext(after place: Place) { wake(place.line) }
+    /// Wakes the first of each line that these places were in.
+    func wakeNext(after places: [Place]) { wake(places.map(\.line)) }
 
-    private func wake(_ line: LineName) {
-        if let first = lines[line]?.first { first.waiter.wake(for: first.source) }
+    /// None tries before all know, or a waiter could pass an earlier one that is about to be woken.
+    private func wake(_ names: [LineName]) {
+        let firsts = names.compactMap { lines[$0]?.first }
+        for first in firsts { first.waiter.expect(first.source) }
+        for first in firsts { first.waiter.rouse() }
     }
 
     private func keepTicking(on loop: any EventLoop) {

@@ -57,17 +57,22 @@ struct Combination {
     /// In no order.
     func result(_ keys: Keyspace) throws(RESPError) -> [RedisScore] {
         var allowance = Allowance(keys)
-        if operation == .difference { return try filter(sources, &allowance) }
+        if operation == .difference { return try filter(sources, &allowance, keys) }
         // Sums of doubles depend on their order, and Redis too begins with the smallest source.
         let bySize = sources.map { (source: $0, count: $0.members.count) }.sorted { $0.count < $1.count }.map(\.source)
-        return operation == .union ? try union(bySize, &allowance) : try filter(bySize, &allowance)
+        return operation == .union ? try union(bySize, &allowance, keys) : try filter(bySize, &allowance, keys)
     }
 
-    private func union(_ sources: [Source], _ allowance: inout Allowance) throws(RESPError) -> [RedisScore] {
+    private func union(_ sources: [Source], _ allowance: inout Allowance, _ keys: Keyspace) throws(RESPError)
+        -> [RedisScore]
+    {
         var (result, places) = ([RedisScore](), [ByteBuffer: Int]())
+        for source in sources { try allowance.spend(Self.elementBytes, times: source.members.count) }
         for source in sources {
-            for next in try source.members.all().map(source.scored) {
-                try allowance.spend(next.member.readableBytes + Self.elementBytes)
+            for (number, pair) in try source.members.all().enumerated() {
+                if number % 1_024 == 0 { try keys.records.checkTime() }
+                let next = source.scored(pair)
+                try allowance.spend(next.member.readableBytes)
                 if let place = places[next.member] {
                     result[place] = RedisScore(next.member, aggregate(result[place].score, next.score))
                 } else {
@@ -80,12 +85,15 @@ struct Combination {
     }
 
     /// Walks the first source, and looks its members up in the others.
-    private func filter(_ sources: [Source], _ allowance: inout Allowance) throws(RESPError) -> [RedisScore] {
+    private func filter(_ sources: [Source], _ allowance: inout Allowance, _ keys: Keyspace) throws(RESPError)
+        -> [RedisScore]
+    {
         var (result, cursor, sizes) = ([RedisScore](), UInt64(0), ChunkSizes())
         repeat {
             let page = try sources[0].members.scan(from: cursor, count: limit == .max ? .max : sizes.next())
             var left = page.pairs.map(sources[0].scored)
             for other in sources.dropFirst() where !left.isEmpty {
+                try keys.records.checkTime()
                 try allowance.spend(left.reduce(0) { $0 + $1.member.readableBytes + Self.elementBytes })
                 left = zip(left, try other.members.values(of: left.map(\.member))).compactMap { known, value in
                     guard operation == .intersection else { return value == nil ? known : nil }

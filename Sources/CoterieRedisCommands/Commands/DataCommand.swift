@@ -59,6 +59,8 @@ package final class DataCommand: Sendable {
     /// The place of a blocking command's timeout, from the end where it is negative. `run` itself never waits: it answers nil instead.
     package let timeout: Int?
     package let summary: String
+    /// Its work grows with its collections, however short its words and its answer are. So its time is limited, as a script's is.
+    let mayTakeLong: Bool
     let run: Run
 
     init(
@@ -69,6 +71,9 @@ package final class DataCommand: Sendable {
         (self.name, self.syntax, self.group, self.access, self.keys) = (name, syntax, group, access, keys)
         (self.destination, self.acrossSlots, self.setsTTL, self.timeout) = (destination, acrossSlots, setsTTL, timeout)
         (self.summary, self.run, words) = (summary, run, wordCounts(of: syntax))
+        let combines = (group == .set || group == .sortedSet) && acrossSlots != .refused
+        let removesMany = name == "LTRIM" || name == "LREM" || name.hasPrefix("ZREMRANGE")
+        mayTakeLong = combines || removesMany || group == .scripting
     }
 
     /// A command that uses only its keys.

@@ -73,14 +73,14 @@ enum Draws {
         let size = members.count
         guard size > 0 else { return [] }
         var allowance = Allowance(keys)
-        try allowance.spend(RESPValue.framing, times: count)
+        try allowance.spend(RESPValue.framing * (showsValues ? 2 : 1), times: count)
         let drawn = (0 ..< count).map { _ in keys.random.below(size) }
         let positions = Set(drawn).sorted()
         let found = Dictionary(uniqueKeysWithValues: zip(positions, try members.pairs(at: positions)))
-        let pairs = drawn.compactMap { found[$0] }
-        for pair in pairs {
+        for position in drawn {
+            guard let pair = found[position] else { continue }
             try allowance.spend(pair.name.readableBytes + (showsValues ? pair.value.readableBytes : 0))
         }
-        return pairs
+        return drawn.compactMap { found[$0] }
     }
 }

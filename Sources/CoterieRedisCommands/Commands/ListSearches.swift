@@ -60,6 +60,7 @@ enum ListSearches {
         while let last = left.popLast() {
             var first = last
             while left.last == first - 1 { first = left.removeLast() }
+            try keys.records.checkTime()
             try list.replace(first ..< last + 1, with: [])
         }
         return .count(found.count)

@@ -19,6 +19,9 @@ package final class Keyspace {
     package var random: SeededGenerator
     /// The lists and sorted sets that were created, for clients that wait for an element.
     private(set) var readied: [ByteBuffer] = []
+    /// The keys of the reading command in progress that it has not looked up yet, in their order.
+    var awaitedLookups: ArraySlice<ByteBuffer> = []
+    private(set) var lookups = Lookups()
 
     let records: Records
     private let bucket: ByteBuffer
@@ -53,7 +56,17 @@ package final class Keyspace {
 
     func head(_ name: ByteBuffer) throws(RESPError) -> Head {
         try close(name)
-        return try Head(key(name), records)
+        let head = try Head(key(name), records)
+        noteLookup(of: name, isThere: head.state != nil)
+        return head
+    }
+
+    /// A command may look at a key several times. Each place of the key among its words counts once.
+    private func noteLookup(of name: ByteBuffer, isThere: Bool) {
+        while awaitedLookups.first == name {
+            awaitedLookups.removeFirst()
+            if isThere { lookups.hits += 1 } else { lookups.misses += 1 }
+        }
     }
 
     // MARK: Any key
@@ -95,6 +108,7 @@ package final class Keyspace {
         if records.terms.isClockAgreed,
             let plain = RedisUnion.plainString(of: try records.object(key(name)), at: records.terms.occasion.now)
         {
+            noteLookup(of: name, isThere: true)
             return plain
         }
         let head = try head(name)

@@ -13,8 +13,29 @@ final class Records {
     private(set) var halt: ProcedureHalt?
     private(set) var hasUsedPages = false
     private lazy var pagePrefix = ObjectKey.pagePrefix(type: terms.home.type)
+    private let pace: (any ProcedurePace)?
+    /// How many objects were read since `limitTime`; nil while the time is not limited.
+    private var timedReads: Int?
 
-    init(_ space: any ObjectSpace) { (self.space, terms) = (space, space.terms) }
+    init(_ space: any ObjectSpace, pace: (any ProcedurePace)? = nil) {
+        (self.space, terms, self.pace) = (space, space.terms, pace)
+    }
+
+    /// From now on the procedure ends if it takes too long.
+    func limitTime() {
+        guard timedReads == nil, let pace else { return }
+        pace.startTimer()
+        timedReads = 0
+    }
+
+    /// The time since `limitTime`. Throws a fatal error once that is beyond the limit.
+    @discardableResult
+    func checkTime() throws(RESPError) -> TimeSpan {
+        guard timedReads != nil, let pace else { return .zero }
+        let used = pace.timeUsed
+        guard used < pace.limit else { throw .outOfTime(pace.limit) }
+        return used
+    }
 
     /// Whether the changes are part of an ordered batch.
     var isOrdered: Bool { terms.occasion.minter.isOrdered }
@@ -25,6 +46,10 @@ final class Records {
     }
 
     func object(_ key: ObjectKey) throws(RESPError) -> CausalObject {
+        if let reads = timedReads {
+            timedReads = reads + 1
+            if reads % 16 == 15 { try checkTime() }
+        }
         do throws(ProcedureHalt) { return try space.object(key) } catch { throw stop(error) }
     }
 

@@ -14,6 +14,10 @@ package final class Execution {
     private let isWrite: Bool
     private let scripts: (any ScriptEngine)?
     private var publications: [Publication] = []
+    private var audience: ScriptAudience?
+    /// A script has published to a channel whose audience is not known, so this run does not count.
+    private var lacksAudience = false
+    private var countsLookups = false
     /// The place of the running command's reply; nil within a script.
     private var reply: Int?
     /// About the bytes of all replies and publications so far.
@@ -29,6 +33,7 @@ package final class Execution {
     private var records: Records { keys.records }
 
     func run(_ procedure: RedisProcedure) throws(RESPError) -> ProcedureAnswer {
+        (audience, countsLookups) = (procedure.audience, procedure.countsLookups)
         for watch in procedure.watched {
             try check(watch.name, writes: false)
             let earlier = try records.decoding { () throws(TypeFault) in
@@ -38,17 +43,33 @@ package final class Execution {
                 return ProcedureAnswer(ending: .changed)
             }
         }
-        let replies = try replies(to: procedure.task)
-        try keys.closeAll()
-        return ProcedureAnswer(replies: replies, readied: keys.readied, publications: publications)
+        do throws(RESPError) {
+            let replies = try replies(to: procedure.task)
+            try keys.closeAll()
+            if !lacksAudience {
+                return ProcedureAnswer(
+                    replies: replies, readied: keys.readied, publications: publications, lookups: keys.lookups)
+            }
+        } catch {
+            // The error may come of a count that was only assumed.
+            guard lacksAudience, records.halt == nil else { throw error }
+        }
+        let channels = publications.filter { $0.reply == nil }.map {
+            Publication(channel: $0.channel, message: ByteBuffer(), isSharded: $0.isSharded, reply: nil)
+        }
+        return ProcedureAnswer(ending: .needsAudience, publications: channels)
     }
 
     private func replies(to task: RedisProcedure.Task) throws(RESPError) -> [RESPValue] {
         switch task {
         case .commands(let commands):
-            if commands.count > 1 { try prefetch(commands) }
+            if commands.count > 1 {
+                records.limitTime()
+                try prefetch(commands)
+            }
             return try commands.enumerated().map { (place, arguments) throws(RESPError) in
                 reply = place
+                try records.checkTime()
                 let value = try answer(arguments, isReadOnly: !isWrite)
                 try count(value.length)
                 return value
@@ -101,6 +122,10 @@ package final class Execution {
             let places = command.keys.places(in: arguments)
             for place in places { try check(arguments[place], writes: command.writes(keyAt: place)) }
             if places.count > 1 { try records.load(places.map { keys.key(arguments[$0]) }) }
+            if command.mayTakeLong { records.limitTime() }
+            let looksUp = countsLookups && !command.isWrite && command.group != .scripting
+            if looksUp { keys.awaitedLookups = places.map { arguments[$0] }[...] }
+            defer { if looksUp { keys.awaitedLookups = [] } }
             value = try command.run(self, arguments)
         } catch {
             if error.isFatal { throw error }
@@ -125,32 +150,50 @@ package final class Execution {
         guard isHome || records.space.isBeside(key) else { throw .crossSlot }
     }
 
-    /// Answers 0: the listener counts the receivers later.
+    /// The listener sends the message once the procedure is applied. Outside of a script it also replaces the reply by its count.
     package func publish(_ message: ByteBuffer, to channel: ByteBuffer, isSharded: Bool) throws(RESPError) -> RESPValue
     {
         try count(channel.readableBytes + message.readableBytes + RESPValue.framing)
+        let known = reply == nil ? try receivers(of: message, to: channel, isSharded: isSharded) : 0
         publications.append(Publication(channel: channel, message: message, isSharded: isSharded, reply: reply))
-        return .integer(0)
+        return .integer(known)
+    }
+
+    /// Of a script's message. Assumes none where the audience is not known, so that one run finds all channels.
+    private func receivers(of message: ByteBuffer, to channel: ByteBuffer, isSharded: Bool) throws(RESPError) -> Int64 {
+        let terms = records.terms
+        try Publication.check(
+            channel: channel, message: message, within: (terms.maxKeyBytes, terms.maxValueBytes, terms.maxBytes))
+        guard audience?.writable.contains(where: channel.starts) != false else {
+            throw .forbids("publish", toChannel: channel)
+        }
+        if let known = audience?.receivers(of: channel, isSharded: isSharded) { return known }
+        lacksAudience = true
+        return 0
     }
 
     /// Runs a script, whose commands are checked as any others are.
     package func run(script source: ByteBuffer, keys names: [ByteBuffer], arguments: [ByteBuffer], isReadOnly: Bool)
         throws(RESPError) -> RESPValue
     {
-        guard reply != nil else { throw .bad("This Redis command is not allowed from script") }
         guard let scripts else { throw .bad("this node runs no scripts") }
         guard records.isOrdered else { throw records.stop(.needsHolder) }
         let place = reply.take()
         defer { reply = place }
-        let call = ScriptCall(source: source, keys: names, arguments: arguments, seed: keys.random.next())
+        var call = ScriptCall(source: source, keys: names, arguments: arguments, seed: keys.random.next())
+        call.timeUsed = try records.checkTime()
         return try scripts.run(call) { (words) throws(RESPError) in
-            guard let name = words.first, let command = DataCommand.named(name) else {
-                throw .bad("Unknown Redis command called from script")
+            let called = Arguments(words)
+            guard let command = DataCommand.named(words[0]), command.group != .scripting else {
+                let staysInDatabase =
+                    called.word(0) == "SELECT" && words.count == 2 && words[1].wholeNumber == Int64(keys.database)
+                guard staysInDatabase else { throw Refused.error(inScript: called) }
+                return .ok
             }
             guard command.words.contains(words.count) else {
-                throw .bad("Wrong number of args calling Redis command from script")
+                throw .bad("Wrong number of args calling Redis command from script: '\(command.name)'")
             }
-            return try answer(Arguments(words), isReadOnly: isReadOnly || !isWrite)
+            return try answer(called, isReadOnly: isReadOnly || !isWrite)
         }
     }
 

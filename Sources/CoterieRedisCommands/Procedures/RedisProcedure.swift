@@ -24,6 +24,10 @@ package struct RedisProcedure: Sendable {
     /// Names with their `KeyVersion`. If one has changed, nothing is done.
     package var watched: [RedisPair]
     package var seed: UInt64
+    /// Whether the answer is to have `lookups`.
+    package var countsLookups = false
+    /// Nil until a script has asked for it.
+    package var audience: ScriptAudience?
 
     package init(_ task: Task, watching watched: [RedisPair] = [], seed: UInt64 = 0) {
         (self.task, self.watched, self.seed) = (task, watched, seed)
@@ -49,6 +53,8 @@ package struct ProcedureAnswer: Hashable, Sendable {
         case failed = 2
         /// Nothing is applied: only an ordered command can do this.
         case needsHolder = 3
+        /// Nothing is applied: a script publishes to the channels of `publications`, and needs their `ScriptAudience`.
+        case needsAudience = 4
     }
 
     package var ending = Ending.done
@@ -58,6 +64,13 @@ package struct ProcedureAnswer: Hashable, Sendable {
     package var publications: [Publication] = []
     /// Whether a plain read could not have answered.
     package var hasUsedPages = false
+    package var lookups = Lookups()
+}
+
+/// How many keys the reading commands have found, and how many they have not.
+package struct Lookups: Hashable, Sendable {
+    package var hits: UInt64 = 0
+    package var misses: UInt64 = 0
 }
 
 extension Arguments: Canonical {
@@ -84,6 +97,9 @@ extension RedisProcedure: Canonical {
         }
         watched.append(to: &out)
         seed.append(to: &out)
+        guard countsLookups || audience != nil else { return }
+        countsLookups.append(to: &out)
+        audience.append(to: &out)
     }
 
     package init(from reader: inout TypeReader) throws(TypeFault) {
@@ -97,6 +113,8 @@ extension RedisProcedure: Canonical {
             case let other: throw reader.fault("there is no task \(other)")
             }
         self.init(task, watching: try [RedisPair](from: &reader), seed: try UInt64(from: &reader))
+        guard reader.remaining > 0 else { return }
+        (countsLookups, audience) = (try Bool(from: &reader), try ScriptAudience?(from: &reader))
     }
 }
 
@@ -123,6 +141,9 @@ extension ProcedureAnswer: Canonical {
         readied.append(to: &out)
         publications.append(to: &out)
         hasUsedPages.append(to: &out)
+        guard lookups != Lookups() else { return }
+        lookups.hits.append(to: &out)
+        lookups.misses.append(to: &out)
     }
 
     package init(from reader: inout TypeReader) throws(TypeFault) {
@@ -130,5 +151,7 @@ extension ProcedureAnswer: Canonical {
         self.init(
             ending: ending, replies: try [RESPValue](from: &reader), readied: try [ByteBuffer](from: &reader),
             publications: try [Publication](from: &reader), hasUsedPages: try Bool(from: &reader))
+        guard reader.remaining > 0 else { return }
+        lookups = Lookups(hits: try UInt64(from: &reader), misses: try UInt64(from: &reader))
     }
 }

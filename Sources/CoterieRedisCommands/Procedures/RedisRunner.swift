@@ -12,9 +12,14 @@ package final class RedisRunner: ProcedureRunner {
     package let needsHolder = ProcedureAnswer(ending: .needsHolder).canonicalBytes()
     private let scripts: (any ScriptEngine)?
     private let rankings: Rankings?
+    private let pace: (any ProcedurePace)?
 
-    package init(scripts: (any ScriptEngine)? = nil, rankings: Rankings? = nil) {
-        (self.scripts, self.rankings) = (scripts, rankings)
+    /// The answer of a procedure that was not begun, and may be sent again soon.
+    package static let busy = ProcedureAnswer(ending: .failed, replies: [.error(.busy)]).canonicalBytes()
+
+    /// - Parameter pace: nil: procedures take as long as they do.
+    package init(scripts: (any ScriptEngine)? = nil, rankings: Rankings? = nil, pace: (any ProcedurePace)? = nil) {
+        (self.scripts, self.rankings, self.pace) = (scripts, rankings, pace)
     }
 
     package func run(_ procedure: Procedure, isWrite: Bool, in space: any ObjectSpace) throws(ProcedureHalt)
@@ -24,15 +29,28 @@ package final class RedisRunner: ProcedureRunner {
         do throws(TypeFault) { body = try RedisProcedure(decoding: procedure.body, as: "a procedure") } catch {
             throw .fault(error)
         }
+        // Only listeners state rights, and only they send a procedure again.
+        let pace = procedure.rights != nil && space.terms.occasion.minter.isOrdered ? self.pace : nil
+        if let pace, case .commands(let commands) = body.task,
+            pace.isExhausted || pace.isResting && commands.contains(where: Self.isScript)
+        {
+            return ProcedureResult(Self.busy, isVoid: true)
+        }
+        pace?.begin()
+        defer { pace?.end() }
         let answer = try run(body, rights: procedure.rights, isWrite: isWrite, in: space)
         return ProcedureResult(answer.canonicalBytes(), isVoid: answer.ending != .done)
+    }
+
+    private static func isScript(_ arguments: Arguments) -> Bool {
+        DataCommand.named(arguments[0])?.group == .scripting
     }
 
     /// - Parameter rights: nil: only the space's home key.
     package func run(
         _ procedure: RedisProcedure, rights: Procedure.Rights?, isWrite: Bool, in space: any ObjectSpace
     ) throws(ProcedureHalt) -> ProcedureAnswer {
-        let records = Records(space)
+        let records = Records(space, pace: pace)
         let keys = Keyspace(records, isWrite: isWrite, seed: procedure.seed, rankings: rankings)
         let execution = Execution(keys, rights: rights, isWrite: isWrite, scripts: scripts)
         var answer: ProcedureAnswer
@@ -57,7 +75,7 @@ extension RedisRunner {
         var terms = terms
         terms.occasion.minter = terms.occasion.minter.ordered
         let space = MemorySpace([:], terms, .all)
-        let keys = Keyspace(Records(space), isWrite: true, seed: seed)
+        let keys = Keyspace(Records(space, pace: pace), isWrite: true, seed: seed)
         for (name, value) in given { try keys.store(value, as: name) }
         try keys.closeAll()
         let before = space.nextDot

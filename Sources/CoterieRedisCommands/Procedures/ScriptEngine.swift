@@ -1,5 +1,6 @@
 // What runs scripts. The interpreter is a C library, so the commands know only this much of it.
 
+import CoteriePrimitives
 import NIOCore
 
 /// One call of a script.
@@ -9,6 +10,8 @@ package struct ScriptCall {
     package let arguments: [ByteBuffer]
     /// Seeds `math.random`. A script may be run several times before one run counts.
     package let seed: UInt64
+    /// What its transaction has taken so far. That counts against the script's limit.
+    package var timeUsed = TimeSpan.zero
 
     package init(source: ByteBuffer, keys: [ByteBuffer], arguments: [ByteBuffer], seed: UInt64) {
         (self.source, self.keys, self.arguments, self.seed) = (source, keys, arguments, seed)

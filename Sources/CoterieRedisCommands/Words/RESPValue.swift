@@ -23,6 +23,9 @@ package enum RESPValue: Hashable, Sendable {
     case double(Double)
     /// Text for people.
     case text(String)
+    /// Only scripts answer with these two. RESP2 has an integer and a string for them.
+    case boolean(Bool)
+    case bigNumber(String)
 
     package static func string(_ text: String) -> Self { .bulk(ByteBuffer(string: text)) }
     package static func count(_ count: Int) -> Self { .integer(Int64(count)) }
@@ -37,9 +40,9 @@ package enum RESPValue: Hashable, Sendable {
     /// Its bytes when it is written, or a few more. O(parts): one string may be in an answer a million times.
     package var length: Int {
         switch self {
-        case .ok, .integer, .null, .nullArray, .double: Self.framing
+        case .ok, .integer, .null, .nullArray, .double, .boolean: Self.framing
         case .bulk(let bytes): bytes.readableBytes + Self.framing
-        case .simple(let text), .text(let text): text.utf8.count + 4 + Self.framing
+        case .simple(let text), .text(let text), .bigNumber(let text): text.utf8.count + 4 + Self.framing
         case .error(let error): error.description.utf8.count + 3
         case .array(let parts), .set(let parts), .map(let parts), .pairs(let parts):
             parts.reduce(Self.framing) { $0 + $1.length }
@@ -83,6 +86,8 @@ extension RESPValue: Canonical {
         case .set(let parts): write(10, parts)
         case .map(let parts): write(11, parts)
         case .pairs(let parts): write(12, parts)
+        case .boolean(let isSo): write(13, isSo)
+        case .bigNumber(let digits): write(14, ByteBuffer(string: digits))
         }
     }
 
@@ -112,6 +117,8 @@ extension RESPValue: Canonical {
         case 10: self = .set(try parts())
         case 11: self = .map(try parts())
         case 12: self = .pairs(try parts())
+        case 13: self = .boolean(try Bool(from: &reader))
+        case 14: self = .bigNumber(try text())
         case let other: throw reader.fault("there is no answer \(other)")
         }
     }

@@ -40,6 +40,15 @@ struct Deadlines {
         return count
     }
 
+    /// How many are after this time, and by how much together. O(count).
+    func left(after time: WallTime) -> (keys: Int, milliseconds: Double) {
+        var (keys, milliseconds) = (0, 0.0)
+        for deadline in runs.joined() where time < deadline {
+            (keys, milliseconds) = (keys + 1, milliseconds + Double(deadline.milliseconds - time.milliseconds))
+        }
+        return (keys, milliseconds)
+    }
+
     /// Of the first one that is not before this time, or the end of the last run.
     private func place(of time: WallTime) -> (run: Int, slot: Int) {
         let run = runs.indices.dropLast().partitionPoint { runs[$0][runs[$0].count - 1] < time }

@@ -61,7 +61,7 @@ package final class KeyTallies {
 
     private func isFull(_ group: Group) -> Bool { tallies[group]?.count ?? 0 >= Self.mostBuckets }
 
-    private func find(_ bucket: ByteBuffer, _ group: Group) -> KeyTally? {
+    package func find(_ bucket: ByteBuffer, _ group: Group) -> KeyTally? {
         if rebuilds != clocks.rebuilds { (tallies, rebuilds) = ([:], clocks.rebuilds) }
         return tallies[group]?.first { $0.bucket == bucket }
     }

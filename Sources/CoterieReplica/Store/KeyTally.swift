@@ -64,4 +64,9 @@ package final class KeyTally {
 
     /// Of a complete tally.
     package func count(at time: WallTime) -> Int { max(0, keys - deadlines.count(through: time)) }
+
+    /// How many keys have a TTL, and the sum of those TTLs; nil until the tally is complete.
+    package func expiring(after time: WallTime) -> (keys: Int, milliseconds: Double)? {
+        next == nil ? deadlines.left(after: time) : nil
+    }
 }

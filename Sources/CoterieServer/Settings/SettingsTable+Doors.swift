@@ -100,6 +100,10 @@ extension SettingsTable {
             "resp.port", \.resp.port, 0 ... LayoutLimits.ports.upperBound,
             "The port for Redis clients; 0: off."),
         .count(
+            "resp.clusterPort", \.resp.clusterPort, 0 ... LayoutLimits.ports.upperBound,
+            "The port that CLUSTER names to Redis' cluster clients; 0: resp.port + 100, or a free port if that is taken."
+        ),
+        .count(
             "resp.maxConnections", \.resp.maxConnections, 1 ... 1_000_000,
             "The most RESP connections."),
         .count(

@@ -13,6 +13,7 @@ extension SettingsTable {
             "scripts.maxBytes", \.resp.scripts.bytes, 1 << 20 ... 16 << 30, "The most memory for one run of a script."),
         .span(
             "scripts.maxTime", \.resp.scripts.time, .milliseconds(1) ... .seconds(60),
-            "The most CPU time for one run of a script. The node serves nothing else meanwhile."),
+            "The most CPU time for one script, transaction or command such as LREM. The node serves nothing else meanwhile."
+        ),
     ]
 }

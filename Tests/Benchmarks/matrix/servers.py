@@ -16,6 +16,8 @@ from .operations import numeral
 
 # A local cluster's ports lie at fixed distances from the port for Redis' protocol.
 PORT_OFFSETS = {"valkey": 0, "redis": 0, "native": 1_000, "http": 2_000, "riak": 2_100}
+# CLUSTER names each node's second port.
+CLUSTER_PORT_OFFSET = 100
 NO_VALKEY = """valkey-server is not on the path. Install Valkey 8 or later, for example with one of
     conda install -c conda-forge valkey-server
     apt install valkey-server
@@ -49,7 +51,7 @@ class Servers:
         if keys not in self._owned:
             port_of = {}
             for first, last, (_, port, *_), *_ in Client(self.redis_ports[0])("CLUSTER", "SLOTS"):
-                port_of |= dict.fromkeys(range(first, last + 1), port)
+                port_of |= dict.fromkeys(range(first, last + 1), port - CLUSTER_PORT_OFFSET)
             owned = {port: array("I") for port in self.redis_ports}
             for key in range(keys):
                 owned[port_of[binascii.crc_hqx(numeral(key).encode(), 0) % 16_384]].append(key)

@@ -25,6 +25,12 @@ def pipeline(target: Target) -> None:
     assert connect(target, 1).lrange("{ann}:cart", 0, -1) == [b"tea", b"milk"]
 
 
+def information(target: Target) -> None:
+    client = connect(target, 0)
+    assert client.client_info()["cmd"] == "client|info"
+    assert client.ping() and client.info("commandstats")["cmdstat_ping"]["calls"] > 0
+
+
 def watch(target: Target) -> None:
     with connect(target, 0).pipeline() as steps:
         steps.watch("balance")
@@ -83,7 +89,9 @@ def cluster_client(target: Target) -> None:
         return
     client, keys = redis.RedisCluster.from_url(target.url(0)), [f"spread:{n}" for n in range(60)]
     assert all(client.set(key, key) for key in keys)
-    assert {client.get_node_from_key(key).port for key in keys} == set(target.ports)
+    assert {client.get_node_from_key(key).port for key in keys} == {port + 100 for port in target.ports}
+    assert client.dbsize(target_nodes=client.PRIMARIES) == connect(target, 0).dbsize()
+    assert sorted(client.scan_iter("spread:*")) == sorted(key.encode() for key in keys)
 
     def reads_all() -> bool:
         try:
